@@ -2,6 +2,7 @@ base_dep = declare_dependency(
   link_with: static_library(
     'base',
     'advice.c',
+    'alarm.c',
     'buffer.c',
     'clock.c',
     'entropy.c',

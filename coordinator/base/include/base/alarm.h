@@ -1,0 +1,29 @@
+/* The kinds of pages. api/concerns.h says when an alarm holds, cloud/pager.h delivers it. */
+#ifndef BASE_ALARM_H
+#define BASE_ALARM_H
+
+#include <stdint.h>
+
+enum alarm {
+    ALARM_NONE,
+#define X(name, word, judge, doc) ALARM_##name,
+#include "base/alarms.def"
+#undef X
+    ALARM_COUNT
+};
+
+/* Sets of alarms are the bits of a uint64_t. */
+#define ALARM_BIT(alarm) (UINT64_C(1) << (alarm))
+
+enum alarm_judge {
+    ALARM_BY_ALL,    /* every node knows whether the alarm holds */
+    ALARM_BY_LEADER, /* only the leader knows */
+    ALARM_BY_ONE     /* the alarm is about one node, and only that node knows */
+};
+
+/* Not of ALARM_NONE. */
+const char *alarm_word(enum alarm alarm);
+const char *alarm_doc(enum alarm alarm);
+enum alarm_judge alarm_judge(enum alarm alarm);
+
+#endif
