@@ -200,7 +200,7 @@ enum core_error apply_override(struct apply *a) {
         return CORE_MALFORMED;
     }
 #ifdef NOCTUA_NEXT /* a rule of its own level: nodes of both versions must agree until it holds */
-    if (state->feature_level >= 3 && strnlen(a->command->origin.reason, REASON_SIZE) < 8) {
+    if (state->feature_level >= 4 && strnlen(a->command->origin.reason, REASON_SIZE) < 8) {
         return CORE_MALFORMED;
     }
 #endif

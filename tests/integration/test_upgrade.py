@@ -20,7 +20,7 @@ from test_mongo_move import FIVE, knows_all, section
 HOME = "us-east-1"
 OTHER = "us-west-2"
 SHORT = "so"
-THIS = 2  # feature level of this version; `noctuad-next` has one more
+THIS = noctua.FEATURE_LEVEL  # `noctuad-next` has one more
 
 
 class Load:

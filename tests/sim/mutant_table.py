@@ -631,7 +631,7 @@ MUTANTS = {
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
         ["one state a command (19)"],
-        [(CORE + "apply_people.c", "    if (state->feature_level >= 3 && strnlen(", "    if (strnlen(")],
+        [(CORE + "apply_people.c", "    if (state->feature_level >= 4 && strnlen(", "    if (strnlen(")],
     ),
     "role-unchecked": Mutant(
         "anybody may command",

@@ -28,6 +28,7 @@ NOCTUAD_NEXT = BUILD / "coordinator" / "main" / "noctuad-next"
 NOCTUACTL = BUILD / "client" / "noctuactl"
 WORLD = BUILD / "tests" / "world" / "noctua-world"
 
+FEATURE_LEVEL = 3  # of this version
 REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
 ZONE = "Z1234567890ABC"
 DOMAIN = "nocturnal.com"
@@ -664,7 +665,7 @@ services:
       max_moves: {max_moves}
 {extra}"""
 
-    def wait_for_level(self, level=2):
+    def wait_for_level(self, level=FEATURE_LEVEL):
         """A new group begins at feature level 1, until the leader has heard every node."""
         return wait_until(lambda: self.ask("version")["feature_level"] >= level, 20,
                           f"feature level {level}")

@@ -19,12 +19,13 @@
  *   2  corrected rules: the cooldown counts automatic moves only; an adoption goes on above fences
  *      that are newer than the group; a check's `headers`; capacity; messages about moves;
  *      runbooks; records of all services at once; the latch
- *   3  only in the tests' build that plays the next version: a reason of eight characters */
+ *   3  corrected rules and new entries, one a line:
+ *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
-#define FEATURE_LEVEL_NEWEST 3
+#define FEATURE_LEVEL_NEWEST 4
 #else
-#define FEATURE_LEVEL_NEWEST 2
+#define FEATURE_LEVEL_NEWEST 3
 #endif
 
 enum opinion_value {
