@@ -9,12 +9,15 @@ DESTDIR ?=
 SOURCES = git ls-files -z '*.c' '*.h'
 # On a terminal one line shows how far the build is.
 NINJA = ninja $(shell [ -t 2 ] || echo --quiet)
+PYTEST = env NOCTUA_BUILD="$$PWD/build/debug" PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest \
+    -v --tb=short --durations=10 -p no:cacheprovider
+REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernetes-console
 
 .DEFAULT_GOAL := all
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb demo bench sim mutants coverage fuzz model test test-all test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams release-data clean help
+.PHONY: all deb demo bench sim mutants coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default)
 	@deploy/bootstrap/configure release
@@ -64,28 +67,27 @@ test: ## every part of the product, in some minutes: format, unit, simulator, in
 test-all: ## what `make test` leaves out, half an hour: linters, coverage, models, sanitizers, long simulations, a fresh Debian
 	@tests/run --rest
 
-test-mongo: ## moves with replica sets, all of them: on the test world's and on each real mongod of NOCTUA_MONGOD=path[:path]
+test-real: ## a selection of tests on real MongoDB, Kubernetes and moto, some minutes; installs them from conda-forge
+	@tests/run real
+
+test-mongo: ## all tests with replica sets, the test world's and real ones; MONGO="7.0 8.0 8.3" chooses versions (8.0)
 	@deploy/bootstrap/install test
 	@deploy/bootstrap/configure debug
-	@$(NINJA) -C build/debug
-	@NOCTUA_MONGO=all NOCTUA_BUILD="$$PWD/build/debug" PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest \
-	    tests/integration/test_mongo_*.py tests/integration/test_world_mongo.py -n 2 -v --tb=short --durations=10 -p no:cacheprovider
+	@$(NINJA) -C build/debug integration
+	@NOCTUA_MONGO=all deploy/bootstrap/servers mongodb -- $(PYTEST) \
+	    tests/integration/test_mongo_*.py tests/integration/test_world_mongo.py -n 2
 
-test-k8s: ## Kubernetes: its driver and the test world's clusters against a real API server, which is built the first time, in some minutes
-	@deploy/bootstrap/install test-k8s
+test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clusters, on a real control plane
+	@deploy/bootstrap/install test-real
 	@deploy/bootstrap/configure debug
-	@deploy/bootstrap/kubernetes
-	@$(NINJA) -C build/debug tests/unit/driver/capacity-tool tests/world/kubernetes-console tests/world/noctua-world
-	@NOCTUA_BUILD="$$PWD/build/debug" PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest \
-	    tests/k8s -v --tb=short --durations=5 -p no:cacheprovider
+	@$(NINJA) -C build/debug $(REAL_TARGETS)
+	@deploy/bootstrap/servers kubernetes -- $(PYTEST) tests/k8s
 
-test-moto: ## the drivers of ECS and Auto Scaling against moto_server, in a Debian 13 that is made the first time; as root
-	@deploy/bootstrap/install test-moto
+test-moto: ## all tests of the drivers of ECS and Auto Scaling, on moto_server
+	@deploy/bootstrap/install test
 	@deploy/bootstrap/configure debug
-	@deploy/bootstrap/moto
-	@$(NINJA) -C build/debug tests/unit/driver/capacity-tool tests/world/noctua-world coordinator/main/noctuad client/noctuactl
-	@NOCTUA_BUILD="$$PWD/build/debug" PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest \
-	    tests/moto -v --tb=short --durations=5 -p no:cacheprovider
+	@$(NINJA) -C build/debug $(REAL_TARGETS)
+	@deploy/bootstrap/servers moto -- $(PYTEST) tests/moto
 
 test-fast: ## format and unit tests only
 	@tests/run format unit
@@ -127,8 +129,8 @@ release-data: ## keep what this version writes to disk, for the tests of later o
 	@NOCTUA_BUILD="$$PWD/build/debug" PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest \
 	    tests/released/record.py -q -s --tb=short -p no:cacheprovider -W ignore
 
-clean: ## remove what was built; keeps libraft, the Kubernetes API server and moto_server (build/deps, build/kubernetes, build/moto)
-	@find build -mindepth 1 -maxdepth 1 ! -name deps ! -name kubernetes ! -name moto -exec rm -rf {} + 2>/dev/null || true
+clean: ## remove what was built; keeps libraft and the real servers (build/deps, build/servers)
+	@find build -mindepth 1 -maxdepth 1 ! -name deps ! -name servers -exec rm -rf {} + 2>/dev/null || true
 
 help: ## this list
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -11,45 +11,30 @@ import noctua  # noqa: E402
 from receiver import Receiver  # noqa: E402
 
 
-# Of the tests with replica sets those that are run when nobody asks for all (make test-mongo): each
-# script once, and each kind of server somewhere.
+# The tests with the test world's replica sets that `make test` and `make test-all` run: each script once, and
+# each version that the world plays somewhere. `make test-mongo` runs all of these files.
 SHORT = {
-    "test_mongo_watch.py": {
-        "test_a_set_is_followed[3.6]", "test_a_hung_member_delays_nobody[4.4]",
-        "test_no_majority_is_no_primary[4.4]", "test_credentials[3.6]", "test_certificates[3.6]",
-        "test_a_set_that_comes_later_has_no_fence[world-4.4]",
-    },
+    "test_mongo_watch.py": {"test_a_set_that_comes_later_has_no_fence[world-4.4]"},
     "test_mongo_move.py": {
-        "test_handover_and_back[world-3.6]", "test_handover_and_back[4.4]",
-        "test_region_dies[world-4.4]", "test_region_dies[3.6]",
+        "test_handover_and_back[world-3.6]", "test_region_dies[world-4.4]",
         "test_majority_lost_is_for_a_person[world-4.4]", "test_only_laggards_are_left[world-3.6]",
-        "test_least_privileges[4.4]", "test_region_that_is_left_is_up",
+        "test_region_that_is_left_is_up",
         "test_double_failure[world-4.4]", "test_somebody_else_promotes[world-3.6]",
         "test_primary_goes_to_and_fro[world-4.4]",
         "test_a_refused_step_pages_while_the_move_goes_on",
         "test_primary_is_followed[world-4.4]", "test_a_config_is_sent_once",
     },
     "test_mongo_forced.py": {
-        "test_forced_and_back[4.4]", "test_a_declaration_is_checked[world-3.6]",
-        "test_leader_killed_at[world-4.4-after-reply]",
+        "test_a_declaration_is_checked[world-3.6]", "test_leader_killed_at[world-4.4-after-reply]",
         "test_a_write_concern_is_missed_beforehand",
     },
     "test_mongo_races.py": {
         "test_somebody_changes_the_config_meanwhile[world-4.4]",
         "test_a_late_step_up_heals_by_itself[world-3.6]",
         "test_how_a_forced_config_counts[world-3.6]", "test_how_a_forced_config_counts[world-4.4]",
-        "test_how_a_forced_config_counts[3.6]", "test_how_a_forced_config_counts[4.4]",
     },
-    "test_mongo_boundaries.py": {
-        "test_leader_killed_at[4.4-after-attempt-prefer]",
-        "test_leader_killed_at[4.4-after-send-promote]",
-    },
+    "test_mongo_boundaries.py": set(),
 }
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "sanitizers: run again under ASan and UBSan")
-    config.addinivalue_line("markers", "slow: takes over 5 s, so `make test` leaves it out")
 
 
 # One worker runs all tests of a file: those that take longest come first, or the others end and wait.
@@ -61,12 +46,15 @@ LONGEST = ["test_records.py", "test_mongo_move.py", "test_time.py", "test_target
 def of_replica_sets(item):
     """Whether it is run at all: NOCTUA_MONGO=all runs every one."""
     return (os.environ.get("NOCTUA_MONGO") == "all" or item.path.name not in SHORT
-            or "none" in item.name or item.name in SHORT[item.path.name])
+            or item.name in SHORT[item.path.name])
 
 
-def pytest_collection_modifyitems(config, items):
-    """NOCTUA_TESTS: `once` runs each test that isn't slow with its first parameters, `rest` all others."""
-    part = os.environ.get("NOCTUA_TESTS")
+def on_real_servers(items):
+    """The tests marked `real`, without their runs on the test world's replica sets."""
+    return [item for item in items if item.get_closest_marker("real") and "world-" not in item.name]
+
+
+def of_part(items, part):
     chosen, seen = [], set()
     for item in filter(of_replica_sets, items):
         test = (item.path, getattr(item, "originalname", item.name))
@@ -74,6 +62,14 @@ def pytest_collection_modifyitems(config, items):
         if part is None or is_left == (part == "rest"):
             chosen.append(item)
         seen.add(test)
+    return chosen
+
+
+def pytest_collection_modifyitems(config, items):
+    """NOCTUA_TESTS: `once` runs each test that isn't slow with its first parameters, `rest` all others, `real`
+    the selection for real servers."""
+    part = os.environ.get("NOCTUA_TESTS")
+    chosen = on_real_servers(items) if part == "real" else of_part(items, part)
     config.hook.pytest_deselected(items=[i for i in items if i not in chosen])
     items[:] = sorted(chosen, key=lambda i: i.path.name not in LONGEST)
 

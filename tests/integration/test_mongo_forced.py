@@ -81,6 +81,7 @@ def readmit(group, replica_set, member):
     assert config["votes"] == 1 and "noctua_was" not in config["tags"]
 
 
+@pytest.mark.real
 def test_forced_and_back(moving, replica_set, writer, world):
     """Case c: declared, forced, and all members back in the end."""
     writer.wait_for_more()

@@ -142,6 +142,7 @@ def priorities(replica_set):
 
 
 @pytest.mark.slow
+@pytest.mark.real
 def test_handover_and_back(moving, replica_set, writer):
     """Case a: both regions are well."""
     assert len(set(tags(replica_set))) == 1 and tags(replica_set)[0] is not None
@@ -182,6 +183,7 @@ def test_region_that_is_left_is_up(bare_group, tmp_path):
         assert region_of_primary(replica_set) == EAST
 
 
+@pytest.mark.real
 def test_region_dies(moving, replica_set, writer, world):
     """Case b: the region of the primary dies with everything in it, a majority lives."""
     writer.wait_for_more()
@@ -611,6 +613,7 @@ KEY = "c2VjcmV0a2V5Zm9ydGVzdHM" * 3
 
 
 @pytest.mark.parametrize("version", mongod.VERSIONS)
+@pytest.mark.real
 def test_least_privileges(bare_group, tmp_path, version):
     """SCRAM, and a role that may do nothing else: adopted, moved, left alone again."""
     for node in bare_group.nodes.values():

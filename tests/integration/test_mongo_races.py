@@ -43,6 +43,7 @@ class Meddler:
 
 
 @pytest.mark.parametrize("version", mongod.ALL)
+@pytest.mark.real
 def test_how_a_forced_config_counts(tmp_path, version):
     """What MONGO_FORCE_JUMP rests on: 3.6 counts from what it is asked for, and refuses what isn't
     greater than what it has; 4.4 counts from the greater of both, and refuses nothing."""

@@ -63,6 +63,7 @@ def all_say(group, *answers):
 
 
 @pytest.mark.parametrize("version", mongod.VERSIONS)
+@pytest.mark.real
 def test_a_set_is_followed(bare_group, tmp_path, version):
     with mongod.running(tmp_path / "set", version, [EAST, WEST, EU]) as replica_set:
         first = replica_set.members[0]
@@ -120,6 +121,7 @@ def test_a_set_is_followed(bare_group, tmp_path, version):
 
 
 @pytest.mark.parametrize("version", mongod.VERSIONS)
+@pytest.mark.real
 def test_no_majority_is_no_primary(bare_group, tmp_path, version):
     """The active region's member answers, and still nobody takes writes there."""
     with mongod.running(tmp_path / "set", version, [EAST, WEST, WEST]) as replica_set:
@@ -138,6 +140,7 @@ def test_no_majority_is_no_primary(bare_group, tmp_path, version):
 
 
 @pytest.mark.parametrize("version", mongod.VERSIONS)
+@pytest.mark.real
 def test_a_hung_member_delays_nobody(bare_group, tmp_path, version):
     with mongod.running(tmp_path / "set", version, [EAST, WEST, EU]) as replica_set:
         hung = replica_set.members[2]
@@ -165,6 +168,7 @@ def test_a_hung_member_delays_nobody(bare_group, tmp_path, version):
 
 
 @pytest.mark.parametrize("version", mongod.VERSIONS)
+@pytest.mark.real
 def test_credentials(bare_group, tmp_path, version):
     """SCRAM with the least privileges; a wrong password is told as such, and nobody logs it."""
     secrets = [n.directory / "secrets" / "mongo" for n in bare_group.nodes.values()]
@@ -248,9 +252,10 @@ def issue(folder, name, subject):
     return both
 
 
-@pytest.mark.parametrize("version", [v for v in mongod.VERSIONS if v != "4.4"])
+@pytest.mark.parametrize("version", mongod.VERSIONS)
+@pytest.mark.real
 def test_certificates(bare_group, tmp_path, version):
-    """TLS, and MONGODB-X509 instead of a password. (The 4.4 of these tests has no TLS.)"""
+    """TLS, and MONGODB-X509 instead of a password."""
     tls = tmp_path / "tls"
     tls.mkdir()
     server = issue(tls, "server", "/O=test/OU=servers/CN=db")

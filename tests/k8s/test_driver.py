@@ -4,7 +4,10 @@ import json
 
 import noctua
 import pytest
-from conftest import AUTOSCALER, DEPLOYMENT, MERGE, RBAC, Driver, workload
+from conftest import AUTOSCALER, DEPLOYMENT, Driver
+from control_plane import MERGE, RBAC, workload
+
+pytestmark = pytest.mark.real
 
 MARK = "noctua.io/capacity"
 

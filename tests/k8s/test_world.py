@@ -4,11 +4,26 @@ import os
 import subprocess
 
 import noctua
-from conftest import DEPLOYMENT, MERGE, workload
+import pytest
+from conftest import DEPLOYMENT
+from control_plane import MERGE, program, workload
 from kubernetes_replay import Console, read_cases, replay
+
+pytestmark = pytest.mark.real
 
 CONSOLE = noctua.BUILD / "tests" / "world" / "kubernetes-console"
 TRANSCRIPTS = noctua.ROOT / "tests" / "world" / "kubernetes" / "transcripts.jsonl"
+# The transcripts are of Kubernetes 1.20. Where 1.34 answers otherwise: the beginning of the case's name, and of each
+# difference. None: the whole answer.
+CHANGED_SINCE = {
+    "namespace": (".metadata.labels:",),
+    "hpa list v2": None,  # v2 has replaced v2beta2
+    "GET deployments/nobody/scale": (".details.kind:", ".message:"),
+    "POST statefulsets": (".spec.persistentVolumeClaimRetentionPolicy:", ".status.availableReplicas:"),
+    # JSON patches that are malformed.
+    'PATCH deployments/nocturnal-app "spec": "replicas": 1': (".message:",),
+    'PATCH deployments/nocturnal-app ["replace", "/spec/replicas", 1]': None,
+}
 
 
 def ask_real(server):
@@ -17,9 +32,15 @@ def ask_real(server):
     return send
 
 
+def unexplained(name, differences):
+    changed = next((paths for case, paths in CHANGED_SINCE.items() if name.startswith(case)), ())
+    return [] if changed is None else [found for found in differences if not found.startswith(changed)]
+
+
 def test_the_transcripts(server):
     """The world is judged by them in its unit tests: here, whether a real server still answers so."""
-    complaints = [f"{name}: {found}" for name, found in replay(read_cases(TRANSCRIPTS), ask_real(server)) if found]
+    complaints = [f"{name}: {difference}" for name, found in replay(read_cases(TRANSCRIPTS), ask_real(server))
+                  for difference in unexplained(name, found)]
     assert not complaints, "\n".join(complaints)
 
 
@@ -58,8 +79,8 @@ def test_kubectl_on_the_test_world(tmp_path):
 
         def kubectl(*arguments):
             address = world.addresses["regions"]["us-east-1"]["kubernetes"]
-            return subprocess.run(["kubectl", "--server", f"http://{address}", "-n", "nocturnal", *arguments],
-                                  check=True, capture_output=True, text=True, timeout=60,
+            command = [program("kubectl"), "--server", f"http://{address}", "-n", "nocturnal", *arguments]
+            return subprocess.run(command, check=True, capture_output=True, text=True, timeout=60,
                                   env={**os.environ, "HOME": str(tmp_path), "KUBECONFIG": "/dev/null"}).stdout
 
         kubectl("scale", "deployment", "app", "--replicas", "5", "--current-replicas", "2")

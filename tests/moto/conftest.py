@@ -16,7 +16,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import drivers  # noqa: E402
 import noctua  # noqa: E402
 
-SYSTEM = noctua.ROOT / "build" / "moto" / "root"
 REGION = "us-west-2"
 ACCOUNT = "123456789012"
 
@@ -28,9 +27,10 @@ class Moto:
         self.session = botocore.session.get_session()
         self.session.set_credentials("admin", "admin")
         self.clients = {}
-        # It ends by itself, also when nobody is left to end it.
-        self.process = noctua.Process("moto_server", [
-            "timeout", "3600", "chroot", SYSTEM, "/usr/bin/moto_server", "-H", "127.0.0.1", "-p", port], log)
+        program = os.environ.get("NOCTUA_MOTO")
+        assert program, "NOCTUA_MOTO is not set: run this through `deploy/bootstrap/servers moto -- COMMAND`"
+        self.process = noctua.Process(
+            "moto_server", [*noctua.ENDS_WITH_US, program, "-H", "127.0.0.1", "-p", port], log)
 
     def start(self):
         self.process.start()

@@ -6,6 +6,8 @@ import noctua
 import pytest
 from conftest import ACCOUNT
 
+pytestmark = pytest.mark.real
+
 POLICIES = noctua.ROOT / "deploy" / "aws"
 TARGET = {"ServiceNamespace": "ecs", "ResourceId": "service/main/api", "ScalableDimension": "ecs:service:DesiredCount"}
 
@@ -116,7 +118,9 @@ def is_denied(message):
 def test_a_role_is_assumed(service):
     """By a user who may do nothing else."""
     role = f"arn:aws:iam::{ACCOUNT}:role/capacity"
-    service.call("iam", "create_role", RoleName="capacity", AssumeRolePolicyDocument="{}")
+    trust = {"Version": "2012-10-17", "Statement": [
+        {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": f"arn:aws:iam::{ACCOUNT}:user/noctua"}}]}
+    service.call("iam", "create_role", RoleName="capacity", AssumeRolePolicyDocument=json.dumps(trust))
     service.call("iam", "put_role_policy", RoleName="capacity", PolicyName="p", PolicyDocument=policy("ecs"))
     keys = user(service, json.dumps({"Version": "2012-10-17", "Statement": [
         {"Effect": "Allow", "Action": "sts:AssumeRole", "Resource": "*"}]}))

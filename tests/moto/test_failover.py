@@ -5,6 +5,8 @@ import contextlib
 import noctua
 import pytest
 
+pytestmark = pytest.mark.real
+
 SPEC = """    capacity:
       web: {autoscaling: {group: web-$region}, ready_within: 20s, standby: 2}
     runbooks:

@@ -38,6 +38,8 @@ ADDRESSES = {"us-east-1": "192.0.2.1", "us-west-2": "192.0.2.2"}
 
 # Sanitizers make everything slower; waits are bounds, not expectations.
 PATIENCE = float(os.environ.get("NOCTUA_TEST_PATIENCE", "1"))
+# A command's wrapper: the kernel kills the command when the thread that started it ends, however that ends.
+ENDS_WITH_US = ("setpriv", "--pdeathsig", "KILL")
 
 
 class TimedOut(AssertionError):
