@@ -32,6 +32,7 @@ api_dep = declare_dependency(
     'metrics_mongo.c',
     'metrics_nodes.c',
     'preview.c',
+    'reach.c',
     'server.c',
     'server_command.c',
     'server_declared.c',

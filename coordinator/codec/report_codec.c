@@ -19,6 +19,23 @@ static const struct bind_row program_rows[] = {
 const struct bind_table report_program_table =
     BIND_TABLE(struct report_program, noctua__report_program__descriptor, program_rows);
 
+static const struct bind_row lost_link_rows[] = {
+    ROW_ID(struct lost_link, node_id),
+    ROW_TIME(struct lost_link, for_ms),
+};
+const struct bind_table lost_link_table =
+    BIND_TABLE(struct lost_link, noctua__lost_link__descriptor, lost_link_rows);
+
+static const struct bind_row route_rows[] = {
+    ROW_ANY(struct report_route, id),       ROW_ENUM(struct report_route, kind, ROUTE_KIND_COUNT),
+    ROW_ANY(struct report_route, services), ROW_PLACE(struct report_route, region, REGION_MAX),
+    ROW_BOOL(struct report_route, works),   ROW_TIME(struct report_route, since_ms),
+    ROW_TIME(struct report_route, last_ms), ROW_TEXT(struct report_route, name),
+    ROW_TEXT(struct report_route, cause),
+};
+const struct bind_table report_route_table =
+    BIND_TABLE(struct report_route, noctua__report_route__descriptor, route_rows);
+
 /* Bound to the fields of struct report that stand alone. */
 static const struct bind_row head_rows[] = {
     ROW_ID(struct report, node_id),
@@ -43,6 +60,10 @@ static const struct bind_row head_rows[] = {
     ROW_TEXT(struct report, unread_secret),
     ROW_COUNTED(struct report, programs, program_count, report_program_table),
     ROW_ANY(struct report, unwritable_latches),
+    ROW_BOOL(struct report, tells_reach),
+    ROW_BOOL(struct report, pages),
+    ROW_COUNTED(struct report, lost_links, lost_link_count, lost_link_table),
+    ROW_COUNTED(struct report, routes, route_count, report_route_table),
 };
 const struct bind_table report_head_table =
     BIND_TABLE(struct report, noctua__report_head__descriptor, head_rows);

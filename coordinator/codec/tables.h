@@ -54,6 +54,8 @@ extern const struct bind_table state_table;
 
 /* report_codec.c */
 extern const struct bind_table report_program_table;
+extern const struct bind_table lost_link_table;
+extern const struct bind_table report_route_table;
 extern const struct bind_table report_head_table;
 extern const struct bind_table report_window_table;
 extern const struct bind_table report_opinion_table;

@@ -10,6 +10,7 @@ noctuad_simulated_sources = files(
   'node.c',
   'probing.c',
   'programs.c',
+  'reaching.c',
   'reporting.c',
   'run_alarms.c',
   'service_alarms.c',

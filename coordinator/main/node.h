@@ -81,6 +81,8 @@ struct noctuad {
     struct receiver_trouble troubles[RECEIVER_MAX];
     uint32_t trouble_count;
     struct heir_memory heir_memory;
+    /* By place in config.peers: CLOCK_BOOTTIME since when the link is down; 0: it is up. */
+    uint64_t link_lost_ms[NODE_MAX];
     uint64_t clocks_since_ms; /* CLOCK_BOOTTIME since when clocks differ; 0: they don't */
     bool tells_of_clocks;     /* it leads, and has heard everybody */
     bool tells_of_targets;    /* it leads, and has read them all */
@@ -233,6 +235,10 @@ void node_publish_soon(struct noctuad *node);
 /* node.c */
 /* A report out of turn, coalesced. */
 void node_report_soon(struct noctuad *node);
+
+/* reaching.c */
+void node_report_reach(struct noctuad *node, const struct replica_status *status,
+                       struct report *report);
 
 /* reporting.c */
 void node_build_report(struct noctuad *node);

@@ -85,6 +85,7 @@ void node_build_report(struct noctuad *node) {
     report->lease_services = asks ? node->lease_services : 0;
     report->service_count = state->spec.service_count;
     report->region_count = state->spec.region_count;
+    node_report_reach(node, &status, report);
     node_report_sets(node, report);
     node_report_programs(node, report);
     for (uint32_t s = 0; s < report->service_count; s++) {

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "core/command.h"
+#include "core/reach.h"
 #include "noctua.pb-c.h"
 
 #define NUMBER(name)                                                                               \
@@ -136,6 +137,11 @@ static const struct {
                NUMBER(RUN_STEP_SKIPPED),
                NUMBER(RUN_STEP_LAPSED),
                NUMBER(RUN_STEP_UNKNOWN),
+               NUMBER(ROUTE_ZONE),
+               NUMBER(ROUTE_LATCH),
+               NUMBER(ROUTE_CAPACITY),
+               NUMBER(ROUTE_PAGES),
+               NUMBER(ROUTE_MESSAGES),
                NUMBER(RUN_NONE),
                NUMBER(RUN_OPEN),
                NUMBER(RUN_ASKS),
@@ -184,6 +190,7 @@ static const struct {
     {&noctua__run_step_kind__descriptor, RUN_STEP_KIND_COUNT},
     {&noctua__run_failure__descriptor, RUN_FAILURE_COUNT},
     {&noctua__run_step_phase__descriptor, RUN_STEP_PHASE_COUNT},
+    {&noctua__route_kind__descriptor, ROUTE_KIND_COUNT},
     {&noctua__run_phase__descriptor, RUN_PHASE_COUNT},
     {&noctua__run_choice__descriptor, RUN_CHOICE_COUNT},
     {&noctua__schedule_kind__descriptor, SCHEDULE_KIND_COUNT},

@@ -59,6 +59,8 @@ static const struct bind_table *const all_tables[] = {
     &lease_grant_table,
     &lease_answer_table,
     &report_program_table,
+    &lost_link_table,
+    &report_route_table,
     &report_head_table,
     &report_opinion_table,
     &report_window_table,
@@ -259,6 +261,8 @@ static void every_byte_of_core_is_bound(void **state) {
     ASSERT_COVERS_LARGE(struct run, &run_table);
     ASSERT_COVERS_LARGE(struct state, &state_table);
     ASSERT_COVERS(struct report_program, &report_program_table);
+    ASSERT_COVERS(struct lost_link, &lost_link_table);
+    ASSERT_COVERS(struct report_route, &report_route_table);
     ASSERT_COVERS(struct report_opinion, &report_opinion_table);
     ASSERT_COVERS(struct report_window, &report_window_table);
     ASSERT_COVERS(struct mongo_optime, &mongo_optime_table);
