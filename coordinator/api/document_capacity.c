@@ -9,8 +9,8 @@
 #include "base/text.h"
 #include "core/capacity.h"
 
-static struct copies_facts read_copies(const struct api_facts *facts, uint32_t service,
-                                       uint32_t capacity, uint32_t region) {
+struct copies_facts document_read_copies(const struct api_facts *facts, uint32_t service,
+                                         uint32_t capacity, uint32_t region) {
     struct copies_facts copies = {.words = "only the leader reads it"};
     if (facts->copies != NULL && region < facts->state->spec.region_count) {
         (void)facts->copies(facts->trouble_context, service, capacity, region, &copies);
@@ -20,7 +20,7 @@ static struct copies_facts read_copies(const struct api_facts *facts, uint32_t s
 
 json_t *document_copies_now(const struct api_facts *facts, uint32_t service, uint32_t capacity,
                             uint32_t region) {
-    struct copies_facts copies = read_copies(facts, service, capacity, region);
+    struct copies_facts copies = document_read_copies(facts, service, capacity, region);
     return copies.known ? document_format("%" PRIu32, copies.asked) : document_text("?");
 }
 
@@ -34,7 +34,7 @@ json_t *document_copies_then(const struct api_facts *facts, uint32_t service, en
 
 static json_t *region_row(const struct api_facts *facts, uint32_t service, uint32_t capacity,
                           uint32_t region) {
-    struct copies_facts copies = read_copies(facts, service, capacity, region);
+    struct copies_facts copies = document_read_copies(facts, service, capacity, region);
     json_t *row = json_object();
     document_set(row, "region", document_region(facts->state, region));
     document_set(row, "active", document_bool(facts->state->services[service].active == region));
@@ -81,16 +81,21 @@ struct copies_line document_copies_line(const struct api_facts *facts, uint32_t 
     const struct state *state = facts->state;
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
     uint32_t wanted = capacity_wanted(state, service, capacity);
-    struct copies_facts copies = read_copies(facts, service, capacity, region);
-    struct copies_line line = {.enough = copies.known && copies.ready >= wanted};
+    struct copies_facts copies = document_read_copies(facts, service, capacity, region);
+    struct copies_line line = {.would_be_enough = copies.known};
     char within[DURATION_TEXT_SIZE];
     (void)snprintf(line.limit, sizeof line.limit, "%" PRIu32, wanted);
     if (!copies.known) {
         line.value = document_format("not known in %s: %s", document_region_name(state, region),
                                      copies.words);
-    } else if (line.enough) {
+    } else if (copies.ready >= wanted) {
         line.value = document_format("%" PRIu32 " ready in %s", copies.ready,
                                      document_region_name(state, region));
+    } else if (copies.words[0] != '\0') {
+        line.would_be_enough = false;
+        line.value = document_format("%s would serve with %" PRIu32 " of today's %" PRIu32 ": %s",
+                                     document_region_name(state, region), copies.ready, wanted,
+                                     copies.words);
     } else {
         line.value = document_format("%s would serve with %" PRIu32 " of today's %" PRIu32
                                      "; a move raises them, and waits %s for %" PRIu32,
@@ -126,7 +131,7 @@ bool document_short_of_capacity(const struct api_facts *facts, uint32_t service,
             capacity == NONE_INDEX) {
             continue;
         }
-        struct copies_facts copies = read_copies(facts, service, capacity, execution->to);
+        struct copies_facts copies = document_read_copies(facts, service, capacity, execution->to);
         uint32_t wanted = capacity_wanted(state, service, capacity);
         wanted = wanted < step->number ? wanted : step->number;
         bool unread = step_is_ended(step->phase) && !copies.known && copies.read_ms == 0;

@@ -4,6 +4,9 @@
 
 #include "document_parts.h"
 
+/* What the leader read last. */
+struct copies_facts document_read_copies(const struct api_facts *facts, uint32_t service,
+                                         uint32_t capacity, uint32_t region);
 /* "3", or "?" where the leader hasn't read it. */
 json_t *document_copies_now(const struct api_facts *facts, uint32_t service, uint32_t capacity,
                             uint32_t region);
@@ -18,7 +21,7 @@ json_t *document_capacities(const struct api_facts *facts, uint32_t service);
 struct copies_line {
     json_t *value;
     char limit[16];
-    bool enough;
+    bool would_be_enough; /* they are ready, or nothing is known to keep a move from raising them */
 };
 struct copies_line document_copies_line(const struct api_facts *facts, uint32_t service,
                                         uint32_t capacity, uint32_t region);

@@ -1,10 +1,10 @@
 /* `status`: one screen that says whether anything is wrong. */
 #include <string.h>
 
+#include "api/rehearsal.h"
 #include "base/text.h"
 #include "document_concerns.h"
 #include "document_mongo.h"
-#include "document_standing.h"
 
 static const struct override *find_override(const struct api_facts *facts, enum override_kind kind,
                                             uint32_t service, uint32_t region) {
@@ -123,12 +123,11 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
     if (window != NULL) {
         return window;
     }
-    struct standing standing;
-    document_stand(facts, service, to, &standing);
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if (gate != GATE_MODE && (standing.failing & GATE_BIT(gate)) != 0) {
-            return document_format("blocked: %s", gate_word((enum gate)gate));
-        }
+    struct rehearsal rehearsal;
+    rehearse(facts, service, NONE_INDEX, &rehearsal);
+    const char *obstacle = rehearsal_obstacle(&rehearsal);
+    if (obstacle != NULL) {
+        return document_format("blocked: %s", obstacle);
     }
     return document_format(spec->mode == MODE_AUTO ? "moves in ~%llus"
                                                    : "asks for approval in ~%llus",

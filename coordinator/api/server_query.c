@@ -150,22 +150,6 @@ static void answer_explain(struct api_request *request, const struct api_facts *
     answer_people(request, facts, stale, document_explain(facts, service, NULL));
 }
 
-/* Nothing that fails would hold an operator's move. */
-static bool only_automation_fails(const json_t *ready) {
-    size_t i;
-    json_t *row;
-    json_array_foreach(json_object_get(ready, "rows"), i, row) {
-        const char *result = json_string_value(json_object_get(row, "result"));
-        const char *what = json_string_value(json_object_get(row, "what"));
-        enum gate gate = what == NULL ? GATE_COUNT : gate_from_word(what);
-        bool fails = result != NULL && text_equal(result, "FAIL");
-        if (fails && (gate == GATE_COUNT || gate_is_manual(gate))) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static void answer_ready(struct api_request *request, const struct api_facts *facts, bool stale) {
     const Noctua__QueryRequest *query = request->message->query;
     const struct state *state = facts->state;
@@ -194,11 +178,8 @@ static void answer_ready(struct api_request *request, const struct api_facts *fa
                             .stale = stale};
     answer.exit_code = ready ? EXIT_CODE_DONE : EXIT_CODE_REFUSED;
     answer.error_code = ready ? "" : "NOT_READY";
-    (void)snprintf(
-        answer.message, sizeof answer.message, "%s could %sbe moved to %s now%s.",
-        state->services[service].name, ready ? "" : "not ", state->spec.regions[preview.to].name,
-        !ready && only_automation_fails(answer.document) ? " by itself; a person still can move it"
-                                                         : "");
+    const char *summary = json_string_value(json_object_get(answer.document, "summary"));
+    (void)TEXT_COPY(answer.message, summary == NULL ? "" : summary);
     api_request_answer(request, &answer);
 }
 

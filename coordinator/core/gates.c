@@ -50,7 +50,7 @@ bool policy_lacks_history(const struct state *state, const struct policy_input *
 static enum gate target_fails(const struct state *state, const struct policy_input *input,
                               uint32_t service, const struct mongo_view *view, uint32_t region) {
     struct votes votes;
-    votes_count(state, service, region, &votes);
+    votes_count_without(state, service, region, input->absent_nodes, &votes);
     enum opinion_value verdict = votes_verdict(&votes);
     if (verdict != OPINION_UP && verdict != OPINION_DEGRADED) {
         return GATE_TARGET_HEALTHY;
@@ -197,7 +197,7 @@ static void read_target(const struct state *state, const struct policy_input *in
         gates[GATE_TARGET_READY].result = GATE_NOT_APPLICABLE;
         return;
     }
-    votes_count(state, service, to, &votes);
+    votes_count_without(state, service, to, input->absent_nodes, &votes);
     enum opinion_value verdict = votes_verdict(&votes);
     uint32_t alive =
         votes.up + votes.degraded + (votes.own == OPINION_UP || votes.own == OPINION_DEGRADED);
@@ -226,7 +226,7 @@ static void read_verdict(const struct state *state, const struct policy_input *i
         gates[GATE_OBSERVERS] = reading(false, 0, 0);
         return;
     }
-    votes_count(state, service, active, &votes);
+    votes_count_without(state, service, active, input->absent_nodes, &votes);
     bool open = state->services[service].suspect.open;
     uint32_t down = open ? citations.votes : votes.down;
     gates[GATE_VERDICT] =

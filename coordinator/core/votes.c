@@ -7,14 +7,15 @@
 #include "plan_rules.h"
 
 /* What more than half of a region's configured nodes say; else unknown. */
-enum opinion_value votes_of_region(const struct state *state, uint32_t service, uint32_t region,
-                                   const char *node_region) {
+static enum opinion_value vote_without(const struct state *state, uint32_t service, uint32_t region,
+                                       const char *node_region, uint32_t absent_nodes) {
     uint32_t nodes = 0;
     uint32_t said[OPINION_VALUE_COUNT] = {0};
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (text_equal(state->nodes[n].region, node_region)) {
             nodes++;
-            said[state->services[service].opinions[region][n].value]++;
+            said[state->services[service].opinions[region][n].value] +=
+                (absent_nodes >> n & 1) == 0;
         }
     }
     for (unsigned value = OPINION_UP; value < OPINION_VALUE_COUNT; value++) {
@@ -25,6 +26,11 @@ enum opinion_value votes_of_region(const struct state *state, uint32_t service, 
     /* One node says up, the other degraded: more than half say that it serves. */
     bool alive = (said[OPINION_UP] + said[OPINION_DEGRADED]) * 2 > nodes;
     return alive ? OPINION_DEGRADED : OPINION_UNKNOWN;
+}
+
+enum opinion_value votes_of_region(const struct state *state, uint32_t service, uint32_t region,
+                                   const char *node_region) {
+    return vote_without(state, service, region, node_region, 0);
 }
 
 /* The first node of each region stands for it in a walk over regions. While nobody knows where a
@@ -43,6 +49,11 @@ bool votes_is_first_of_region(const struct state *state, uint32_t node) {
 }
 
 void votes_count(const struct state *state, uint32_t service, uint32_t region, struct votes *ret) {
+    votes_count_without(state, service, region, 0, ret);
+}
+
+void votes_count_without(const struct state *state, uint32_t service, uint32_t region,
+                         uint32_t absent_nodes, struct votes *ret) {
     memset(ret, 0, sizeof *ret);
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (!votes_is_first_of_region(state, n)) {
@@ -54,7 +65,7 @@ void votes_count(const struct state *state, uint32_t service, uint32_t region, s
             ret->unknown++;
             continue;
         }
-        enum opinion_value vote = votes_of_region(state, service, region, node_region);
+        enum opinion_value vote = vote_without(state, service, region, node_region, absent_nodes);
         if (text_equal(node_region, region_name(state, region))) {
             ret->own = vote;
             continue;

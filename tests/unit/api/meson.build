@@ -72,6 +72,7 @@ foreach name : [
   'metrics',
   'quorum',
   'ready',
+  'rehearsal',
   'sets',
   'status',
 ]

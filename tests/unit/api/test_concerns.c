@@ -156,7 +156,7 @@ static void test_foreign_change(void **state) {
     EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: is and should be: A 1, A 2",
                      "noctuactl repair nocturnal"},
                     {"not ready", "nocturnal",
-                     "a move would not go through now (zone Z1, certificates)",
+                     "a move would not go through now (zone Z1)",
                      "noctuactl ready nocturnal"});
     facts.trouble_context = "adopt";
     keep(document_status(&facts));
@@ -178,7 +178,7 @@ static void test_records_that_can_not_be_moved(void **state) {
     keep(document_status(&facts));
     EXPECT_CONCERNS({"CAN'T MOVE", "nocturnal", "zone Z1: no move to us-west-2", ""},
                     {"not ready", "nocturnal",
-                     "a move would not go through now (zone Z1, certificates)",
+                     "a move would not go through now (zone Z1)",
                      "noctuactl ready nocturnal"});
 }
 

@@ -90,6 +90,9 @@ struct policy_input {
     /* By service: the newest epoch that a fence at its targets names, as this leader has read them.
      * 0: none was read. */
     uint64_t fence_epochs[SERVICE_MAX];
+    /* Bits of places. Only a rehearsal has any: the gates count the committed opinions of these
+     * nodes as expired. */
+    uint32_t absent_nodes;
 };
 
 #define POLICY_COMMAND_MAX 32
@@ -114,6 +117,9 @@ struct votes {
 };
 
 void votes_count(const struct state *state, uint32_t service, uint32_t region, struct votes *ret);
+/* The same, were the opinions of some nodes (bits of places) expired. */
+void votes_count_without(const struct state *state, uint32_t service, uint32_t region,
+                         uint32_t absent_nodes, struct votes *ret);
 /* Down as needed for SUSPECT; up or degraded by a majority, the own vote included; else unknown. */
 enum opinion_value votes_verdict(const struct votes *votes);
 /* The vote of one node region about (service, region). */

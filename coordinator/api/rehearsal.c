@@ -1,0 +1,194 @@
+#include "api/rehearsal.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "core/clocks.h"
+#include "document_mongo.h"
+#include "document_parts.h"
+
+static bool has(uint32_t nodes, uint32_t node) {
+    return (nodes >> node & 1) != 0;
+}
+
+static uint32_t count(uint32_t bits) {
+    return (uint32_t)__builtin_popcount(bits);
+}
+
+/* Only the leader gets reports. Another node knows from the log who has fallen silent. */
+static bool is_heard(const struct api_facts *facts, uint32_t node) {
+    const struct node *committed = &facts->state->nodes[node];
+    return facts->policy != NULL ? document_node_is_seen(facts, node)
+                                 : committed->boot != 0 && !committed->expired;
+}
+
+static uint32_t find_survivors(const struct api_facts *facts, uint32_t lost) {
+    const struct state *state = facts->state;
+    uint32_t survivors = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (is_heard(facts, n) && !facts->links[n].joining &&
+            !text_equal(state->nodes[n].region, document_region_name(state, lost))) {
+            survivors |= UINT32_C(1) << n;
+        }
+    }
+    return survivors;
+}
+
+/* The survivors whose votes and reports would reach this one. */
+static uint32_t heard_by(const struct api_facts *facts, uint32_t survivors, uint32_t leader) {
+    (void)facts;
+    (void)leader;
+    return survivors;
+}
+
+/* What `leader` (NONE_INDEX: nobody) would know: its own clock, and the reports and votes of the
+ * nodes that it hears. A node that doesn't lead has one report, its own, and keeps it. */
+static void input_of(const struct api_facts *facts, uint32_t leader, uint32_t heard,
+                     struct policy_input *ret) {
+    const struct state *state = facts->state;
+    struct policy_input own;
+    *ret = *document_policy(facts, &own);
+    ret->absent_nodes = ~heard;
+    if (facts->policy == NULL) {
+        return;
+    }
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        ret->reports[n] = has(heard, n) ? ret->reports[n] : NULL;
+    }
+    uint64_t id = leader == NONE_INDEX ? 0 : state->nodes[leader].id;
+    if (id != 0 && id != ret->self_id) {
+        ret->wall_ms = ret->reports[leader]->wall_ms + (ret->now_ms - ret->received_ms[leader]);
+    }
+    ret->self_id = id;
+}
+
+/* The replica set as the survivors reach it, once it has had its time to elect. */
+static void view_without_region(const struct api_facts *facts, const struct policy_input *input,
+                                uint32_t service, uint32_t lost, struct mongo_view *ret) {
+    policy_view_set(facts->state, input, service, ret);
+    if (!facts->state->spec.services[service].mongo.used) {
+        return;
+    }
+    if (ret->primary == NONE_INDEX) {
+        /* The lag that counts is today's, whichever node measures it. */
+        struct mongo_view today;
+        document_view_set(facts, service, &today);
+        ret->head = today.head;
+        ret->head_age_ms = today.head_age_ms;
+    }
+    for (uint32_t i = 0; i < ret->facts.member_count; i++) {
+        struct mongo_member *member = &ret->facts.members[i];
+        if (member->region == lost) {
+            member->answers = false;
+            member->writable = false;
+            member->state = MONGO_UNKNOWN;
+            ret->primary = ret->primary == i ? NONE_INDEX : ret->primary;
+        }
+    }
+    if (ret->primary == NONE_INDEX) {
+        ret->facts.primary_age_ms = 2 * ret->facts.election_timeout_ms;
+    }
+}
+
+static uint32_t gates_failing_by_layout(const struct mongo_facts *set, uint32_t lost) {
+    if (document_set_depends_on(set, lost)) {
+        return GATE_BIT(GATE_MONGO_MAJORITY) | GATE_BIT(GATE_MONGO_DATA);
+    }
+    return document_set_stalls_without(set, lost) ? GATE_BIT(GATE_MONGO_DATA) : 0;
+}
+
+static void overrule(struct rehearsal *rehearsal, enum gate gate, enum gate_result result) {
+    rehearsal->gates[gate].result = result;
+    rehearsal->failing &= ~GATE_BIT(gate);
+}
+
+/* Committed time stands still while nothing happens; the first suspicion would move it on. */
+static void let_time_pass(const struct api_facts *facts, uint32_t service,
+                          struct rehearsal *rehearsal) {
+    const struct state *state = facts->state;
+    struct clocks clocks = {.wall_ms = facts->wall_ms};
+    if (facts->policy != NULL) {
+        clocks_read(state, facts->policy, &clocks);
+    }
+    uint64_t now_ms = clocks.wall_ms > state->time_ms ? clocks.wall_ms : state->time_ms;
+    rehearsal->cooldown_end_ms = policy_cooldown_end_ms(state, service);
+    rehearsal->flapping_end_ms = policy_flapping_end_ms(state, service);
+    if (rehearsal->cooldown_end_ms <= now_ms) {
+        overrule(rehearsal, GATE_COOLDOWN, GATE_PASS);
+    }
+    if (rehearsal->flapping_end_ms <= now_ms) {
+        overrule(rehearsal, GATE_FLAPPING, GATE_PASS);
+    }
+}
+
+/* Fills in what depends on who leads (NONE_INDEX: nobody survives). */
+static void rehearse_under(const struct api_facts *facts, uint32_t service, uint32_t to,
+                           uint32_t leader, struct rehearsal *ret) {
+    const struct state *state = facts->state;
+    struct policy_input input;
+    enum gate why_not[REGION_MAX];
+    ret->heard = leader == NONE_INDEX ? 0 : heard_by(facts, ret->survivors, leader);
+    input_of(facts, leader, ret->heard, &input);
+    view_without_region(facts, &input, service, ret->lost, &ret->mongo);
+    ret->to = to != NONE_INDEX ? to : policy_choose_target(state, &input, service, why_not);
+    ret->failing =
+        policy_read_gates(state, &input, service, ret->to, true, 0, &ret->mongo, ret->gates);
+    overrule(ret, GATE_VERDICT, GATE_NOT_APPLICABLE);
+    overrule(ret, GATE_CONFIRMED, GATE_NOT_APPLICABLE);
+    if (facts->policy == NULL || ret->leaders == 0) {
+        overrule(ret, GATE_CLOCK, GATE_NOT_APPLICABLE); /* no majority of clocks to compare */
+    }
+    let_time_pass(facts, service, ret);
+    ret->by_layout = ret->failing & gates_failing_by_layout(&ret->mongo.facts, ret->lost);
+    if (policy_plan(state, service, EXECUTION_FAILOVER, ret->to, 0, &ret->mongo, &ret->plan) !=
+        CORE_OK) {
+        ret->plan.count = 0;
+    }
+}
+
+static uint32_t obstacles(const struct rehearsal *rehearsal) {
+    return rehearsal->failing & ~GATE_BIT(GATE_MODE);
+}
+
+/* Leadership goes to a node that hears more and has a right clock (api/heir.h), so the survivor
+ * with the fewest obstacles stands for all. */
+static void rehearse_under_best(const struct api_facts *facts, uint32_t service, uint32_t to,
+                                uint32_t candidates, struct rehearsal *ret) {
+    uint32_t best = NONE_INDEX;
+    uint32_t fewest = UINT32_MAX;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        if (!has(candidates, n)) {
+            continue;
+        }
+        rehearse_under(facts, service, to, n, ret);
+        if (obstacles(ret) == 0) {
+            return;
+        }
+        if (count(obstacles(ret)) < fewest) {
+            fewest = count(obstacles(ret));
+            best = n;
+        }
+    }
+    rehearse_under(facts, service, to, best, ret);
+}
+
+void rehearse(const struct api_facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret) {
+    memset(ret, 0, sizeof *ret);
+    ret->lost = facts->state->services[service].active;
+    ret->survivors = find_survivors(facts, ret->lost);
+    ret->quorum = document_quorum(facts, NONE_INDEX).need;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        if (has(ret->survivors, n) && count(heard_by(facts, ret->survivors, n)) >= ret->quorum) {
+            ret->leaders |= UINT32_C(1) << n;
+        }
+    }
+    rehearse_under_best(facts, service, to, ret->leaders != 0 ? ret->leaders : ret->survivors, ret);
+}
+
+const char *rehearsal_obstacle(const struct rehearsal *rehearsal) {
+    if (rehearsal->leaders == 0) {
+        return "quorum";
+    }
+    uint32_t gates = obstacles(rehearsal);
+    return gates == 0 ? NULL : gate_word((enum gate)__builtin_ctz(gates));
+}
