@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/reach.h"
 #include "base/text.h"
 #include "document_ready.h"
 
@@ -53,6 +54,21 @@ static void append_silent_voters(const struct rehearsal *rehearsal, struct buffe
         const struct mongo_member *member = &set->members[i];
         if (member->votes && !member->answers && member->region != rehearsal->lost) {
             buffer_append_format(line, "; no survivor gets an answer from %s", member->host);
+        }
+    }
+}
+
+/* Appends "; n2 and n3 don't reach each other" for each such pair of survivors. */
+static void append_cut_links(const struct ready *ready, struct buffer *line) {
+    const struct state *state = ready->facts->state;
+    uint32_t survivors = ready->rehearsal->survivors;
+    for (uint32_t a = 0; a < state->node_count; a++) {
+        for (uint32_t b = a + 1; b < state->node_count; b++) {
+            if ((survivors >> a & survivors >> b & 1) != 0 &&
+                reach_link_is_cut(ready->facts, a, b)) {
+                buffer_append_format(line, "; %s and %s don't reach each other",
+                                     state->nodes[a].name, state->nodes[b].name);
+            }
         }
     }
 }
@@ -132,10 +148,13 @@ static void add_quorum(struct ready *ready) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     char limit[32];
     (void)snprintf(limit, sizeof limit, "%" PRIu32 " nodes", rehearsal->quorum);
-    ready_add(ready, "quorum",
-              document_format("%d without %s", __builtin_popcount(rehearsal->heard),
-                              document_region_name(ready->facts->state, rehearsal->lost)),
-              limit, ready_pass_if(rehearsal->leaders != 0));
+    struct buffer line;
+    buffer_init(&line, 0);
+    buffer_append_format(&line, "%d without %s", __builtin_popcount(rehearsal->heard),
+                         document_region_name(ready->facts->state, rehearsal->lost));
+    append_cut_links(ready, &line);
+    ready_add(ready, "quorum", document_line(&line), limit, ready_pass_if(rehearsal->leaders != 0));
+    buffer_finish(&line);
 }
 
 /* How many more services the region takes; UINT32_MAX: any number. */

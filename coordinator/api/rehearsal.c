@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/reach.h"
 #include "base/text.h"
 #include "core/clocks.h"
 #include "document_mongo.h"
@@ -36,9 +37,13 @@ static uint32_t find_survivors(const struct api_facts *facts, uint32_t lost) {
 
 /* The survivors whose votes and reports would reach this one. */
 static uint32_t heard_by(const struct api_facts *facts, uint32_t survivors, uint32_t leader) {
-    (void)facts;
-    (void)leader;
-    return survivors;
+    uint32_t heard = survivors;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        if (n != leader && has(survivors, n) && reach_link_is_cut(facts, leader, n)) {
+            heard &= ~(UINT32_C(1) << n);
+        }
+    }
+    return heard;
 }
 
 /* What `leader` (NONE_INDEX: nobody) would know: its own clock, and the reports and votes of the
@@ -139,6 +144,8 @@ static void rehearse_under(const struct api_facts *facts, uint32_t service, uint
         overrule(ret, GATE_CLOCK, GATE_NOT_APPLICABLE); /* no majority of clocks to compare */
     }
     let_time_pass(facts, service, ret);
+    ret->lacks_reach = leader != NONE_INDEX && ret->to != NONE_INDEX &&
+                       has(reach_unable_nodes(facts, service, ret->to), leader);
     ret->by_layout = ret->failing & gates_failing_by_layout(&ret->mongo.facts, ret->lost);
     if (policy_plan(state, service, EXECUTION_FAILOVER, ret->to, 0, &ret->mongo, &ret->plan) !=
         CORE_OK) {
@@ -146,11 +153,15 @@ static void rehearse_under(const struct api_facts *facts, uint32_t service, uint
     }
 }
 
-static uint32_t obstacles(const struct rehearsal *rehearsal) {
+static uint32_t closed_gates(const struct rehearsal *rehearsal) {
     return rehearsal->failing & ~GATE_BIT(GATE_MODE);
 }
 
-/* Leadership goes to a node that hears more and has a right clock (api/heir.h), so the survivor
+static uint32_t count_obstacles(const struct rehearsal *rehearsal) {
+    return count(closed_gates(rehearsal)) + rehearsal->lacks_reach;
+}
+
+/* Leadership goes to a node that reaches more and has a right clock (api/heir.h), so the survivor
  * with the fewest obstacles stands for all. */
 static void rehearse_under_best(const struct api_facts *facts, uint32_t service, uint32_t to,
                                 uint32_t candidates, struct rehearsal *ret) {
@@ -161,11 +172,12 @@ static void rehearse_under_best(const struct api_facts *facts, uint32_t service,
             continue;
         }
         rehearse_under(facts, service, to, n, ret);
-        if (obstacles(ret) == 0) {
+        uint32_t obstacles = count_obstacles(ret);
+        if (obstacles == 0) {
             return;
         }
-        if (count(obstacles(ret)) < fewest) {
-            fewest = count(obstacles(ret));
+        if (obstacles < fewest) {
+            fewest = obstacles;
             best = n;
         }
     }
@@ -189,6 +201,9 @@ const char *rehearsal_obstacle(const struct rehearsal *rehearsal) {
     if (rehearsal->leaders == 0) {
         return "quorum";
     }
-    uint32_t gates = obstacles(rehearsal);
-    return gates == 0 ? NULL : gate_word((enum gate)__builtin_ctz(gates));
+    uint32_t gates = closed_gates(rehearsal);
+    if (gates != 0) {
+        return gate_word((enum gate)__builtin_ctz(gates));
+    }
+    return rehearsal->lacks_reach ? "reach" : NULL;
 }

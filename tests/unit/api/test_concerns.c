@@ -155,8 +155,7 @@ static void test_foreign_change(void **state) {
     keep(document_status(&facts));
     EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: is and should be: A 1, A 2",
                      "noctuactl repair nocturnal"},
-                    {"not ready", "nocturnal",
-                     "a move would not go through now (zone Z1)",
+                    {"not ready", "nocturnal", "a move would not go through now (zone Z1)",
                      "noctuactl ready nocturnal"});
     facts.trouble_context = "adopt";
     keep(document_status(&facts));
@@ -177,8 +176,7 @@ static void test_records_that_can_not_be_moved(void **state) {
     facts.target = immovable;
     keep(document_status(&facts));
     EXPECT_CONCERNS({"CAN'T MOVE", "nocturnal", "zone Z1: no move to us-west-2", ""},
-                    {"not ready", "nocturnal",
-                     "a move would not go through now (zone Z1)",
+                    {"not ready", "nocturnal", "a move would not go through now (zone Z1)",
                      "noctuactl ready nocturnal"});
 }
 

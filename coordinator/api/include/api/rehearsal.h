@@ -19,8 +19,9 @@ struct rehearsal {
     uint32_t quorum;    /* how many voters elect a leader */
 
     /* The rest is as the survivor sees it that is best placed to lead. */
-    uint32_t heard; /* the survivors that it has links to, itself included */
-    uint32_t to;    /* NONE_INDEX: no target is fit */
+    uint32_t heard;   /* the survivors that it has links to, itself included */
+    uint32_t to;      /* NONE_INDEX: no target is fit */
+    bool lacks_reach; /* it could decide the move, and not carry it out (api/reach.h) */
     /* `verdict` and `confirmed` don't apply: the region's death is the premise. */
     struct gate_reading gates[GATE_COUNT];
     uint32_t failing; /* bits of gates */
@@ -35,8 +36,8 @@ struct rehearsal {
 /* The service must be adopted. `to` NONE_INDEX: the target that the survivors would choose. */
 void rehearse(const struct api_facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret);
 
-/* The first thing that would stop the move, in one word: "quorum", or a gate other than `mode`.
- * NULL: nothing would. */
+/* The first thing that would stop the move, in one word: "quorum", a gate other than `mode`, or
+ * "reach". NULL: nothing would. */
 const char *rehearsal_obstacle(const struct rehearsal *rehearsal);
 
 #endif
