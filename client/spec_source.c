@@ -204,15 +204,6 @@ static bool has_lines(const struct part *part) {
            part->services->line > part->services->key->line;
 }
 
-/* Also one that is null, which yaml_find leaves out: it stands in the text. */
-static const struct yaml_node *find_services(const struct yaml_node *root) {
-    const struct yaml_node *node = root->first;
-    while (node != NULL && !text_equal(node->key->text, "services")) {
-        node = node->next;
-    }
-    return node;
-}
-
 static int read_part(const char *name, struct part *part) {
     struct spec_findings *findings = calloc(1, sizeof *findings);
     buffer_init(&part->text, SPEC_TEXT_MAX);
@@ -230,7 +221,7 @@ static int read_part(const char *name, struct part *part) {
             buffer_finish(&words);
             status = EXIT_USAGE;
         } else if (part->tree.root != NULL && part->tree.root->kind == YAML_MAPPING) {
-            part->services = find_services(part->tree.root);
+            part->services = yaml_find_entry(part->tree.root, "services");
             part->is_main = yaml_find(part->tree.root, "regions") != NULL;
         }
     }

@@ -18,7 +18,7 @@ static const struct value_row spec_rows[] = {
     {"regions", VALUE_OTHER, .required = true,
      .doc = "every region by name, also regions that only have a node", .table = &spec_region_keys,
      .by_name = true},
-    {"services", VALUE_OTHER, .required = true,
+    {"services", VALUE_OTHER, .required = true, .may_be_null = true,
      .doc = "every service by name; a service moves as a whole", .table = &spec_service_keys,
      .by_name = true},
     {"notify", VALUE_OTHER, .doc = "who is told of moves, by name", .table = &notify_receiver_keys,

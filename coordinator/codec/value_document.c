@@ -124,7 +124,8 @@ static void append_inner(const struct value_row *row, struct buffer *out) {
     if (row->table == NULL) {
         buffer_append_text(out, row->schema != NULL ? row->schema : "true");
     } else if (row->by_name) {
-        buffer_append_text(out, "{\"type\": \"object\", \"additionalProperties\": ");
+        buffer_append_format(out, "{\"type\": %s, \"additionalProperties\": ",
+                             row->may_be_null ? "[\"object\", \"null\"]" : "\"object\"");
         append_mapping(row, out);
         buffer_append_text(out, "}");
     } else {

@@ -177,6 +177,10 @@ static bool read_group(const struct value_table *table, const char *prefix,
     return fine;
 }
 
+static bool is_given(const struct value_row *row, const struct yaml_node *mapping) {
+    return (row->may_be_null ? yaml_find_entry : yaml_find)(mapping, row->key) != NULL;
+}
+
 bool value_table_read(const struct value_table *table, const struct yaml_node *mapping,
                       const struct yaml_node *place, void *into, struct spec_findings *findings) {
     value_table_set_defaults(table, into);
@@ -187,7 +191,7 @@ bool value_table_read(const struct value_table *table, const struct yaml_node *m
     for (uint32_t i = 0; i < table->count; i++) {
         const struct value_row *row = &table->rows[i];
         /* Only keys of the mapping itself are required, not those of groups in it. */
-        if (row->required && (empty || yaml_find(mapping, row->key) == NULL)) {
+        if (row->required && (empty || !is_given(row, mapping))) {
             find_error_at_key(findings, place, "%s needs '%s': %s", table->what, row->key,
                               row->doc);
         }

@@ -103,7 +103,7 @@ static bool waits_for_key(const struct builder *b) {
            b->key[b->depth - 1] == NULL;
 }
 
-static struct yaml_node *find_entry(const struct yaml_node *mapping, const char *key) {
+struct yaml_node *yaml_find_entry(const struct yaml_node *mapping, const char *key) {
     for (struct yaml_node *node = mapping->first; node != NULL; node = node->next) {
         if (node->key != NULL && text_equal(node->key->text, key)) {
             return node;
@@ -119,7 +119,7 @@ static void take_key(struct builder *b, struct yaml_node *key) {
         b->failed = true;
         return;
     }
-    const struct yaml_node *first = find_entry(b->stack[top], key->text);
+    const struct yaml_node *first = yaml_find_entry(b->stack[top], key->text);
     b->key[top] = key;
     b->duplicate[top] = first != NULL;
     if (first != NULL) {
@@ -315,7 +315,7 @@ void yaml_tree_finish(struct yaml_tree *tree) {
 }
 
 struct yaml_node *yaml_find(const struct yaml_node *mapping, const char *key) {
-    struct yaml_node *node = find_entry(mapping, key);
+    struct yaml_node *node = yaml_find_entry(mapping, key);
     return node == NULL || yaml_says_null(node) ? NULL : node;
 }
 

@@ -182,6 +182,7 @@ def test_schema_takes_what_the_group_takes(tmp_path):
     assert ctl("spec", "validate", path).returncode == 0, ctl("spec", "validate", path).stderr
     errors = [e.message for e in validator().iter_errors(yaml.safe_load(SPEC))]
     assert errors == []
+    assert validator().is_valid({**yaml.safe_load(SPEC), "services": None})
 
 
 @pytest.mark.parametrize("old, new", [

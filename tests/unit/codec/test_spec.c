@@ -127,6 +127,22 @@ static void null_is_as_if_left_out(void **state) {
     assert_memory_equal(spec, &short_one, sizeof *spec);
 }
 
+static void a_spec_may_have_no_services_yet(void **state) {
+    static const char *const forms[] = {"services:", "services: {}", "services: null",
+                                        "services: ~"};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(forms); i++) {
+        char text[128];
+        (void)snprintf(text, sizeof text, "version: 1\nregions: {a: , b: , c: }\n%s\n", forms[i]);
+        memset(spec, 0, sizeof *spec);
+        assert_int_equal(parse(text), ERROR_OK);
+        assert_int_equal(spec->service_count, 0);
+    }
+    /* Leaving the key out may be an oversight, which would remove every service. */
+    assert_int_equal(parse("version: 1\nregions: {a: , b: , c: }\n"), ERROR_INVALID);
+    assert_int_equal(parse("version: 1\nregions: null\nservices: null\n"), ERROR_INVALID);
+}
+
 static void every_form_is_read(void **state) {
     (void)state;
     enum error_code code =
@@ -476,6 +492,7 @@ int main(void) {
         cmocka_unit_test(a_good_spec_is_read),
         cmocka_unit_test(a_short_spec_gets_the_defaults),
         cmocka_unit_test(null_is_as_if_left_out),
+        cmocka_unit_test(a_spec_may_have_no_services_yet),
         cmocka_unit_test(every_form_is_read),
         cmocka_unit_test(wildcards_are_names),
         cmocka_unit_test(a_name_has_addresses_of_both_types),

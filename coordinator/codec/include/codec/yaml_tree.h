@@ -42,6 +42,8 @@ void yaml_tree_finish(struct yaml_tree *tree);
 /* The value of a key. NULL: it isn't there, or is `null` in so many letters, as tools write what is
  * left out. */
 struct yaml_node *yaml_find(const struct yaml_node *mapping, const char *key);
+/* The same, but a key whose value is `null` is found, too. */
+struct yaml_node *yaml_find_entry(const struct yaml_node *mapping, const char *key);
 
 /* A scalar that says "nothing": empty, ~ or null, unquoted. */
 bool yaml_is_null(const struct yaml_node *node);
