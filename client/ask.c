@@ -46,16 +46,16 @@ static void show(const struct options *options, const Noctua__Reply *reply, view
     json_error_t problem;
     json_t *document =
         reply->document[0] == '\0' ? NULL : json_loads(reply->document, JSON_DECODE_ANY, &problem);
-    if (document != NULL && options->output == OUTPUT_JSON) {
-        render_json(document, stdout);
-    } else if (document != NULL && options->output == OUTPUT_YAML) {
-        render_yaml(document, stdout);
-    } else if (document != NULL && view != NULL) {
-        view(document, stdout);
+    if (document == NULL && reply->exit_code == 0 && options->output != OUTPUT_TABLE) {
+        document = json_pack("{ss}", "message", reply->message);
+    }
+    if (document != NULL && !options->hides_document) {
+        (void)json_object_update_missing(document, options->more_keys);
+        output_document(options, document, view);
     }
     json_decref(document);
     if (reply->message[0] != '\0') {
-        FILE *to = reply->exit_code != 0 || options->output != OUTPUT_TABLE ? stderr : stdout;
+        FILE *to = reply->exit_code != 0 ? stderr : output_for_words(options);
         (void)fflush(stdout);
         (void)fprintf(to, "%s%s\n", reply->exit_code != 0 ? "noctuactl: " : "",
                       text_make_line(reply->message));
@@ -315,15 +315,17 @@ static int wait_for_move(const struct options *options, struct connection *conne
                             : complain(&error);
 }
 
-bool ask_to_type(const char *word, const char *purpose) {
+bool ask_to_type(const struct options *options, const char *word, const char *purpose) {
     char line[NAME_MAX + 2];
-    (void)printf("Type '%s' to %s: ", word, purpose);
+    FILE *out = output_for_words(options);
     (void)fflush(stdout);
+    (void)fprintf(out, "Type '%s' to %s: ", word, purpose);
+    (void)fflush(out);
     bool typed = fgets(line, sizeof line, stdin) != NULL;
     if (typed) {
         line[strcspn(line, "\n")] = '\0';
     } else {
-        (void)putchar('\n');
+        (void)fputc('\n', out);
     }
     if (!typed || !text_equal(line, word)) {
         (void)fflush(stdout);
@@ -362,7 +364,8 @@ static int show_plan(const struct options *options, struct connection *connectio
     json_t *document = json_loads(reply->document, JSON_DECODE_ANY, &problem);
     (void)TEXT_COPY(ret->hash, field_text(document, "plan"));
     ret->epoch = field_u64(json_object_get(document, "epoch"), "new");
-    bool quiet = status == 0 && options->yes && options->output != OUTPUT_TABLE;
+    bool quiet =
+        status == 0 && options->yes && !options->dry_run && options->output != OUTPUT_TABLE;
     if (!quiet) {
         bool explains = json_object_get(document, "headline") != NULL;
         show(options, reply, explains ? view_explain : view_plan);
@@ -411,7 +414,7 @@ int ask_move(const struct options *options, Noctua__MoveRequest__Kind kind, cons
     request.move = &move;
     status = show_plan(options, connection, &request, &plan);
     if (status == EXIT_DONE && !options->dry_run) {
-        status = options->yes || ask_to_type(service, "go")
+        status = options->yes || ask_to_type(options, service, "go")
                      ? go(options, connection, &request, &plan)
                      : EXIT_CANCELLED;
     }

@@ -30,7 +30,7 @@ static int show_status(const struct options *options) {
 
 /* Repeats until it is interrupted, or until the time of --wait is over. */
 static int watch_status(const struct options *options) {
-    bool terminal = isatty(STDOUT_FILENO) != 0;
+    bool terminal = options->output == OUTPUT_TABLE && isatty(STDOUT_FILENO) != 0;
     uint64_t begun_ms = clock_boottime_ms(&clock_system);
     for (;;) {
         (void)fputs(terminal ? SCREEN_HOME : "", stdout);
@@ -78,14 +78,19 @@ static bool lacks_certificate(const struct options *options) {
     return length > 0 && length < (int)sizeof path && access(path, F_OK) != 0 && errno == ENOENT;
 }
 
+static void show_own_version(const struct options *options) {
+    view_version(NULL, output_for_words(options));
+    output_result(options, json_pack("{ss}", "client_version", NOCTUA_VERSION));
+}
+
 static int run_version(const struct options *options) {
     if (options->endpoints[0] == '\0' || lacks_certificate(options)) {
-        view_version(NULL, stdout);
+        show_own_version(options);
         return EXIT_DONE;
     }
     int status = ask_query(options, "version", NULL, true, view_version);
     if (status == EXIT_UNREACHABLE) {
-        view_version(NULL, stdout);
+        show_own_version(options);
     }
     return status;
 }

@@ -54,6 +54,10 @@ struct options {
 
     const char *arguments[ARGUMENT_MAX];
     uint32_t argument_count;
+
+    /* For a command of several requests, which prints one document: */
+    bool hides_document; /* this request isn't the last */
+    json_t *more_keys;   /* from earlier requests, for the last one's document; may be NULL */
 };
 
 #define OPTION_TO (1u << 0)
@@ -105,6 +109,14 @@ bool arguments_prepare(int *argc, char **argv);
 bool help_print(const char *words);
 int run_help(const struct options *options);
 
+/* output.c: the stream for sentences, questions and progress. */
+FILE *output_for_words(const struct options *options);
+/* As -o says; a table by `view`, which may be NULL. */
+void output_document(const struct options *options, const json_t *document,
+                     void (*view)(const json_t *document, FILE *out));
+/* Of a command that tells people its result in words. Takes the document. */
+void output_result(const struct options *options, json_t *document);
+
 /* ask.c: a command is one request and its answer; returns the exit code. */
 int ask_query(const struct options *options, const char *what, const char *service, bool stale,
               void (*view)(const json_t *document, FILE *out));
@@ -136,7 +148,7 @@ int ask_move(const struct options *options, Noctua__MoveRequest__Kind kind, cons
 int ask_watch(const struct options *options);
 /* "Type 'nocturnal' to go: ". False: something else was typed, or nothing; said that nothing was
  * done. */
-bool ask_to_type(const char *word, const char *purpose);
+bool ask_to_type(const struct options *options, const char *word, const char *purpose);
 /* Opens the connection, or says why not; NULL then, with *ret_exit. */
 struct connection *ask_connect(const struct options *options, int *ret_exit);
 int complain(const struct error *error);
@@ -176,9 +188,10 @@ int run_notify(const struct options *options);
 
 /* spec_diff.c */
 int run_spec_diff(const struct options *options);
-/* Shows it; DONE (none), DIFFERENCES, or what was wrong with a text. */
-int spec_show_difference(const struct options *options, const char *old_name,
-                         const struct buffer *from, const char *new_name, const struct buffer *to);
+/* DONE (none), DIFFERENCES, or what was wrong with a text. *ret_document is the caller's. */
+int spec_compare(const char *old_name, const struct buffer *from, const char *new_name,
+                 const struct buffer *to, json_t **ret_document);
+void spec_view_differences(const json_t *document, FILE *out);
 
 /* reference.c */
 int run_completion(const struct options *options);

@@ -143,10 +143,7 @@ static bool set_maintenance(struct run *run, int *ret_exit) {
 
 static void show(const struct run *run, view_function view) {
     json_t *document = evacuation_document(&run->evacuation);
-    enum output output = run->options->output;
-    (output == OUTPUT_JSON   ? render_json
-     : output == OUTPUT_YAML ? render_yaml
-                             : view)(document, stdout);
+    output_document(run->options, document, view);
     (void)fflush(stdout);
     json_decref(document);
 }
@@ -253,9 +250,10 @@ static int confirm(const struct run *run) {
                        evacuation->count);
     }
     if (!options->yes) {
-        (void)printf("Once %s serves nothing, it goes into maintenance.\n", evacuation->region);
+        (void)fprintf(output_for_words(options),
+                      "Once %s serves nothing, it goes into maintenance.\n", evacuation->region);
     }
-    return options->yes || ask_to_type(evacuation->region, purpose) ? -1 : EXIT_CANCELLED;
+    return options->yes || ask_to_type(options, evacuation->region, purpose) ? -1 : EXIT_CANCELLED;
 }
 
 /* Begins as many moves as may be open at once; *ret_any: at least one. */
@@ -309,7 +307,7 @@ static int follow(struct run *run) {
 
 static int conclude(const struct run *run) {
     const struct evacuation *evacuation = &run->evacuation;
-    FILE *to = run->options->output == OUTPUT_TABLE ? stdout : stderr;
+    FILE *to = output_for_words(run->options);
     if (evacuation_count(evacuation, EVACUEE_SKIPPED) > 0) {
         (void)fprintf(stderr, "noctuactl: %s", stands + 1);
         return EXIT_STOPPED;

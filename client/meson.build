@@ -33,6 +33,7 @@ client_commands = static_library(
   'nodes_commands.c',
   'notify_commands.c',
   'option_table.c',
+  'output.c',
   'parse.c',
   'pki_commands.c',
   'reference.c',

@@ -115,8 +115,8 @@ static void complain_of_node(const json_t *document, const char *name) {
     (void)fprintf(stderr, "noctuactl: %s\n", guess_sentence("node", name, names, count, words));
 }
 
-/* Warns when the node is its region's only one; with `asks`, asks for a yes. Doesn't ask about a
- * removal that the group refuses anyway. */
+/* Warns when the node is its region's only one; with `asks`, asks for a yes if automatic
+ * failover would end. Doesn't ask about a removal that the group refuses anyway. */
 static int remove_node(const struct options *options, const char *name, bool asks) {
     json_t *document = NULL;
     int status = ask_document(options, "nodes", &document);
@@ -128,13 +128,15 @@ static int remove_node(const struct options *options, const char *name, bool ask
     }
     if (loss.region[0] != '\0' && !node.leads && loss.nodes_left >= VOTERS_LEAST) {
         bool enough = loss.regions_left >= REGIONS_NEEDED;
-        (void)printf("%s is the only node in %s. Without it the group has nodes in %" PRIu32
-                     " regions%s\n",
-                     name, loss.region, loss.regions_left,
-                     enough ? "; no node checks from that region any more."
-                            : ", and automatic failover needs nodes in 3: nothing would move by "
-                              "itself.");
-        if (asks && !ask_to_type("yes", "remove it")) {
+        (void)fprintf(output_for_words(options),
+                      "%s is the only node in %s. Without it the group has nodes in %" PRIu32
+                      " regions%s\n",
+                      name, loss.region, loss.regions_left,
+                      enough ? "; no node checks from that region any more."
+                             : ", and automatic failover needs nodes in 3: nothing would move by "
+                               "itself.");
+        bool ends_automation = loss.regions_left + 1 == REGIONS_NEEDED;
+        if (asks && ends_automation && !ask_to_type(options, "yes", "remove it")) {
             return EXIT_CANCELLED;
         }
     }
@@ -165,7 +167,8 @@ static int add_and_wait(const struct options *options, const char *name) {
                           name);
             return EXIT_STILL_RUNNING;
         }
-        (void)printf("%s joins: %" PRIu64 " entries behind\n", name, node.behind);
+        (void)fprintf(output_for_words(options), "%s joins: %" PRIu64 " entries behind\n", name,
+                      node.behind);
         (void)fflush(stdout);
         (void)sleep(LOOK_EVERY_S);
     }
@@ -205,13 +208,15 @@ int run_nodes_replace(const struct options *options) {
     if (status != EXIT_DONE) {
         return status;
     }
-    status = add_and_wait(options, new);
+    struct options earlier = *options;
+    earlier.hides_document = true;
+    status = add_and_wait(&earlier, new);
     if (status == EXIT_DONE) {
-        (void)printf("%s has its vote\n", new);
+        (void)fprintf(output_for_words(options), "%s has its vote\n", new);
         status = look(options, old, &node);
     }
     if (status == EXIT_DONE && node.leads) {
-        status = hand_over(options, new);
+        status = hand_over(&earlier, new);
     }
     return status == EXIT_DONE ? remove_node(options, old, false) : status;
 }

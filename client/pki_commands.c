@@ -23,8 +23,11 @@ int run_pki_init(const struct options *options) {
     if (pki_init(&pki, options->days == 0 ? DAYS_CA : options->days, &error) != ERROR_OK) {
         return complain(&error);
     }
-    (void)printf("%s/ca.pem  the group's certificate authority for %s; keep %s/ca.key offline\n",
-                 pki.directory, pki.cluster, pki.directory);
+    (void)fprintf(output_for_words(options),
+                  "%s/ca.pem  the group's certificate authority for %s; keep %s/ca.key offline\n",
+                  pki.directory, pki.cluster, pki.directory);
+    output_result(options,
+                  json_pack("{ss+ss}", "file", pki.directory, "/ca.pem", "cluster", pki.cluster));
     return EXIT_DONE;
 }
 
@@ -50,19 +53,26 @@ int run_pki_issue(const struct options *options) {
     if (code != ERROR_OK) {
         return complain(&error);
     }
-    (void)printf("%s/%s.pem  serial %s, %u days\n", out, kind, serial, days);
+    (void)fprintf(output_for_words(options), "%s/%s.pem  serial %s, %u days\n", out, kind, serial,
+                  days);
+    output_result(options, json_pack("{ss+++sssI}", "file", out, "/", kind, ".pem", "serial",
+                                     serial, "days", (json_int_t)days));
     return EXIT_DONE;
 }
 
 /* Where the new list is, and what makes it work. */
-static void tell_of_list(const struct pki *pki, const struct pki_list *list) {
+static void tell_of_list(const struct options *options, const struct pki *pki,
+                         const struct pki_list *list) {
     char end[CLOCK_TEXT_SIZE];
     clock_format_utc((uint64_t)list->end_s * 1000, end);
-    (void)printf("%s/crl.pem  %u revoked, valid until %s\n"
-                 "Copy it to the tls directory of every node, then run there: systemctl reload "
-                 "noctuad\n"
-                 "Copy it to every user's directory that has a crl.pem as well.\n",
-                 pki->directory, list->revoked, end);
+    (void)fprintf(output_for_words(options),
+                  "%s/crl.pem  %u revoked, valid until %s\n"
+                  "Copy it to the tls directory of every node, then run there: systemctl reload "
+                  "noctuad\n"
+                  "Copy it to every user's directory that has a crl.pem as well.\n",
+                  pki->directory, list->revoked, end);
+    output_result(options, json_pack("{ss+sIss}", "file", pki->directory, "/crl.pem", "revoked",
+                                     (json_int_t)list->revoked, "until_at", end));
 }
 
 int run_pki_revoke(const struct options *options) {
@@ -72,7 +82,7 @@ int run_pki_revoke(const struct options *options) {
     if (pki_revoke(&pki, options->arguments[0], &list, &error) != ERROR_OK) {
         return complain(&error);
     }
-    tell_of_list(&pki, &list);
+    tell_of_list(options, &pki, &list);
     return EXIT_DONE;
 }
 
@@ -83,6 +93,6 @@ int run_pki_crl(const struct options *options) {
     if (pki_crl(&pki, options->days, &list, &error) != ERROR_OK) {
         return complain(&error);
     }
-    tell_of_list(&pki, &list);
+    tell_of_list(options, &pki, &list);
     return EXIT_DONE;
 }

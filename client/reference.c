@@ -266,6 +266,11 @@ static void print_markdown(void) {
                          option->doc == NULL ? "same as the option above" : option->doc);
         }
     }
+    (void)printf("\nWith `-o json`, standard output is JSON alone; sentences and questions go to "
+                 "standard error. A command prints one document. A move that asks prints its plan "
+                 "first, and a move with `--wait` adds a line for each event, as `watch` does. "
+                 "`status -w` prints a document at each refresh. `help`, `completion` and "
+                 "`reference` always print their text.\n");
     (void)printf("\nExit status: %s\n", client_exit_statuses);
     print_gates();
 }

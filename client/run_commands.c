@@ -95,10 +95,10 @@ static int show_runbook(const struct options *options, struct connection *connec
     json_t *runbook = json_loads(reply->document, JSON_DECODE_ANY, &problem);
     if (status != EXIT_DONE) {
         (void)fprintf(stderr, "noctuactl: %s\n", text_make_line(reply->message));
-    } else if (options->dry_run && options->output != OUTPUT_TABLE) {
-        (options->output == OUTPUT_JSON ? render_json : render_yaml)(runbook, stdout);
-    } else if (options->dry_run || !options->yes) {
-        view_run(runbook, stdout);
+    } else if (options->dry_run) {
+        output_document(options, runbook, view_run);
+    } else if (!options->yes) {
+        view_run(runbook, output_for_words(options));
     }
     status = ask_whether_allowed(options, runbook, status);
     request->run->spec_index = field_u64(runbook, "spec_index");
@@ -124,7 +124,7 @@ int run_run(const struct options *options) {
     status = show_runbook(options, connection, &request);
     if (status == EXIT_DONE && !options->dry_run) {
         uint64_t number = 0;
-        status = options->yes || ask_to_type(run.runbook, "start it")
+        status = options->yes || ask_to_type(options, run.runbook, "start it")
                      ? ask_command(options, connection, &request, NULL, &number)
                      : EXIT_CANCELLED;
         if (status == EXIT_DONE && options->wait) {

@@ -29,7 +29,8 @@ int run_spec_validate(const struct options *options) {
     struct spec_source source;
     int status = spec_source_read(options->arguments[0], &source);
     if (status == EXIT_DONE && check(options->arguments[0], &source)) {
-        (void)printf("%s is good\n", options->arguments[0]);
+        (void)fprintf(output_for_words(options), "%s is good\n", options->arguments[0]);
+        output_result(options, json_pack("{sb}", "valid", true));
     } else if (status == EXIT_DONE) {
         status = EXIT_USAGE;
     }
@@ -132,12 +133,8 @@ int spec_read(const char *path, struct buffer *ret) {
 int run_spec_history(const struct options *options) {
     int status = EXIT_INTERNAL;
     json_t *document = fetch(options, 0, true, &status);
-    if (document != NULL && options->output == OUTPUT_JSON) {
-        render_json(document, stdout);
-    } else if (document != NULL && options->output == OUTPUT_YAML) {
-        render_yaml(document, stdout);
-    } else if (document != NULL) {
-        view_revisions(document, stdout);
+    if (document != NULL) {
+        output_document(options, document, view_revisions);
     }
     json_decref(document);
     return status;
@@ -161,21 +158,22 @@ static int choose_revision(const struct options *options, uint64_t *ret_newest, 
     return status;
 }
 
-/* Says what it would change, and asks. */
+/* Says what it would change, and asks. *ret_differences is the caller's. */
 static bool may_go(const struct options *options, const struct buffer *from,
-                   const struct buffer *to, uint64_t revision) {
+                   const struct buffer *to, uint64_t revision, json_t **ret_differences) {
     char name[48];
     char purpose[64];
     (void)snprintf(name, sizeof name, "revision %" PRIu64, revision);
-    int differs = spec_show_difference(options, "the group's spec", from, name, to);
+    int differs = spec_compare("the group's spec", from, name, to, ret_differences);
     if (differs != EXIT_DIFFERENCES && differs != EXIT_DONE) {
         return false;
     }
+    spec_view_differences(*ret_differences, output_for_words(options));
     if (options->yes || options->dry_run) {
         return true;
     }
     (void)snprintf(purpose, sizeof purpose, "go back to %s", name);
-    return ask_to_type("yes", purpose);
+    return ask_to_type(options, "yes", purpose);
 }
 
 /* Applies the old text again, with all checks: only the spec goes back. */
@@ -193,13 +191,14 @@ int run_spec_rollback(const struct options *options) {
     status = status == EXIT_DONE ? spec_fetch(&asked, &from) : status;
     asked.revision = revision;
     status = status == EXIT_DONE ? spec_fetch(&asked, &to) : status;
-    if (status == EXIT_DONE && !may_go(options, &from, &to, revision)) {
+    if (status == EXIT_DONE && !may_go(options, &from, &to, revision, &asked.more_keys)) {
         status = EXIT_CANCELLED;
     } else if (status == EXIT_DONE) {
         (void)snprintf(reason, sizeof reason, "back to revision %" PRIu64, revision);
-        status = apply(options, &to, reason, options->reason == NULL ? reason : options->reason,
-                       &newest);
+        status =
+            apply(&asked, &to, reason, options->reason == NULL ? reason : options->reason, &newest);
     }
+    json_decref(asked.more_keys);
     buffer_finish(&from);
     buffer_finish(&to);
     return status;

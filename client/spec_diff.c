@@ -190,22 +190,24 @@ static json_t *compare(const struct lines *from, const struct lines *to) {
     return differences;
 }
 
-static void show(const json_t *differences) {
+void spec_view_differences(const json_t *document, FILE *out) {
+    const json_t *differences = json_object_get(document, "differences");
     for (size_t i = 0; i < json_array_size(differences); i++) {
         const json_t *row = json_array_get(differences, i);
         const char *path = field_text(row, "path");
         if (field_is_null(row, "from")) {
-            (void)printf("+ %s: %s\n", path, field_text(row, "to"));
+            (void)fprintf(out, "+ %s: %s\n", path, field_text(row, "to"));
         } else if (field_is_null(row, "to")) {
-            (void)printf("- %s: %s\n", path, field_text(row, "from"));
+            (void)fprintf(out, "- %s: %s\n", path, field_text(row, "from"));
         } else {
-            (void)printf("~ %s: %s -> %s\n", path, field_text(row, "from"), field_text(row, "to"));
+            (void)fprintf(out, "~ %s: %s -> %s\n", path, field_text(row, "from"),
+                          field_text(row, "to"));
         }
     }
 }
 
-int spec_show_difference(const struct options *options, const char *old_name,
-                         const struct buffer *from, const char *new_name, const struct buffer *to) {
+int spec_compare(const char *old_name, const struct buffer *from, const char *new_name,
+                 const struct buffer *to, json_t **ret_document) {
     struct lines old = {NULL, 0, 0, false};
     struct lines new = {NULL, 0, 0, false};
     int status = lines_read(old_name, from, &old);
@@ -213,17 +215,7 @@ int spec_show_difference(const struct options *options, const char *old_name,
     if (status == EXIT_DONE) {
         json_t *differences = compare(&old, &new);
         status = json_array_size(differences) > 0 ? EXIT_DIFFERENCES : EXIT_DONE;
-        json_t *document = json_object();
-        (void)json_object_set(document, "differences", differences);
-        if (options->output == OUTPUT_JSON) {
-            render_json(document, stdout);
-        } else if (options->output == OUTPUT_YAML) {
-            render_yaml(document, stdout);
-        } else {
-            show(differences);
-        }
-        json_decref(document);
-        json_decref(differences);
+        *ret_document = json_pack("{so}", "differences", differences);
     }
     lines_finish(&old);
     lines_finish(&new);
@@ -233,6 +225,7 @@ int spec_show_difference(const struct options *options, const char *old_name,
 int run_spec_diff(const struct options *options) {
     struct buffer from;
     struct buffer to;
+    json_t *document = NULL;
     buffer_init(&from, SPEC_TEXT_MAX);
     buffer_init(&to, SPEC_TEXT_MAX);
     int status = spec_read(options->arguments[0], &to);
@@ -241,10 +234,13 @@ int run_spec_diff(const struct options *options) {
                                           : spec_fetch(options, &from);
     }
     if (status == EXIT_DONE) {
-        status = spec_show_difference(
-            options, options->against != NULL ? options->against : "the group's spec", &from,
-            options->arguments[0], &to);
+        status = spec_compare(options->against != NULL ? options->against : "the group's spec",
+                              &from, options->arguments[0], &to, &document);
     }
+    if (document != NULL) {
+        output_document(options, document, spec_view_differences);
+    }
+    json_decref(document);
     buffer_finish(&from);
     buffer_finish(&to);
     return status;
