@@ -5,6 +5,9 @@
 #include "base/text.h"
 #include "codec/mongo_uri.h"
 
+/* Until then nodes may not have applied a spec, or made the first probe of its checks. */
+#define SPEC_IS_NEW_MS 10000
+
 /* Codes of probe/result.h that mean: the check gives no result until somebody acts. */
 static const struct reason {
     const char *code, *words; /* behind the name of the file, if it is about one */
@@ -44,7 +47,8 @@ static const struct report_opinion *opinion_of(const struct api_facts *facts, ui
     return usable ? &report->opinions[service][region] : NULL;
 }
 
-json_t *document_worst_check(const struct api_facts *facts, uint32_t service, uint32_t region) {
+const struct report_opinion *document_worst_opinion(const struct api_facts *facts, uint32_t service,
+                                                    uint32_t region) {
     const struct report_opinion *worst = NULL;
     const struct report_opinion *unmade = NULL;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -57,15 +61,46 @@ json_t *document_worst_check(const struct api_facts *facts, uint32_t service, ui
         }
         unmade = reason_of(opinion->worst_code) != NULL ? opinion : unmade;
     }
-    worst = worst != NULL ? worst : unmade;
+    return worst != NULL ? worst : unmade;
+}
+
+json_t *document_worst_check(const struct api_facts *facts, uint32_t service, uint32_t region) {
+    const struct report_opinion *worst = document_worst_opinion(facts, service, region);
     if (worst == NULL) {
         return json_null();
     }
+    /* "status 403" */
+    size_t length = strcspn(worst->worst_code, " ");
+    uint64_t http_status = UINT64_MAX;
+    if (worst->worst_code[length] == ' ') {
+        (void)text_to_u64(worst->worst_code + length + 1, 0, 999, &http_status);
+    }
     json_t *check = json_object();
     document_set(check, "check", document_text(worst->worst_check));
-    document_set(check, "code", document_text(worst->worst_code));
+    document_set(check, "code", document_format("%.*s", (int)length, worst->worst_code));
+    document_set(check, "http_status", document_known(http_status));
     document_set(check, "failing_ms", document_number(worst->failing_ms));
     return check;
+}
+
+bool document_node_is_probing(const struct api_facts *facts, uint32_t node, uint32_t service,
+                              uint32_t region) {
+    const struct spec_revision *revision = state_find_revision(facts->state, 0);
+    if (!document_node_is_seen(facts, node)) {
+        return false;
+    }
+    if (revision != NULL && facts->wall_ms < revision->wall_ms + SPEC_IS_NEW_MS) {
+        return true;
+    }
+    const struct report_opinion *opinion = opinion_of(facts, node, service, region);
+    if (opinion == NULL) {
+        return false;
+    }
+    /* A check that has no state yet, and whose last result counted. */
+    bool counts = opinion->failing_ms > 0 || text_equal(opinion->worst_code, "ok");
+    const struct report *report = document_report(facts, node);
+    bool is_cut_off = report->control_total > 0 && report->control_reachable == 0;
+    return opinion->value != OPINION_UNKNOWN || (counts && !is_cut_off);
 }
 
 /* The file's name in the spec; "": the reason isn't about a file. */

@@ -14,4 +14,12 @@ json_t *document_worst_check(const struct api_facts *facts, uint32_t service, ui
 void document_append_unmade(const struct api_facts *facts, uint32_t service, bool with_set,
                             json_t *sentences);
 
+/* The opinion behind document_worst_check; NULL: no check fails. */
+const struct report_opinion *document_worst_opinion(const struct api_facts *facts, uint32_t service,
+                                                    uint32_t region);
+
+/* Whether the node has an opinion of the region, or is making the probes that lead to one. */
+bool document_node_is_probing(const struct api_facts *facts, uint32_t node, uint32_t service,
+                              uint32_t region);
+
 #endif

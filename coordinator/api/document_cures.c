@@ -7,6 +7,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/pending.h"
 #include "document_checks.h"
 #include "document_memory.h"
 #include "document_parts.h"
@@ -192,7 +193,8 @@ bool document_waiting(const struct api_facts *facts, uint32_t service, char *tex
     const char *trouble = facts->trouble == NULL
                               ? ""
                               : facts->trouble(facts->trouble_context, s->name, waiting->step);
-    bool sent = step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING;
+    bool sent = (step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING) &&
+                step_zone(state, service, waiting->step) != NULL;
     uint64_t limit_ms = sent && trouble[0] == '\0' ? SYNC_LATE_MS : LATE_MS;
     if (waiting->for_ms < limit_ms + (facts->leads ? 0 : OTHERS_LATER_MS)) {
         return false;

@@ -1,10 +1,12 @@
 /* `status`: one screen that says whether anything is wrong. */
+#include <limits.h>
 #include <string.h>
 
 #include "api/rehearsal.h"
 #include "base/text.h"
-#include "document_concerns.h"
 #include "document_mongo.h"
+#include "document_summary.h"
+#include "outage.h"
 
 static const struct override *find_override(const struct api_facts *facts, enum override_kind kind,
                                             uint32_t service, uint32_t region) {
@@ -51,6 +53,10 @@ const char *document_service_state(const struct api_facts *facts, uint32_t servi
     }
     if (s->suspect.open) {
         return suspect_state(facts, service);
+    }
+    struct outage outage;
+    if (outage_judge(facts, service, &outage)) {
+        return "looks-down";
     }
     if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
         return "maintenance";
@@ -234,21 +240,9 @@ static json_t *regions_of(const struct state *state) {
     return rows;
 }
 
-/* How many regions with nodes can still be lost: the least over all adopted services. */
 static json_t *spare_observers(const struct api_facts *facts) {
-    const struct state *state = facts->state;
-    struct policy_input nothing;
-    const struct policy_input *policy = document_policy(facts, &nothing);
-    bool any = false;
-    int least = 0;
-    for (uint32_t i = 0; i < state->spec.service_count; i++) {
-        if (service_is_managed(&state->services[i])) {
-            int spare = votes_spare_observers(state, policy, i);
-            least = any && least < spare ? least : spare;
-            any = true;
-        }
-    }
-    return any ? json_integer(least) : json_null();
+    int least = outage_least_spare_observers(facts, false);
+    return least == INT_MAX ? json_null() : json_integer(least);
 }
 
 static const char *automation_word(const struct api_facts *facts) {
@@ -304,6 +298,6 @@ json_t *document_status(const struct api_facts *facts) {
     }
     document_set(status, "services", services);
     document_set(status, "regions", regions_of(state));
-    document_set(status, "concerns", document_all_concerns(facts));
+    document_summarize(facts, status);
     return status;
 }

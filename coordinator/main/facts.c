@@ -58,6 +58,7 @@ void node_target_facts(const struct inspection *found, struct target_facts *ret)
         .read_ms = found->read_ms,
         .words = found->words,
         .is_newer = found->is_newer,
+        .is_fenced = found->result == INSPECTION_ELSEWHERE,
         .of_old_side = found->of_old_side,
         .write_concern = found->write_concern,
         .remedy = found->result == INSPECTION_UNREADABLE ? "" : found->remedy,
@@ -147,6 +148,10 @@ void node_facts(struct noctuad *node, struct api_facts *ret) {
             }
         }
     }
+    ret->page_after.no_quorum_ms = node->config.alarm.no_quorum_ms;
+    ret->page_after.not_ready_ms = node->config.alarm.not_ready_ms;
+    ret->page_after.pause_forgotten_ms = node->config.alarm.pause_forgotten_ms;
+    ret->page_after.primary_elsewhere_ms = node->config.alarm.primary_elsewhere_ms;
     ret->leases = node->held;
     node_primaries(node, ret->primaries);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {

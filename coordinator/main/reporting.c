@@ -43,6 +43,10 @@ static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region
     (void)TEXT_COPY(ret->worst_check, opinion.worst_check);
     (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s",
                    opinion.worst_check[0] == '\0' ? "" : probe_result_text(opinion.worst_code));
+    if (opinion.worst_code == PROBE_STATUS) { /* a firewall's 403 is not the service's 503 */
+        (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s %u",
+                       probe_result_text(PROBE_STATUS), opinion.worst_http_status);
+    }
 }
 
 void node_build_report(struct noctuad *node) {

@@ -1,6 +1,6 @@
-/* A move is over in seconds. When its records can't be written (a control plane that is dead, or
- * takes no more requests, a role that was taken away), users stay with the region that was left:
- * how long that lasts is measured here, and told by api/document_cures.c. */
+/* A move is over in seconds. When a step makes no progress (a dead control plane, a role that was
+ * taken away, a replica set that takes no write), users stay with the region that was left. This
+ * file measures for how long; api/concerns_moves.c judges it. */
 #include "core/pending.h"
 #include "node.h"
 
@@ -10,10 +10,20 @@ static bool waits(const struct execution *execution, uint32_t i) {
            (step->phase != STEP_WAITING || step_can_start(execution, i));
 }
 
+/* Leases and capacity take the time that the spec gives them, and a member that comes back may have
+ * to copy all data first. */
+static bool should_be_quick(const struct state *state, uint32_t s, uint32_t i) {
+    const struct execution *execution = &state->services[s].execution;
+    enum step_kind kind = execution->steps[i].kind;
+    bool takes_time = step_is(kind, CLASS_WAIT) || step_kinds[kind].stage == STAGE_CAPACITY ||
+                      kind == STEP_READMIT;
+    return !takes_time && !execution_is_preparing(execution);
+}
+
 static uint32_t find_waiting(const struct state *state, uint32_t s) {
     const struct execution *execution = &state->services[s].execution;
     for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
-        if (waits(execution, i) && step_zone(state, s, i) != NULL) {
+        if (waits(execution, i) && should_be_quick(state, s, i)) {
             return i;
         }
     }

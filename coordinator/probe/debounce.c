@@ -29,6 +29,7 @@ static void count_fail(struct probe_debounce *debounce, const struct probe_resul
     }
     debounce->start_indexes[debounce->fail_run % PROBE_RUN_MAX] = result->start_index;
     debounce->last_fail_code = result->code;
+    debounce->last_fail_http_status = result->http_status;
     debounce->fail_count++;
     debounce->fail_run++;
     debounce->ok_run = 0;
@@ -162,6 +163,7 @@ static void name_worst(struct probe_opinion *opinion, const struct probe_opinion
     (void)snprintf(opinion->worst_check, sizeof opinion->worst_check, "%s", check->name);
     opinion->worst_code = check->debounce->state == PROBE_DOWN ? check->debounce->last_fail_code
                                                                : check->debounce->last.code;
+    opinion->worst_http_status = check->debounce->last_fail_http_status;
     opinion->failing_since_ms = check->debounce->failing_since_ms;
 }
 

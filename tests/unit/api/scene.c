@@ -20,6 +20,10 @@ void scene_facts(struct group *group, uint32_t node, struct api_facts *ret) {
     ret->caught_up = true;
     ret->was_caught_up = true;
     ret->quorum_contact_ms = group->now_ms - 20;
+    ret->page_after.no_quorum_ms = 60000;
+    ret->page_after.not_ready_ms = 900000;
+    ret->page_after.pause_forgotten_ms = 14400000;
+    ret->page_after.primary_elsewhere_ms = 60000;
     for (uint32_t n = 0; n < state->node_count; n++) {
         ret->links[n].up = true;
         ret->links[n].match_index = ret->leads ? state->applied_index : 0;

@@ -201,6 +201,12 @@ static const char *trouble(const void *context, const char *service, uint32_t st
     return context;
 }
 
+#define MOVING                                                                                     \
+    {                                                                                              \
+        "moving", "nocturnal", "us-east-1 -> us-west-2, epoch 2, by alice",                        \
+            "noctuactl watch nocturnal"                                                            \
+    }
+
 /* The region serves, and nobody can write its records: told after 30 s, with the target's words. */
 static void test_a_step_that_waits(void **state) {
     (void)state;
@@ -211,12 +217,13 @@ static void test_a_step_that_waits(void **state) {
     facts.trouble_context = "AccessDenied";
     facts.waiting[0] = (struct waiting_facts){.step = 1, .for_ms = 29999};
     keep(document_status(&facts));
-    assert_int_equal(json_array_size(at("concerns")), 0);
+    EXPECT_CONCERNS(MOVING);
     facts.waiting[0].for_ms = 30000;
     keep(document_status(&facts));
     EXPECT_CONCERNS({"STEP WAITS", "nocturnal",
                      "epoch 2: step dns waits: AccessDenied. The step goes on once that is fixed",
-                     "noctuactl status nocturnal"});
+                     "noctuactl status nocturnal"},
+                    MOVING);
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.waiting[0] = (struct waiting_facts){.step = 1, .for_ms = 30000};

@@ -445,6 +445,7 @@ void group_report(struct group *group, uint32_t living, const enum opinion_value
         if (group->mongo != NULL) {
             report->mongo[0] = *group->mongo;
         }
+        report->certificate_days = 365;
         group->input.reports[n] = report;
         group->input.received_ms[n] = group->now_ms;
     }

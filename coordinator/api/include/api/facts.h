@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/alarm.h"
 #include "codec/config.h"
 #include "core/policy.h"
 #include "core/state.h"
@@ -66,6 +67,7 @@ struct target_facts {
     uint64_t read_ms;  /* CLOCK_BOOTTIME */
     const char *words; /* what is wrong; "" when nothing is */
     bool is_newer; /* the fence is of an epoch that the group doesn't know: the records are right */
+    bool is_fenced;   /* of records that point elsewhere: their fence is right */
     bool of_old_side; /* a replica set's config is from before the last forced one */
     enum mongo_concern write_concern; /* of a replica set */
     const char *remedy;               /* the word of noctuactl that puts it right; NULL, "": none */
@@ -147,7 +149,14 @@ struct api_facts {
         bool holds;
     } alarms[ALARM_FACTS_MAX];
     uint32_t alarm_count;
-    bool alarms_told;                            /* every receiver knows everything */
+    bool alarms_told; /* every receiver knows everything */
+    /* How long these conditions last before they page, by this node's configuration. */
+    struct {
+        uint32_t no_quorum_ms, not_ready_ms, pause_forgotten_ms, primary_elsewhere_ms;
+    } page_after;
+    /* Whether the alarm's incident about a service ("": the group) is open. NULL: not known. */
+    bool (*is_paged)(const void *context, enum alarm alarm, const char *service);
+    const void *paged_context;
     const struct lease_facts *leases;            /* SERVICE_MAX of them, in no order; NULL: none */
     struct primary_facts primaries[SERVICE_MAX]; /* by place */
     struct waiting_facts waiting[SERVICE_MAX];   /* by place */

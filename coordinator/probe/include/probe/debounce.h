@@ -47,6 +47,7 @@ struct probe_debounce {
     struct probe_result last;                  /* with its code as counted; see has_result */
     bool has_result;
     enum probe_result_code last_fail_code; /* OK: none yet */
+    uint32_t last_fail_http_status;        /* 0: none was received */
     /* The failures since the check was last well (neither down nor in a run of them): the state
      * before the first, and the code that they share. OK: none, or they differ. */
     enum probe_state state_before;
@@ -82,6 +83,7 @@ struct probe_opinion {
     uint64_t first_start_index, last_start_index; /* 0 without evidence */
     char worst_check[NAME_SIZE];                  /* "" with UP */
     enum probe_result_code worst_code;            /* how it failed last; else its last result */
+    uint32_t worst_http_status;                   /* with PROBE_STATUS */
     uint64_t failing_since_ms;                    /* CLOCK_BOOTTIME; 0: it has no run of failures */
     uint64_t changed_at_ms;                       /* CLOCK_BOOTTIME of the last change of value */
 };

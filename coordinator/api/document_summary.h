@@ -1,0 +1,13 @@
+/* The concerns as documents show them. */
+#ifndef API_DOCUMENT_SUMMARY_H
+#define API_DOCUMENT_SUMMARY_H
+
+#include "document_parts.h"
+
+/* Sets `summary`, `level` and `concerns` of `status`. */
+void document_summarize(const struct api_facts *facts, json_t *status);
+
+/* Sets `summary` and `level` of a document about one service, and returns its concerns as lines. */
+json_t *document_summarize_service(const struct api_facts *facts, uint32_t service, json_t *object);
+
+#endif
