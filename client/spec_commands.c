@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/text.h"
 #include "codec/spec_yaml.h"
 #include "commands.h"
 #include "spec_source.h"
@@ -88,9 +89,13 @@ static json_t *fetch(const struct options *options, uint64_t revision, bool hist
     if (reply != NULL) {
         json_error_t problem;
         document = json_loads(reply->document, JSON_DECODE_ANY, &problem);
-        if (document == NULL) {
+        if (document == NULL || reply->message[0] != '\0') {
             (void)fprintf(stderr, "noctuactl: %s\n",
-                          reply->message[0] == '\0' ? "there is no spec yet" : reply->message);
+                          reply->message[0] == '\0' ? "there is no spec yet"
+                                                    : text_make_line(reply->message));
+        }
+        if (document == NULL && *ret_exit == EXIT_DONE) { /* from a node of version 0.3 */
+            *ret_exit = reply->stale ? EXIT_UNREACHABLE : EXIT_REFUSED;
         }
         noctua__reply__free_unpacked(reply, NULL);
     }
@@ -115,9 +120,8 @@ int spec_fetch(const struct options *options, struct buffer *ret) {
     if (document != NULL) {
         buffer_append_text(ret, field_lines(document, "text"));
         json_decref(document);
-        return status;
     }
-    return status == EXIT_DONE ? EXIT_REFUSED : status;
+    return status;
 }
 
 int spec_read(const char *path, struct buffer *ret) {

@@ -191,11 +191,9 @@ static void append_head(struct http_connection *connection, const struct http_sc
     const struct view *view = scene->view;
     if (view != NULL) {
         buffer_append_format(head, "Noctua-Applied-Index: %" PRIu64 "\r\n", view->applied_index);
-        if (view->quorum_contact_ms != 0) {
-            uint64_t age_ms = scene->now_ms > view->quorum_contact_ms
-                                  ? scene->now_ms - view->quorum_contact_ms
-                                  : 0;
-            buffer_append_format(head, "Noctua-Age-Ms: %" PRIu64 "\r\n", age_ms);
+        if (view->age_ms != UINT64_MAX) {
+            uint64_t since_ms = scene->now_ms > view->built_ms ? scene->now_ms - view->built_ms : 0;
+            buffer_append_format(head, "Noctua-Age-Ms: %" PRIu64 "\r\n", view->age_ms + since_ms);
         }
     }
     buffer_append_format(head, "Connection: %s\r\n\r\n",

@@ -44,6 +44,7 @@ api_dep = declare_dependency(
     'preview.c',
     'reach.c',
     'rehearsal.c',
+    'routes.c',
     'server.c',
     'server_command.c',
     'server_declared.c',

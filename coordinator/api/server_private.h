@@ -20,6 +20,7 @@
 #include "server_outcome.h"
 
 #define ANSWER_MESSAGE_SIZE 768
+#define ANSWER_AGE_SIZE 192
 
 struct api_server {
     uv_loop_t *loop;
@@ -79,6 +80,9 @@ struct api_request {
     struct api_request *next_passed;
     uint64_t passed_to, passed_number; /* the leader it was passed on to; 0: it wasn't */
     enum error_code pass_error;        /* why it couldn't be */
+    /* Of an answer from this node's own state: how old that is, in words (else ""). */
+    char age[ANSWER_AGE_SIZE];
+    bool lacks_quorum;
 };
 
 /* One Reply. */

@@ -84,26 +84,28 @@ static void answer_document(struct api_request *request, const struct api_facts 
     api_request_answer(request, &answer);
 }
 
-static void say_age(const struct api_facts *facts, json_t *document, struct answer *answer) {
+static void note_age(struct api_request *request, const struct api_facts *facts) {
     char age[DURATION_TEXT_SIZE] = "";
     uint64_t age_ms = facts_age_ms(facts);
-    bool lacks_quorum = document_lacks_quorum(facts);
+    bool is_known = age_ms != UINT64_MAX;
+    request->lacks_quorum = document_lacks_quorum(facts);
+    (void)document_duration(age_ms, age);
+    (void)snprintf(request->age, sizeof request->age, "%s: this is what %s %s %s%s",
+                   request->lacks_quorum ? "no quorum" : "no leader answered", facts->node,
+                   facts->is_from_disk ? "has on its disk from" : "knew",
+                   is_known ? age : "before it started", is_known ? " ago" : "");
+}
+
+static void say_age(const struct api_request *request, const struct api_facts *facts,
+                    struct answer *answer) {
+    json_t *document = answer->document;
     bool says_itself = json_object_get(document, "concerns") != NULL &&
                        json_object_get(document, "services") != NULL;
     document_set(document, "stale", document_bool(true));
-    document_set(document, "age_ms", document_known(age_ms));
-    if (lacks_quorum) {
-        answer->exit_code = EXIT_CODE_UNREACHABLE;
-        answer->error_code = "NO_QUORUM";
+    document_set(document, "age_ms", document_known(facts_age_ms(facts)));
+    if (!says_itself || facts->is_from_disk) {
+        (void)TEXT_COPY(answer->message, request->age);
     }
-    if (says_itself) {
-        return;
-    }
-    (void)document_duration(age_ms, age);
-    (void)snprintf(answer->message, sizeof answer->message, "%s: this is what %s knew %s%s",
-                   lacks_quorum ? "no quorum" : "no leader answered", facts->node,
-                   age_ms == UINT64_MAX ? "when it began" : age,
-                   age_ms == UINT64_MAX ? "" : " ago");
 }
 
 /* For people: an answer that the leader didn't give says how old it is, and one without a quorum
@@ -113,7 +115,11 @@ static void answer_people(struct api_request *request, const struct api_facts *f
     struct answer answer = {
         .document = document, .index = facts->state->applied_index, .stale = stale};
     if (stale) {
-        say_age(facts, document, &answer);
+        say_age(request, facts, &answer);
+    }
+    if (request->lacks_quorum) {
+        answer.exit_code = EXIT_CODE_UNREACHABLE;
+        answer.error_code = "NO_QUORUM";
     }
     api_request_answer(request, &answer);
 }
@@ -244,23 +250,39 @@ static void answer_query(struct api_request *request, const struct api_facts *fa
                      what);
 }
 
+/* An old spec is a success: without a quorum, saving the spec is the first step of a recovery. */
 static void answer_spec(struct api_request *request, const struct api_facts *facts, bool stale) {
     const Noctua__SpecGetRequest *wanted = request->message->spec_get;
     const struct spec_revision *revision = state_find_revision(facts->state, wanted->index);
-    if (wanted->history) {
-        answer_document(request, facts, stale, document_revisions(facts));
-    } else if (revision == NULL && wanted->index != 0) {
+    struct answer answer = {.index = facts->state->applied_index, .stale = stale};
+    if (!wanted->history && revision == NULL && wanted->index != 0) {
         api_request_fail(request, EXIT_CODE_USAGE, "NO_REVISION",
                          "there is no revision %" PRIu64 " (the last %d are kept). See %s",
                          wanted->index, SPEC_REVISION_MAX, ADVICE(spec_history));
-    } else {
-        answer_document(request, facts, stale, revision == NULL ? NULL : document_spec(revision));
+        return;
     }
+    if (!wanted->history && revision == NULL) {
+        api_request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION", "there is no spec yet");
+        return;
+    }
+    answer.document = wanted->history ? document_revisions(facts) : document_spec(revision);
+    if (stale) {
+        say_age(request, facts, &answer);
+    }
+    api_request_answer(request, &answer);
 }
 
 static void answer_now(struct api_request *request, bool stale) {
+    const struct api_calls *calls = &request->server->calls;
     struct api_facts facts;
-    request->server->calls.facts(request->server->calls.context, &facts);
+    /* A watch and a command's ID go by an index that is committed. */
+    bool is_old = stale && request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
+                  request->message->body_case != NOCTUA__REQUEST__BODY_HELLO;
+    bool reads_disk = is_old && calls->shown_facts != NULL;
+    (reads_disk ? calls->shown_facts : calls->facts)(calls->context, &facts);
+    if (is_old) {
+        note_age(request, &facts);
+    }
     switch (request->message->body_case) {
     case NOCTUA__REQUEST__BODY_HELLO:
         answer_document(request, &facts, stale, document_version(&facts));

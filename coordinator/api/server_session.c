@@ -145,6 +145,12 @@ void api_request_fail(struct api_request *request, enum exit_code exit_code, con
     va_start(arguments, format);
     (void)vsnprintf(answer.message, sizeof answer.message, format, arguments);
     va_end(arguments);
+    if (request->age[0] != '\0') { /* what this node lacks may well exist */
+        size_t used = strlen(answer.message);
+        (void)snprintf(answer.message + used, sizeof answer.message - used, " (%s)", request->age);
+        answer.exit_code = request->lacks_quorum ? EXIT_CODE_UNREACHABLE : exit_code;
+        answer.stale = true;
+    }
     api_request_answer(request, &answer);
 }
 

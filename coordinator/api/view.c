@@ -86,6 +86,10 @@ static void take_service(struct view_service *to, const struct state *state, uin
 
 static void take_lease(struct view_service *to, const struct api_facts *facts) {
     to->lease_region = NONE_INDEX;
+    if (facts->is_from_disk) {
+        to->lease_ms = 0; /* nor is one asked for */
+        return;
+    }
     for (uint32_t i = 0; facts->leases != NULL && i < SERVICE_MAX; i++) {
         const struct lease_facts *lease = &facts->leases[i];
         if (text_equal(lease->service, to->name)) {
@@ -101,8 +105,11 @@ static void take_facts(struct view *view, const struct api_facts *facts) {
     atomic_init(&view->references, 1);
     view->leads = facts->leads;
     view->caught_up = facts->caught_up;
-    view->has_state = facts->was_caught_up && state->spec_index != 0;
+    view->has_state = facts_give_routes(facts) && state->spec_index != 0;
+    view->is_from_disk = facts->is_from_disk;
     view->applied_index = state->applied_index;
+    view->routes_index = state->applied_index;
+    view->age_ms = facts_age_ms(facts);
     view->term = facts->term;
     view->quorum_contact_ms = facts->quorum_contact_ms;
     view->built_ms = facts->now_ms;
@@ -139,6 +146,26 @@ struct view *view_build(const struct api_facts *facts, const struct metrics *met
         view->metrics = metrics == NULL ? NULL : render_metrics(metrics, facts);
     }
     return view;
+}
+
+void view_keep_routes(struct view *view, const struct view *earlier) {
+    view->has_state = earlier != NULL && earlier->has_state;
+    view->caught_up = view->caught_up && earlier != NULL && earlier->caught_up;
+    if (!view->has_state) {
+        return;
+    }
+    view->is_from_disk = earlier->is_from_disk;
+    view->routes_index = earlier->routes_index;
+    for (uint32_t i = 0; i < view->service_count; i++) {
+        struct view_service *service = &view->services[i];
+        const struct view_service *before = view_find_service(earlier, service->name);
+        bool was_active = before != NULL && before->active < earlier->region_count;
+        service->active = was_active
+                              ? view_find_region(view, service, earlier->regions[before->active])
+                              : NONE_INDEX;
+        service->adopted = service->active != NONE_INDEX;
+        service->epoch = before == NULL ? 0 : before->epoch;
+    }
 }
 
 struct view *view_acquire(struct view *view) {

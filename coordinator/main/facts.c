@@ -118,7 +118,10 @@ static void fill_strangers(const struct noctuad *node, const struct replica_stat
 }
 
 void node_facts(struct noctuad *node, struct api_facts *ret) {
-    const struct state *state = replica_state(node->replica);
+    node_facts_of(node, replica_state(node->replica), ret);
+}
+
+void node_facts_of(struct noctuad *node, const struct state *state, struct api_facts *ret) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
     memset(ret, 0, sizeof *ret);
@@ -138,6 +141,7 @@ void node_facts(struct noctuad *node, struct api_facts *ret) {
     ret->caught_up = status.caught_up;
     node->was_caught_up = node->was_caught_up || status.caught_up;
     ret->was_caught_up = node->was_caught_up;
+    ret->repeats_routes = node->repeats_routes;
     ret->quorum_contact_ms = status.quorum_contact_ms;
     for (uint32_t n = 0; n < state->node_count; n++) {
         for (uint32_t p = 0; p < status.peer_count; p++) {
@@ -184,10 +188,12 @@ static void gather_alarms(const struct noctuad *node, struct api_facts *ret) {
     ret->alarms_told = pager_is_told(node->pager);
 }
 
-void node_publish(struct noctuad *node) {
+bool node_publish(struct noctuad *node) {
     struct api_facts facts;
-    node_facts(node, &facts);
-    gather_probes(node, &facts);
+    node_endpoint_facts(node, &facts);
+    if (!facts.is_from_disk) {
+        gather_probes(node, &facts);
+    }
     gather_alarms(node, &facts);
     bool render =
         node->view == NULL || facts.now_ms - node->documents_ms >= node->documents_every_ms;
@@ -196,10 +202,15 @@ void node_publish(struct noctuad *node) {
     }
     struct view *view = view_build(&facts, node->metrics, render ? NULL : node->view);
     if (view == NULL) {
-        return; /* the last answer goes on, and ages */
+        return true; /* the last answer goes on, and ages */
+    }
+    bool is_stored = node_store_routes(node, &facts);
+    if (!is_stored) {
+        view_keep_routes(view, node->view);
     }
     view_release(node->view);
     node->view = view_acquire(view);
     http_endpoints_publish(node->endpoints, view);
-    http_endpoints_publish_events(node->endpoints, facts.state);
+    http_endpoints_publish_events(node->endpoints, replica_state(node->replica));
+    return is_stored;
 }

@@ -12,6 +12,7 @@ noctuad_simulated_sources = files(
   'programs.c',
   'reaching.c',
   'reporting.c',
+  'restart.c',
   'run_alarms.c',
   'service_alarms.c',
   'supervisor.c',

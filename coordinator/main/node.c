@@ -12,6 +12,7 @@
 #include "base/text.h"
 
 #define PUBLISH_EVERY_MS 1000
+#define PUBLISH_AGAIN_MS 10 /* while a change waits for this node's disk */
 #define PREPARE_EVERY_MS 60000
 #define ALARM_EVERY_MS 500
 
@@ -35,6 +36,10 @@ static uint64_t tick_proposed_ms(void *context) {
 
 static void api_facts_now(void *context, struct api_facts *ret) {
     node_facts(context, ret);
+}
+
+static void api_shown_facts(void *context, struct api_facts *ret) {
+    node_shown_facts(context, ret);
 }
 
 static void api_barrier(void *context, api_barrier_cb callback, void *callback_context) {
@@ -289,7 +294,9 @@ static void on_report_timer(uv_timer_t *timer) {
 }
 
 static void on_publish_timer(uv_timer_t *timer) {
-    node_publish(timer->data);
+    if (!node_publish(timer->data)) {
+        (void)uv_timer_start(timer, on_publish_timer, PUBLISH_AGAIN_MS, PUBLISH_EVERY_MS);
+    }
     node_tell_status(timer->data);
 }
 
@@ -470,6 +477,7 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
         .port = config->listen.api.port,
         .calls = {.context = node,
                   .facts = api_facts_now,
+                  .shown_facts = api_shown_facts,
                   .propose = propose,
                   .barrier = api_barrier,
                   .transfer = api_transfer,
@@ -501,6 +509,9 @@ static enum error_code start(struct noctuad *node, struct error *error) {
     enum error_code code = node_load_identity(&node->config, &node->identity, error);
     if (code == ERROR_OK) {
         code = start_replica(node, error);
+    }
+    if (code == ERROR_OK) {
+        code = node_open_restart(node, error);
     }
     if (code == ERROR_OK) {
         code = node_create_drivers(node, error);
@@ -557,6 +568,8 @@ static void begin(struct noctuad *node) {
 }
 
 static void finish(struct noctuad *node) {
+    node_store_last_routes(node);
+    node_close_restart(node);
     view_release(node->view);
     metrics_destroy(node->metrics);
     free(node->probe_facts);

@@ -46,6 +46,7 @@ struct waiting_step {
 struct messenger; /* cloud/messenger.h */
 struct errand;
 struct notify;
+struct restart;
 
 #define LEASE_ASKS_KEPT 8 /* asks whose answer still counts */
 
@@ -125,6 +126,8 @@ struct noctuad {
     uint64_t replay_end_log_index; /* last entry of the own log at the start; 0: behind us */
     uint64_t logged_count;         /* events of history that the log has, or had before */
     bool was_caught_up;
+    struct restart *restart;
+    bool repeats_routes;        /* api_facts */
     api_barrier_cb transferred; /* of the one that is under way; else NULL */
     void *transferred_context;
     api_barrier_cb changed; /* of the change of nodes under way */
@@ -227,8 +230,11 @@ uint64_t node_lease_wait_ms(void *context, uint32_t service);
 /* facts.c */
 void node_target_facts(const struct inspection *found, struct target_facts *ret);
 void node_facts(struct noctuad *node, struct api_facts *ret);
-/* Builds the view and hands it to the endpoint thread. */
-void node_publish(struct noctuad *node);
+/* The same beside another state than the applied one. */
+void node_facts_of(struct noctuad *node, const struct state *state, struct api_facts *ret);
+/* Builds the view and hands it to the endpoint thread. False: a change of the routing answers is
+ * left out, and waits for the disk. */
+bool node_publish(struct noctuad *node);
 /* ... in this turn of the loop, once. */
 void node_publish_soon(struct noctuad *node);
 
@@ -239,6 +245,18 @@ void node_report_soon(struct noctuad *node);
 /* reaching.c */
 void node_report_reach(struct noctuad *node, const struct replica_status *status,
                        struct report *report);
+
+/* restart.c */
+enum error_code node_open_restart(struct noctuad *node, struct error *error);
+/* node_facts; until the node has caught up, with the state that its disk holds. */
+void node_shown_facts(struct noctuad *node, struct api_facts *ret);
+/* What the endpoints go by. Decides whether they repeat the stored answers. */
+void node_endpoint_facts(struct noctuad *node, struct api_facts *ret);
+/* Stores the routing answers of these facts. False: they must not be given yet. */
+bool node_store_routes(struct noctuad *node, const struct api_facts *facts);
+/* At the end: the endpoints have answered until now. */
+void node_store_last_routes(struct noctuad *node);
+void node_close_restart(struct noctuad *node);
 
 /* reporting.c */
 void node_build_report(struct noctuad *node);

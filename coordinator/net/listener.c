@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "resolver.h"
+#include "net/resolver.h"
 #include "stream_private.h"
 
 enum { BACKLOG = 128, UNAUTHENTICATED_DEFAULT = 64, CONNECTIONS_DEFAULT = 1024 };

@@ -6,7 +6,7 @@
 #include "log_limit.h"
 #include "net/frame.h"
 #include "net/peers.h"
-#include "resolver.h"
+#include "net/resolver.h"
 
 enum {
     /* Reports behind more output than this wait, so that the newest goes. */

@@ -108,24 +108,35 @@ static enum error_code apply_entry(struct replica *replica, const struct raft_bu
     return code;
 }
 
-/* What can't be read is told when it is applied. */
-void replica_note_entry(struct replica *replica, const struct raft_buffer *entry) {
+enum error_code replica_each_command(const struct raft_buffer *entry,
+                                     void (*visit)(void *context, const struct command *command),
+                                     void *context, struct error *error) {
     struct entry_reader reader;
-    struct error error;
-    enum error_code code = entry_read_head(&reader, entry->base, entry->len, &error);
+    enum error_code code = entry_read_head(&reader, entry->base, entry->len, error);
     for (uint32_t i = 0; code == ERROR_OK && i < reader.head.count; i++) {
         const void *bytes = NULL;
         size_t size_bytes = 0;
         struct command_batch commands = {0};
-        code = entry_read_command(&reader, &bytes, &size_bytes, &error);
+        code = entry_read_command(&reader, &bytes, &size_bytes, error);
         if (code == ERROR_OK) {
-            code = codec_decode_batch(bytes, size_bytes, &commands, &error);
+            code = codec_decode_batch(bytes, size_bytes, &commands, error);
         }
         for (uint32_t j = 0; code == ERROR_OK && j < commands.count; j++) {
-            replica_note_storage(replica, commands.commands[j]);
+            visit(context, commands.commands[j]);
         }
         codec_batch_finish(&commands);
     }
+    return code;
+}
+
+static void note_command(void *context, const struct command *command) {
+    replica_note_storage(context, command);
+}
+
+/* What can't be read is told when it is applied. */
+void replica_note_entry(struct replica *replica, const struct raft_buffer *entry) {
+    struct error error;
+    (void)replica_each_command(entry, note_command, replica, &error);
 }
 
 static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, void **result) {

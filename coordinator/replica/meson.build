@@ -1,6 +1,7 @@
 replica_dep = declare_dependency(
   link_with: static_library(
     'replica',
+    'background_file.c',
     'bootstrap.c',
     'entry.c',
     'guards.c',
@@ -9,6 +10,7 @@ replica_dep = declare_dependency(
     'io_destroy.c',
     'leadership.c',
     'links.c',
+    'loaded.c',
     'machine.c',
     'mark.c',
     'members.c',

@@ -332,8 +332,12 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     for (size_t i = 0; i < *count; i++) {
         if ((*entries)[i].type == RAFT_COMMAND) {
             replica_note_entry(replica, &(*entries)[i].buf);
+            if (*snapshot == NULL || *start_index + i > (*snapshot)->index) {
+                replica_keep_loaded(replica, *start_index + i, &(*entries)[i].buf);
+            }
         }
     }
+    replica->loaded_log_index = *start_index + *count - 1;
     if (*term > 0 && is_sole_voter(replica->id, *snapshot, *entries, *count)) {
         code = begin_term_of_sole_voter(replica, term, voted_for);
     }

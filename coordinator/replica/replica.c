@@ -99,6 +99,7 @@ static void take_turn(struct replica *replica) {
         replica_pass_on(replica);
         replica_keep_members(replica);
         replica_io_complete_unsent(replica);
+        replica_drop_outdated_loaded(replica);
     } else {
         replica_cancel_queued(replica);
     }
@@ -131,6 +132,7 @@ static void free_replica(struct replica *replica) {
     storage_close(&replica->storage);
     links_destroy(replica->own_transport);
     buffer_finish(&replica->part.head);
+    buffer_finish(&replica->loaded);
     free(replica->own_reports);
     free(replica->received_report);
     free(replica->state);

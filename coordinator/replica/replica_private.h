@@ -218,6 +218,10 @@ struct replica {
     struct outgoing_list unsent; /* muted: to be completed in the next turn */
     uint64_t outgoing_count;
 
+    /* loaded.c */
+    struct buffer loaded;      /* the entries behind the snapshot, as they were at the start */
+    uint64_t loaded_log_index; /* where the log ended then */
+
     /* the snapshot that must wait (guards.c) */
     bool has_held;
     struct raft_message held;
@@ -331,6 +335,15 @@ void *replica_allocate(size_t size_bytes);
 void replica_machine_init(struct replica *replica);
 /* An entry that was loaded: replica_note_storage() of its commands. */
 void replica_note_entry(struct replica *replica, const struct raft_buffer *entry);
+/* Decodes the entry's commands, in their order, up to the first that can't be decoded. */
+enum error_code replica_each_command(const struct raft_buffer *entry,
+                                     void (*visit)(void *context, const struct command *command),
+                                     void *context, struct error *error);
+
+/* loaded.c */
+void replica_keep_loaded(struct replica *replica, uint64_t log_index,
+                         const struct raft_buffer *entry);
+void replica_drop_outdated_loaded(struct replica *replica);
 
 /* proposals.c */
 void replica_propose_internal(struct replica *replica, const struct command *command,

@@ -81,6 +81,12 @@ static bool follower_is_caught_up(const struct replica *replica,
            status->applied_log_index >= replica->heard_commit;
 }
 
+/* After a loss of power the mark may be lower than the log that was loaded. */
+static uint64_t durable_log_index(const struct replica *replica) {
+    uint64_t loaded = replica->truncations == 0 ? replica->loaded_log_index : 0;
+    return replica->mark.index > loaded ? replica->mark.index : loaded;
+}
+
 void replica_read_status(struct replica *replica, struct replica_status *ret_status) {
     struct replica_status *status = ret_status;
     memset(status, 0, sizeof *status);
@@ -99,6 +105,7 @@ void replica_read_status(struct replica *replica, struct replica_status *ret_sta
         status->last_log_index = raft_last_index(&replica->raft);
         status->commit_log_index = raft_commit_index(&replica->raft);
         status->applied_log_index = raft_last_applied(&replica->raft);
+        status->durable_log_index = durable_log_index(replica);
         status->leads =
             replica->leadership.phase == LEADERSHIP_ANNOUNCED && status->role == REPLICA_LEADER;
         status->quorum_contact_ms =

@@ -73,6 +73,7 @@ fuzz_targets = {
     'dependencies': [api_dep, proto_dep, jansson_dep],
   },
   'route53': {},
+  'routes': {'dependencies': api_dep},
   'scaler': {},
   'spec': {},
   'state': {'message': 'snapshot'},

@@ -234,6 +234,7 @@ static void empty(struct sim_disk *disk) {
     disk->term = 0;
     disk->vote = 0;
     memset(disk->files, 0, sizeof disk->files);
+    disk->routes[0] = '\0';
 }
 
 bool disk_wipe(struct sim_disk *disk) {

@@ -13,6 +13,8 @@
 #include "slots.h"
 #include "storage.h"
 
+#define DISK_ROUTES_SIZE 1024
+
 enum disk_file { DISK_HIGH_WATER, DISK_PEER_MARKS, DISK_FILE_COUNT };
 
 struct disk_entry {
@@ -45,6 +47,7 @@ struct sim_disk {
     struct storage_meta meta;
     bool has_meta;
     uint64_t files[DISK_FILE_COUNT][SLOTS_WORD_MAX];
+    char routes[DISK_ROUTES_SIZE]; /* a text */
     /* of this life: in order */
     struct disk_request *requests;
     struct disk_request *stuck; /* a snapshot that there was no room for: it never ends */

@@ -40,6 +40,7 @@ struct sim_disk *disk_copy(const struct sim_disk *disk) {
     copy->meta = disk->meta;
     copy->has_meta = disk->has_meta;
     memcpy(copy->files, disk->files, sizeof copy->files);
+    memcpy(copy->routes, disk->routes, sizeof copy->routes);
     return copy;
 }
 

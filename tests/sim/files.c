@@ -1,14 +1,19 @@
 /* The small files of a data directory, and how much room there is: replica/storage.h,
- * replica/slots.h and replica/io_destroy.h, as the node's disk has them (disk.h). */
+ * replica/slots.h, replica/background_file.h and replica/io_destroy.h, as the node's disk has them
+ * (disk.h). */
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
 #include "base/text.h"
 #include "io_destroy.h"
 #include "node.h"
+#include "replica/background_file.h"
 #include "slots.h"
+#include "world.h"
 
 /* --- replica/storage.h --- */
 
@@ -88,6 +93,54 @@ void slots_close(struct slots *slots) {
 
 void io_destroy_offload(bool on) {
     (void)on;
+}
+
+/* --- replica/background_file.h: a write takes the disk's time, and is lost with the process --- */
+
+struct background_file {
+    struct sim_node *node;
+    char waiting[DISK_ROUTES_SIZE]; /* "": nothing does */
+};
+
+enum error_code background_file_create(const char *directory, const char *name,
+                                       struct buffer *content, struct background_file **ret_file,
+                                       struct error *error) {
+    struct background_file *file = calloc(1, sizeof *file);
+    (void)directory;
+    (void)name;
+    if (file == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "out of memory");
+    }
+    file->node = sim_current();
+    (void)buffer_append_text(content, file->node->disk.routes);
+    *ret_file = file;
+    return ERROR_OK;
+}
+
+static void write_waiting(void *context) {
+    struct background_file *file = context;
+    struct sim_disk *disk = &file->node->disk;
+    if (file->waiting[0] != '\0' && !disk->files_fail && !disk_is_full(disk)) {
+        (void)TEXT_COPY(disk->routes, file->waiting);
+    }
+    file->waiting[0] = '\0';
+}
+
+void background_file_replace(struct background_file *file, struct buffer *content) {
+    struct sim_node *node = file->node;
+    if (file->waiting[0] == '\0') {
+        sim_at_node(node, sim_now(node->sim) + world_disk_us(node), write_waiting, file, false);
+    }
+    assert(content->size_bytes < sizeof file->waiting);
+    (void)TEXT_COPY(file->waiting, content->data);
+    buffer_finish(content);
+}
+
+void background_file_destroy(struct background_file *file) {
+    if (file != NULL && file->node->alive) {
+        write_waiting(file);
+    }
+    free(file);
 }
 
 /* What replica/watch.c asks for. */

@@ -98,6 +98,13 @@ struct spoken {
     uint64_t life, index;
 };
 
+/* The routing answers that a node's endpoints gave last. */
+struct given_routes {
+    uint64_t life, at_us; /* life 0: it never gave any */
+    uint32_t active[WORLD_SERVICE_MAX];
+    uint64_t epoch[WORLD_SERVICE_MAX];
+};
+
 /* Whose first ATTEMPT is committed, to a region that isn't active: until it is proved undone, or a
  * switch is committed, a late request of it may still make a primary there. */
 struct promotion {
@@ -200,6 +207,7 @@ struct judged {
     struct leader_of_term terms[TERM_KEPT_MAX];
     uint32_t term_count;
     struct spoken spoken[SIM_NODE_MAX];
+    struct given_routes given[SIM_NODE_MAX];
     /* until when who asks that node may think that the region holds the lease */
     uint64_t held_until_us[WORLD_SERVICE_MAX][SIM_NODE_MAX][LEASE_REGIONS];
     uint8_t clients[CLIENT_KEPT_MAX][16];

@@ -505,8 +505,36 @@ MUTANTS = {
     "words-too-early": Mutant(
         "a node says KEEP and EVICT before it knows how far it is behind",
         ["endpoints say what is committed (20)"],
-        [("coordinator/api/view.c", "    view->has_state = facts->was_caught_up && state->spec_index != 0;",
+        [("coordinator/api/view.c", "    view->has_state = facts_give_routes(facts) && state->spec_index != 0;",
           "    view->has_state = state->spec_index != 0;")],
+    ),
+    "repeated-after-long": Mutant(
+        "a node that was away for long repeats its routing answers",
+        ["a restarted node repeats its last answers only (20)"],
+        [("coordinator/api/routes.c", "started) >= ROUTES_AWAY_MAX_MS) {",
+          "started) >= 10 * ROUTES_AWAY_MAX_MS) {")],
+        options=("--staged", "restarts-alone"),
+    ),
+    "repeated-at-once": Mutant(
+        "a node repeats its routing answers before it has looked for a quorum",
+        ["a restarted node repeats its last answers only (20)"],
+        [("coordinator/main/restart.c", "node->began_ms < ROUTES_ALONE_MS) {",
+          "node->began_ms < ROUTES_ALONE_MS / 5) {")],
+        options=("--staged", "restarts-alone"),
+    ),
+    "repeated-from-log": Mutant(
+        "a node answers from its log, whatever answers it has stored",
+        ["a restarted node repeats its last answers only (20)"],
+        [("coordinator/api/routes.c", "    if (!text_equal(record->answers, logged)) {",
+          "    if (logged == NULL) {")],
+        options=("--staged", "restarts-alone"),
+    ),
+    "shown-before-stored": Mutant(
+        "endpoints show a change that isn't on the node's disk yet",
+        ["a restarted node repeats its last answers only (20)"],
+        [("coordinator/main/restart.c", "    if (status.durable_log_index < restart->newest_log_index) {",
+          "    if (status.last_log_index < restart->newest_log_index) {")],
+        options=("--staged", "restarts-alone"),
     ),
     "silent-without-quorum": Mutant(
         "a node that has lost its quorum says neither KEEP nor EVICT",
@@ -665,8 +693,8 @@ MUTANTS = {
     "empty-disk": Mutant(
         "an empty disk under an old name is let in by those who have just started, and stays",
         ["lost storage is refused"],
-        [("coordinator/replica/machine.c", "            replica_note_storage(replica, commands.commands[j]);\n",
-          "            (void)replica;\n"),
+        [("coordinator/replica/machine.c", "    replica_note_storage(context, command);\n",
+          "    (void)context, (void)command;\n"),
          ("coordinator/replica/machine.c", "    if (command->kind == COMMAND_NODES) {\n", "    if (false) {\n"),
          ("coordinator/replica/machine.c", "        replica_check_own_storage(replica);\n        if (replica->callbacks",
           "        if (replica->callbacks")],

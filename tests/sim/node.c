@@ -70,6 +70,7 @@ static void bury(struct sim_node *node) {
         free(node->daemon->replica->state);
         free(node->daemon->leader);
     }
+    node_close_restart(node->daemon);
     parts_forget(node);
     transport_forget(node);
     loop_destroy(&node->loop);
@@ -122,6 +123,7 @@ static void fill_config(const struct sim_node *node, struct node_config *config)
 void node_start(struct sim_node *node) {
     assert(!node->alive);
     node->life++;
+    node->started_us = sim_now(node->sim);
     node->alive = true;
     node->stalled = false;
     node->stalled_until_us = 0;

@@ -41,6 +41,7 @@ struct sim_node {
     bool alive, running, stalled;
     uint64_t stalled_until_us;
     uint64_t life; /* counts up with each start */
+    uint64_t started_us;
     struct fiber fiber;
     struct sim_loop loop;
     struct noctuad *daemon;

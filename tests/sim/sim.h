@@ -66,6 +66,7 @@ void sim_at_node(struct sim_node *node, uint64_t time_us, sim_function function,
     X(LOG_LOST, "log-lost")                                                                        \
     X(PUT_BACK, "put-back")                                                                        \
     X(STORAGE_REFUSED, "storage-refused")                                                          \
+    X(ROUTES_REPEATED, "routes-repeated")                                                          \
     X(STALL, "stall")                                                                              \
     X(CUT, "cut")                                                                                  \
     X(CUT_ONE_WAY, "cut-one-way")                                                                  \
@@ -161,6 +162,7 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(FORCED_DIES, "forced-dies")                                                                  \
     X(TERM_SHARED, "term-shared")                                                                  \
     X(WRITE_INHERITED, "write-inherited")                                                          \
+    X(RESTARTS_ALONE, "restarts-alone")                                                            \
     X(SNAPSHOTS, "snapshots")
 
 enum sim_staging {

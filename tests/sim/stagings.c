@@ -20,7 +20,9 @@ const char *sim_staging_text(enum sim_staging staging) {
 }
 
 bool staging_is_of_set(const struct sim *sim) {
-    return sim->options.staging != STAGING_NONE && sim->options.staging != STAGING_SNAPSHOTS;
+    enum sim_staging staging = sim->options.staging;
+    return staging != STAGING_NONE && staging != STAGING_SNAPSHOTS &&
+           staging != STAGING_RESTARTS_ALONE;
 }
 
 static bool loses_majority(const struct sim *sim) {
@@ -66,6 +68,43 @@ void staging_at_change(struct sim_node *node) {
     }
 }
 
+/* --- restarts-alone: a node with a slow disk dies as its routing answers change --- */
+
+static void draw_restarts(struct sim *sim) {
+    sim->every_us[SIM_OPERATOR] = 2 * SIM_SECOND;
+    sim->member_count = 3;
+    sim->node_count = 3;
+    sim->slow_disk_until_us[SLOW_NODE] = UINT64_MAX;
+}
+
+void staging_at_routes(struct sim_node *node) {
+    struct sim *sim = node->sim;
+    if (sim->options.staging == STAGING_RESTARTS_ALONE && node->place == SLOW_NODE &&
+        chance_below(&sim->chance, 2) == 0) {
+        uint64_t most_ms = chance_below(&sim->chance, 2) == 0 ? 100 : 3000;
+        sim_at(sim, sim->now_us + chance_between(&sim->chance, 1, most_ms) * SIM_MS, on_death,
+               node);
+    }
+}
+
+/* It comes back soon, or after about a minute, and finds nobody. */
+uint64_t staging_away_us(const struct sim_node *node, uint64_t drawn_us) {
+    struct sim *sim = node->sim;
+    if (sim->options.staging != STAGING_RESTARTS_ALONE || !sim->faults_on) {
+        return drawn_us;
+    }
+    bool is_long = chance_below(&sim->chance, 4) == 0;
+    uint64_t away_us =
+        chance_between(&sim->chance, is_long ? 50 : 1, is_long ? 75 : 3) * SIM_SECOND;
+    uint64_t until_us = sim->now_us + away_us + chance_between(&sim->chance, 2, 12) * SIM_SECOND;
+    for (uint32_t i = 0; i < sim->node_count; i++) {
+        if (i != node->place) {
+            sim->cut_until_us[node->place][i] = sim->cut_until_us[i][node->place] = until_us;
+        }
+    }
+    return away_us;
+}
+
 void staging_draw(struct sim *sim) {
     if (sim->options.staging == STAGING_NONE) {
         return;
@@ -80,5 +119,7 @@ void staging_draw(struct sim *sim) {
         sim->unwished = UINT32_MAX;
     } else if (sim->options.staging == STAGING_SNAPSHOTS) {
         draw_snapshots(sim);
+    } else if (sim->options.staging == STAGING_RESTARTS_ALONE) {
+        draw_restarts(sim);
     }
 }

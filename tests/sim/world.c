@@ -330,7 +330,7 @@ void world_on_death(struct sim_node *node) {
     storage_on_end(node);
     uint64_t most_s = chance_below(&sim->chance, 4) == 0 ? 60 : 5;
     uint64_t after_us = chance_between(&sim->chance, 100 * SIM_MS, most_s * SIM_SECOND);
-    sim_at(sim, sim->now_us + after_us, on_restart, node);
+    sim_at(sim, sim->now_us + staging_away_us(node, after_us), on_restart, node);
 }
 
 void world_on_applied(struct sim_node *node) {

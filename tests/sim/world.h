@@ -261,6 +261,10 @@ bool staging_is_of_set(const struct sim *sim);
 uint32_t staging_snapshot_threshold(const struct sim_node *node);
 /* A change of the members goes into its log. */
 void staging_at_change(struct sim_node *node);
+/* The routing answers of its endpoints have just changed. */
+void staging_at_routes(struct sim_node *node);
+/* The node has died: for how long it stays away. */
+uint64_t staging_away_us(const struct sim_node *node, uint64_t drawn_us);
 
 /* set_world.c: whether this world has a replica set, and what it is like */
 void set_draw(struct sim *sim);

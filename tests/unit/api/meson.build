@@ -73,6 +73,7 @@ foreach name : [
   'quorum',
   'ready',
   'rehearsal',
+  'routes',
   'sets',
   'status',
 ]

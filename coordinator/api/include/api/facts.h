@@ -125,6 +125,9 @@ struct api_facts {
                                    endpoints about services say 503: a replayed log tells the past */
     uint64_t quorum_contact_ms; /* CLOCK_BOOTTIME of the last contact with a majority (leader) or
                                    with the leader; 0: never since the start */
+    bool is_from_disk;          /* not caught up yet: `state` is what the whole log leads to */
+    uint64_t disk_age_ms;       /* how old that is; UINT64_MAX: not known */
+    bool repeats_routes;        /* not caught up yet: the endpoints repeat the stored answers */
     struct link_facts links[NODE_MAX];
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;
@@ -166,12 +169,20 @@ struct api_facts {
     const struct receiver_trouble *troubles; /* known to the leader only */
 };
 
-/* Milliseconds since the last contact with a quorum; since the process knows, UINT64_MAX: never. */
+/* Milliseconds since the last contact with a quorum; UINT64_MAX: none is known. */
 static inline uint64_t facts_age_ms(const struct api_facts *facts) {
+    if (facts->is_from_disk) {
+        return facts->disk_age_ms;
+    }
     if (facts->quorum_contact_ms == 0) {
         return UINT64_MAX;
     }
     return facts->now_ms > facts->quorum_contact_ms ? facts->now_ms - facts->quorum_contact_ms : 0;
+}
+
+/* Whether the endpoints say which region is active. Else they answer 503. */
+static inline bool facts_give_routes(const struct api_facts *facts) {
+    return facts->was_caught_up || facts->repeats_routes;
 }
 
 #endif

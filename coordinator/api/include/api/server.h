@@ -60,6 +60,8 @@ typedef void (*api_latch_cb)(void *context, const struct error *error,
 struct api_calls {
     void *context;
     void (*facts)(void *context, struct api_facts *ret);
+    /* For answers that no leader gives: api_facts.is_from_disk may hold. NULL: as `facts`. */
+    void (*shown_facts)(void *context, struct api_facts *ret);
     /* `command` stays valid until `callback`. ERROR_NOT_LEADER: not proposed. ERROR_UNKNOWN: it may
      * yet be applied. ERROR_OK: applied with `result` at `index`. */
     void (*propose)(void *context, const struct command *command, api_proposed_cb callback,

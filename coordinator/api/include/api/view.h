@@ -32,8 +32,11 @@ struct view_text; /* a rendered document, shared between views */
 struct view {
     _Atomic uint32_t references;
     bool leads, caught_up;
-    bool has_state; /* a first state is applied, and was once caught up: words may be shown */
+    bool has_state;    /* there is a spec, and facts_give_routes: words may be shown */
+    bool is_from_disk; /* the routing answers are those from before the start */
     uint64_t applied_index, term;
+    uint64_t routes_index;      /* the applied index that the routing answers go by */
+    uint64_t age_ms;            /* facts_age_ms when it was built */
     uint64_t quorum_contact_ms; /* CLOCK_BOOTTIME; 0: never */
     uint64_t built_ms;          /* CLOCK_BOOTTIME */
     char node[NAME_SIZE], leader[NAME_SIZE];
@@ -51,6 +54,9 @@ struct view {
  */
 struct view *view_build(const struct api_facts *facts, const struct metrics *metrics,
                         const struct view *documents_of);
+/* Before a view is published: its routing answers become those of `earlier` (NULL: there were
+ * none). Leases and documents stay new. */
+void view_keep_routes(struct view *view, const struct view *earlier);
 struct view *view_acquire(struct view *view);
 void view_release(struct view *view); /* NULL: nothing */
 

@@ -171,6 +171,12 @@ enum error_code replica_pass(struct replica *replica, uint64_t id, enum replica_
 /* Never NULL; changes in place. */
 const struct state *replica_state(const struct replica *replica);
 
+/* The state after all entries that the log had at the start, committed or not: to be shown, never
+ * to act on. The caller frees it. NULL: replica_state is as new, or a leader has replaced some of
+ * those entries. */
+enum error_code replica_read_loaded(struct replica *replica, struct state **ret_state,
+                                    struct error *error);
+
 /* SHA-256 of the canonical encoding of the state right after command `*ret_index` (0: none yet).
  * Cached until the state changes. */
 void replica_digest(struct replica *replica, uint64_t *ret_index, uint8_t digest[32]);
@@ -199,6 +205,7 @@ struct replica_status {
     uint64_t boot;
     uint8_t storage[16];
     uint64_t last_log_index, commit_log_index, applied_log_index;
+    uint64_t durable_log_index; /* on this node's disk; an entry may be applied before it is */
     uint64_t applied_index;     /* core's */
     uint64_t quorum_contact_ms; /* CLOCK_BOOTTIME; leader: when a majority last answered; others:
                                    when the leader was last heard. 0: never since the start */
