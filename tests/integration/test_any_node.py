@@ -77,9 +77,9 @@ def test_without_a_leader_the_right_node_is_named(bare_group):
 
 
 @pytest.mark.slow
-def test_a_node_of_the_last_release_is_told_of(tmp_path, world):
+def test_a_node_of_the_first_release_is_told_of(tmp_path, world):
     """It passes nothing on, and takes nothing that is: whoever must be asked is named, at once right."""
-    old = released.noctuad()
+    old = released.noctuad(released.FIRST)
 
     def one_is_old(group):
         group.nodes["n1"].program = old

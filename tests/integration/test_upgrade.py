@@ -1,4 +1,4 @@
-"""Rolling upgrades under load: from the last release to this version, and from this one to
+"""Rolling upgrades under load: from each release to this version, and from this one to
 `noctuad-next`, which plays a version with a higher feature level: from there on a veto or pause needs
 a reason of eight characters. Nodes of both versions apply the same log; were a rule to hold before all
 of them know it, their states would differ."""
@@ -191,18 +191,23 @@ def test_rolling_upgrade(bare_group, world):
     noctua.wait_until(lambda: ready(old), 30, "the new one runs again")
 
 
+@pytest.fixture(params=released.ALL, ids=lambda release: release.name)
+def release(request):
+    return request.param
+
+
 @pytest.fixture
-def released_group(tmp_path, world, monkeypatch):
-    """Of the last release, from its first byte on; its snapshots come soon."""
+def released_group(release, tmp_path, world, monkeypatch):
+    """Of that release, from its first byte on; its snapshots come soon."""
     with contextlib.ExitStack() as stack:
         with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad())
+            patch.setattr(noctua, "NOCTUAD", released.noctuad(release))
             group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64))
         yield group
 
 
 @pytest.mark.slow
-def test_from_the_last_release(released_group, tmp_path, world):
+def test_from_a_release(release, released_group, tmp_path, world):
     """With a replica set, and moves that leaders of both versions carry out."""
     group = released_group
     with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
@@ -215,7 +220,7 @@ def test_from_the_last_release(released_group, tmp_path, world):
             lead(group, "n2")
             move(group, load, OTHER)
             # It may still be taken back, with what it has written meanwhile.
-            restart(group, "n1", released.noctuad())
+            restart(group, "n1", released.noctuad(release))
             load.goes_on()
             restart(group, "n1", noctua.NOCTUAD)
             restart(group, "n3", noctua.NOCTUAD)
@@ -226,8 +231,9 @@ def test_from_the_last_release(released_group, tmp_path, world):
             spec = group.directory / "spec.yaml"
             spec.write_text(spec.read_text().replace(
                 "        expect: 200\n", "        expect: 200\n        headers: {X-Probe: noctua}\n"))
-            done = group.ctl("spec", "apply", spec, check=False)
-            assert done.returncode == 3 and "`headers` of a check" in done.stderr, done
+            if release == released.FIRST:
+                done = group.ctl("spec", "apply", spec, check=False)
+                assert done.returncode == 3 and "`headers` of a check" in done.stderr, done
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")
             group.ctl("spec", "apply", spec)

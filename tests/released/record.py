@@ -1,9 +1,10 @@
-"""Makes tests/released/VERSION: what a node of this version has on disk after a full life. README.md.
+"""Makes tests/released/VERSION.LEVEL: what a node of this version has on disk after a full life. README.md.
 
 One group lives through every kind of event that people and outages bring about, and is stopped in the
 middle of a move. It is the log that counts: nothing is asserted here but that each scene took place."""
 
 import concurrent.futures
+import os
 import re
 import shutil
 import subprocess
@@ -23,7 +24,7 @@ from test_people import begin_and_hold, clear  # noqa: E402
 from test_targets import RECORDS, record_sets  # noqa: E402
 
 VERSION = re.search(r"^  version: '(.*)'", (ROOT / "meson.build").read_text(), re.M)[1]
-TARGET = HERE / VERSION
+TARGET = HERE / f"{VERSION}.{noctua.FEATURE_LEVEL}"
 CLUSTER = "test-group"  # of tests/unit/replica/group.h, which runs the nodes again
 # Never adopted: only its declaration counts.
 DECLARED = f"""  declared:
@@ -127,6 +128,17 @@ def people(group, world):
     group.ctl("adopt", "nocturnal", "--yes", "--wait", "30", "--reason", "back")
 
 
+def runbooks(group, replica_set):
+    """One run ends, and one still waits for a person."""
+    steps = "    runbooks:\n      careful:\n        - approve: Has the team been told?\n        - wait: 1s\n"
+    group.apply_spec(spec(group, replica_set, cooldown="1s").replace("  declared:\n", steps + "  declared:\n"))
+    group.ctl("run", "nocturnal", "careful", "--yes", "--reason", "INC-3")
+    wait_for_event(group, "run-asks")
+    group.ctl("runs", "approve", str(group.ask("runs")["runs"][0]["number"]))
+    wait_for_event(group, "run-ended")
+    group.ctl("run", "nocturnal", "careful", "--yes")
+
+
 def refused(group):
     """What the leader lets through, and the log refuses: too late, or done before."""
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
@@ -206,7 +218,7 @@ def stop(group):
 
 
 def test_record(tmp_path):
-    assert not TARGET.exists(), f"{VERSION} is released: first raise `version` in meson.build"
+    assert not TARGET.exists(), f"{TARGET.name} is released: first raise `version` in meson.build"
     with (running_world(tmp_path / "world") as world,
           mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set):
         world.edit({"changes": [{"set": s} for s in record_sets()]})
@@ -218,6 +230,7 @@ def test_record(tmp_path):
             suspicions(group, replica_set, world)
             overrides(group, world)
             people(group, world)
+            runbooks(group, replica_set)
             refused(group)
             leaders(group, world)
             recovered_elsewhere(group, world)
@@ -257,6 +270,8 @@ def keep(group, last):
     TARGET.mkdir()
     data = group.nodes["n1"].directory / "data"
     shutil.copytree(data / "raft", TARGET / "raft")
+    for segment in (TARGET / "raft").glob("open-*"):  # 8 MiB each, nearly all of it zeros
+        os.truncate(segment, len(segment.read_bytes().rstrip(b"\0")) // 4096 * 4096 + 8192)
     shutil.copy(data / "high-water", TARGET)
     for name, node in group.nodes.items():
         shutil.copy(node.directory / "data" / "meta", TARGET / f"meta-{name}")

@@ -1,4 +1,4 @@
-"""The daemon of the last release, built from git's history: tests of upgrades start from it."""
+"""The daemons of releases, built from git's history: tests of upgrades start from them."""
 
 import fcntl
 import shutil
@@ -7,22 +7,23 @@ import subprocess
 import noctua
 import pytest
 
-LAST = max((noctua.ROOT / "tests" / "released").glob("[0-9]*"),
-           key=lambda d: [int(n) for n in d.name.split(".")])
+ALL = sorted((noctua.ROOT / "tests" / "released").glob("[0-9]*"),
+             key=lambda d: [int(n) for n in d.name.split(".")])
+FIRST, LAST = ALL[0], ALL[-1]
 
 
-def noctuad():
+def noctuad(release=LAST):
     """Built once, into build/released. Without the sources the test is skipped."""
-    commit = (LAST / "commit").read_text().strip()
+    commit = (release / "commit").read_text().strip()
     known = subprocess.run(["git", "-C", noctua.ROOT, "cat-file", "-e", f"{commit}^{{commit}}"],
                            capture_output=True, text=True, check=False) if shutil.which("git") else None
     if known is None or known.returncode != 0:
-        pytest.skip(f"git has no commit {commit[:7]} (release {LAST.name}) here: no .git, or a shallow "
+        pytest.skip(f"git has no commit {commit[:7]} (release {release.name}) here: no .git, or a shallow "
                     f"clone (git fetch --unshallow). {known.stderr.strip() if known else 'No git'}")
-    directory = noctua.ROOT / "build" / "released" / LAST.name
+    directory = noctua.ROOT / "build" / "released" / release.name
     program = directory / "build" / "coordinator" / "main" / "noctuad"
     directory.parent.mkdir(parents=True, exist_ok=True)
-    with open(directory.parent / f"{LAST.name}.lock", "w", encoding="ascii") as lock:
+    with open(directory.parent / f"{release.name}.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not program.exists():
             shutil.rmtree(directory, ignore_errors=True)
