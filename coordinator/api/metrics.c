@@ -225,6 +225,10 @@ static void render_node(const struct api_facts *facts, struct buffer *out) {
           state->spec_index);
     gauge(out, "noctua_automation_halted", "Whether automation stopped because replicas differ.",
           state->halted);
+    metrics_family(out, "noctua_log_lines_dropped_total", "counter",
+                   "Lines of the log that were dropped, because nobody read standard error.");
+    buffer_append_format(out, "noctua_log_lines_dropped_total %" PRIu64 "\n",
+                         facts->dropped_line_count);
     if (facts->own_report != NULL) {
         gauge(out, "noctua_certificate_remaining_seconds",
               "Until this node's certificate ends, in whole days.",

@@ -5,11 +5,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "log_queue.h"
 
 enum {
     LOG_LINE_MAX_BYTES = 8192,
@@ -176,6 +178,13 @@ static bool append_field_if_it_fits(struct buffer *line, const struct log_field 
     return false;
 }
 
+void log_write_plain(const char *lines, size_t size_bytes) {
+    if (!log_queue_add(lines, size_bytes)) {
+        ssize_t written = write(STDERR_FILENO, lines, size_bytes);
+        (void)written; /* there is nowhere to complain to */
+    }
+}
+
 void log_write(enum log_event event, const struct log_field *fields, size_t field_count) {
     assert((unsigned)event < LOG_EVENT_COUNT);
     if (catalogue[event].level < settings.level) {
@@ -197,8 +206,23 @@ void log_write(enum log_event event, const struct log_field *fields, size_t fiel
     }
     buffer_append_text(&line, settings.format == LOG_FORMAT_JSON ? "}\n" : "\n");
     if (line.data != NULL) {
-        ssize_t written = write(STDERR_FILENO, line.data, line.size_bytes);
-        (void)written; /* there is nowhere to complain to */
+        log_write_plain(line.data, line.size_bytes);
     }
     buffer_finish(&line);
+}
+
+static void on_gap(uint64_t count) {
+    LOG_EVENT(LOG_LINES_DROPPED, LOG_U64("count", count));
+}
+
+void log_never_block(void) {
+    struct stat status;
+    /* A file has no reader to wait for, and gets each line even if the process is killed next. */
+    if (fstat(STDERR_FILENO, &status) == 0 && !S_ISREG(status.st_mode)) {
+        log_queue_start(on_gap);
+    }
+}
+
+uint64_t log_dropped_count(void) {
+    return log_queue_dropped_count();
 }

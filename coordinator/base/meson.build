@@ -11,10 +11,12 @@ base_dep = declare_dependency(
     'guess.c',
     'host.c',
     'log.c',
+    'log_queue.c',
     'saved_text.c',
     'shell_words.c',
     'text.c',
     include_directories: include_directories('include'),
+    dependencies: thread_dep,
   ),
   include_directories: include_directories('include'),
 )

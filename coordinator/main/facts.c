@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/text.h"
 #include "node.h"
 
@@ -165,6 +166,7 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
             (struct waiting_facts){waiting->step, is_known ? ret->now_ms - waiting->since_ms : 0};
     }
     ret->last_log_index = status.last_log_index;
+    ret->dropped_line_count = log_dropped_count();
     ret->troubles = node->troubles;
     ret->trouble_count = node->trouble_count;
     fill_strangers(node, &status, ret);

@@ -110,7 +110,7 @@ static bool read_config(const char *path, bool quiet, struct node_config *ret) {
     buffer_init(&text, 0);
     findings_format(findings, &text);
     if (text.size_bytes > 0 && (!quiet || code != ERROR_OK)) {
-        (void)fputs(text.data, stderr);
+        log_write_plain(text.data, text.size_bytes);
     }
     buffer_finish(&text);
     free(findings);
@@ -303,6 +303,9 @@ int main(int argc, char **argv) {
     }
     if (arguments.mode == MODE_MANUAL) {
         return print_manual();
+    }
+    if (arguments.mode == MODE_RUN || arguments.mode == MODE_LAST_WORD) {
+        log_never_block();
     }
     if (!read_config(arguments.config, arguments.mode == MODE_LAST_WORD, &config)) {
         return 2;

@@ -131,7 +131,8 @@ struct api_facts {
     struct link_facts links[NODE_MAX];
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;
-    uint64_t last_log_index; /* Raft's */
+    uint64_t last_log_index;     /* Raft's */
+    uint64_t dropped_line_count; /* of the process's log on standard error */
     /* Why an open step of a service doesn't get on, in words; "" when nothing is known. NULL: this
      * node carries nothing out. */
     const char *(*trouble)(const void *context, const char *service, uint32_t step);

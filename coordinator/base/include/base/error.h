@@ -27,7 +27,8 @@
     X(CANCELLED, "cancelled", false)                                                               \
     X(IO, "input/output error", false)                                                             \
     X(NO_MEMORY, "out of memory", false)                                                           \
-    X(INTERNAL, "internal error", false)
+    X(INTERNAL, "internal error", false)                                                           \
+    X(NO_CREDENTIALS, "this node has no credentials", true)
 
 enum error_code {
 #define X(code, text, retryable) ERROR_##code,
