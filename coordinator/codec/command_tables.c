@@ -278,6 +278,22 @@ static const struct bind_row slot_rows[] = {
 static const struct bind_table slot_table =
     BIND_TABLE(struct command_slot, noctua__slot_command__descriptor, slot_rows);
 
+static const struct bind_row roster_rows[] = {
+    ROW_TEXT(struct roster, set_name),
+    ROW_TEXT(struct roster, auth_source),
+    ROW_PLACES_TEXTS(struct roster, hosts),
+};
+const struct bind_table roster_table =
+    BIND_TABLE(struct roster, noctua__roster__descriptor, roster_rows);
+
+static const struct bind_row roster_command_rows[] = {
+    ROW_NUMBER(struct command_roster, service, SERVICE_MAX - 1),
+    ROW_INDEX(struct command_roster, spec_index),
+    ROW_MESSAGE(struct command_roster, roster, roster_table),
+};
+static const struct bind_table roster_command_table =
+    BIND_TABLE(struct command_roster, noctua__roster_command__descriptor, roster_command_rows);
+
 static const struct bind_table empty_table = {
     .descriptor = &noctua__empty_command__descriptor,
 };
@@ -316,6 +332,7 @@ const struct bind_table *command_table(unsigned kind) {
         [COMMAND_RUN] = &run_command_table,
         [COMMAND_RUN_CHOICE] = &run_choice_table,
         [COMMAND_SLOT] = &slot_table,
+        [COMMAND_ROSTER] = &roster_command_table,
     };
     return kind < COMMAND_KIND_END ? tables[kind] : NULL;
 }

@@ -153,6 +153,7 @@ static const struct bind_row service_rows[] = {
     ROW_COUNTED(struct service, told, told_count, told_table),
     ROW_PLACES(struct service, records, record_table),
     ROW_BOOL(struct service, armed),
+    ROW_MESSAGE(struct service, roster, roster_table),
 };
 const struct bind_table service_table =
     BIND_TABLE(struct service, noctua__service__descriptor, service_rows);

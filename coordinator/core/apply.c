@@ -198,6 +198,8 @@ static enum core_error dispatch(struct apply *a) {
         return apply_run_step(a);
     case COMMAND_SLOT:
         return apply_slot(a);
+    case COMMAND_ROSTER:
+        return apply_roster(a);
     case COMMAND_KIND_END:
         break;
     }

@@ -60,6 +60,7 @@ void execution_give_way(struct apply *a, uint32_t service);
 
 /* capacity.c */
 enum core_error apply_peak(struct apply *a);
+enum core_error apply_roster(struct apply *a);
 
 /* message.c */
 enum core_error apply_told(struct apply *a);

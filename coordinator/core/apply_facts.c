@@ -506,3 +506,19 @@ enum core_error apply_halt(struct apply *a) {
     automation_halt(a);
     return CORE_OK;
 }
+
+enum core_error apply_roster(struct apply *a) {
+    const struct command_roster *c = &a->command->roster;
+    struct state *state = a->state;
+    if (state->feature_level < 3) {
+        return CORE_NOT_SUPPORTED;
+    }
+    if (c->spec_index != state->spec_index) {
+        return CORE_CHANGED;
+    }
+    if (c->service >= state->spec.service_count) {
+        return CORE_NO_SERVICE;
+    }
+    state->services[c->service].roster = c->roster;
+    return CORE_OK;
+}

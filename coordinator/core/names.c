@@ -167,7 +167,7 @@ const char *command_kind_text(enum command_kind kind) {
         "override",   "override-end", "approve",  "reject",
         "cancel",     "release",      "adopt",    "resume-automation",
         "peak",       "told",         "run-step", "run",
-        "run-choice", "slot",
+        "run-choice", "slot",         "roster",
     };
     return WORD(words, kind);
 }

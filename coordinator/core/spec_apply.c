@@ -108,6 +108,15 @@ static void move_records(struct service *service, const struct spec *from, const
     memcpy(service->records, kept, sizeof kept);
 }
 
+/* Another `uri` may name another replica set, perhaps one of the same name. */
+static void move_roster(struct service *service, const struct spec *from, const struct spec *to) {
+    const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
+    const struct spec_mongo *new = &to->services[spec_find_service(to, service->name)].mongo;
+    if (!text_equal(old->uri, new->uri)) {
+        memset(&service->roster, 0, sizeof service->roster);
+    }
+}
+
 static void swap_services(struct service *a, struct service *b) {
     if (a != b) {
         struct service kept = *a;
@@ -139,6 +148,7 @@ void state_take_spec(struct state *state, const struct spec *spec) {
         move_regions(&state->services[i], &state->spec, spec);
         move_peaks(&state->services[i], &state->spec, spec);
         move_records(&state->services[i], &state->spec, spec);
+        move_roster(&state->services[i], &state->spec, spec);
     }
     for (uint32_t i = 0; i < spec->service_count; i++) {
         const char *name = spec->services[i].name;

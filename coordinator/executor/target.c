@@ -86,6 +86,7 @@ void target_of_set(const struct state *state, uint32_t service, uint32_t to,
     ret->to = to;
     ret->forced_version = state->services[service].forced_version;
     ret->forced_epoch = state->services[service].forced_epoch;
+    ret->roster = state->services[service].roster;
     for (uint32_t r = 0; r < ret->region_count; r++) {
         (void)TEXT_COPY(ret->regions[r], state->spec.regions[r].name);
     }

@@ -290,6 +290,7 @@ static void on_control(void *context, bool reaches) {
 }
 
 static void on_report_timer(uv_timer_t *timer) {
+    node_share_rosters(timer->data);
     node_send_report(timer->data);
 }
 

@@ -73,7 +73,8 @@ struct noctuad {
     struct probe_engine *probes;
     struct probe_control *control;
     struct mongo_client *mongo;
-    struct probe_mongo *sets; /* the replica sets, watched */
+    struct probe_mongo *sets;  /* the replica sets, watched */
+    uint32_t roster_proposals; /* under way */
     struct pager *pager;
     struct messenger *messenger;
     struct errand *errands; /* messages.c: who is being told of moves, */
@@ -278,6 +279,8 @@ void node_prepare_drivers(struct noctuad *node);
 enum error_code node_start_watching(struct noctuad *node, struct error *error);
 /* Brings the watched replica sets in line with spec and active regions. */
 void node_configure_sets(struct noctuad *node);
+/* Each second: gives the watchers the members that the group knows; a leader commits new ones. */
+void node_share_rosters(struct noctuad *node);
 /* What this node knows of them, for its report and its endpoints. */
 void node_report_sets(const struct noctuad *node, struct report *ret);
 void node_primaries(const struct noctuad *node, struct primary_facts ret[SERVICE_MAX]);

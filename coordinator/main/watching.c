@@ -69,6 +69,45 @@ void node_configure_sets(struct noctuad *node) {
     }
 }
 
+/* Refused or lost: the next second proposes it again. */
+static void on_roster_proposed(void *context, enum error_code error, enum core_error answer,
+                               uint64_t index) {
+    struct noctuad *node = context;
+    node->roster_proposals--;
+    if (error == ERROR_OK && answer == CORE_OK) {
+        LOG_EVENT(MONGO_MEMBERS_STORED, LOG_U64("index", index));
+    }
+}
+
+static void propose_roster(struct noctuad *node, uint32_t service, const struct roster *roster) {
+    struct command command;
+    memset(&command, 0, sizeof command);
+    command.kind = COMMAND_ROSTER;
+    command.wall_ms = clock_wall_ms(node->clock);
+    command.roster = (struct command_roster){service, node->probed_spec_index, *roster};
+    node->roster_proposals++;
+    replica_propose(node->replica, &command, on_roster_proposed, node);
+}
+
+void node_share_rosters(struct noctuad *node) {
+    const struct state *state = replica_state(node->replica);
+    struct replica_status status;
+    if (node->probed_spec_index != state->spec_index) {
+        return;
+    }
+    replica_read_status(node->replica, &status);
+    bool may_propose = status.leads && state->feature_level >= 3 && node->roster_proposals == 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct roster *committed = &state->services[s].roster;
+        struct roster read;
+        probe_mongo_add_roster(node->sets, s, committed);
+        if (may_propose && probe_mongo_read_roster(node->sets, s, &read) &&
+            memcmp(&read, committed, sizeof read) != 0) {
+            propose_roster(node, s, &read);
+        }
+    }
+}
+
 void node_report_sets(const struct noctuad *node, struct report *ret) {
     for (uint32_t s = 0; s < ret->service_count; s++) {
         if (!probe_mongo_facts(node->sets, s, &ret->mongo[s])) {

@@ -7,6 +7,7 @@ mongo_dep = declare_dependency(
     'replica_set.c',
     'reply.c',
     'result.c',
+    'roster.c',
     include_directories: include_directories('include'),
     dependencies: [base_dep, core_dep, codec_dep, net_dep, uv_dep, mongoc_dep, thread_dep],
   ),

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "mongo/roster.h"
 #include "mongo_private.h"
 
 #define PUBLISH_MS 1000 /* so often what is known is handed on */
@@ -204,6 +205,28 @@ uint32_t probe_mongo_primary(const struct probe_mongo *watch, uint32_t service,
     }
     *ret_until_ms = set->state.members[primary].answered_ms + fresh_ms;
     return set->state.members[primary].region;
+}
+
+void probe_mongo_add_roster(struct probe_mongo *watch, uint32_t service,
+                            const struct roster *roster) {
+    struct watched_set *set = find_set(watch, service);
+    if (set != NULL) {
+        set->roster = *roster;
+    }
+}
+
+bool probe_mongo_read_roster(const struct probe_mongo *watch, uint32_t service,
+                             struct roster *ret) {
+    const struct watched_set *set = find_set(watch, service);
+    struct mongo_facts facts;
+    if (set == NULL || set->primary[0] == '\0') {
+        return false;
+    }
+    replica_set_facts(&set->state, mongo_watch_now(set), &facts);
+    if (facts.config_committed) {
+        roster_of_set(&set->state, set->target.auth_source, ret);
+    }
+    return facts.config_committed;
 }
 
 void probe_mongo_destroy(struct probe_mongo *watch, void (*on_closed)(void *context),

@@ -32,6 +32,7 @@ struct watched_set {
     struct replica_set state;
     struct mongo_seeds seeds; /* count 0: to be looked up */
     uint64_t seeds_ms;        /* when they were looked up */
+    struct roster roster;     /* the group's; joins the seeds */
     struct mongo_link *seed_link;
     struct watched_link *links;
     uv_timer_t timer; /* the next round */

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "mongo/roster.h"
 #include "mongo_private.h"
 
 enum {
@@ -332,6 +333,11 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
 /* --- the beginning --- */
 
 static void ask_members(struct watched_set *set) {
+    if (!any_answered(set)) {
+        roster_add_to_seeds(&set->roster, &set->seeds);
+        (void)TEXT_COPY(set->state.name, set->seeds.set_name);
+        (void)TEXT_COPY(set->target.auth_source, set->seeds.auth_source);
+    }
     line_up(set);
     for (struct watched_link *link = set->links; link != NULL; link = link->next) {
         memset(&link->answer, 0, sizeof link->answer);
@@ -354,8 +360,6 @@ static void on_seeds(void *context, const struct mongo_reply *reply) {
     }
     if (reply->result == MONGO_RESULT_OK) {
         mongo_read_seeds(reply->document, &set->seeds);
-        (void)TEXT_COPY(set->state.name, set->seeds.set_name);
-        (void)TEXT_COPY(set->target.auth_source, set->seeds.auth_source);
     } else {
         LOG_EVENT(MONGO_MEMBER, LOG_TEXT("service", set->service_name), LOG_TEXT("host", ""),
                   LOG_TEXT("trouble", mongo_result_text(reply->result)));

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "mongo/roster.h"
 
 enum { CODE_COMMAND_NOT_FOUND = 59, FIRST_IMPLICIT_VERSION = 500 };
 
@@ -202,23 +203,24 @@ static void ask_the_others(struct mongo_scan *scan) {
 
 static void on_seeds(void *context, const struct mongo_reply *reply) {
     struct mongo_scan *scan = context;
-    struct mongo_seeds seeds;
+    struct mongo_seeds seeds = {.count = 0};
     if (reply->result == MONGO_RESULT_CANCELLED) {
         return;
     }
-    scan->pending = 1;
     if (reply->result == MONGO_RESULT_OK) {
         mongo_read_seeds(reply->document, &seeds);
-        (void)TEXT_COPY(scan->set.name, seeds.set_name);
-        (void)TEXT_COPY(scan->target.auth_source, seeds.auth_source);
-        for (uint32_t i = 0; i < seeds.count; i++) {
-            (void)add_member(scan, seeds.hosts[i]);
-        }
-        if (scan->other[0] != '\0') {
-            (void)add_member(scan, scan->other);
-        }
     } else {
         (void)snprintf(scan->trouble, sizeof scan->trouble, "the seeds: %s", reply->detail);
+    }
+    roster_add_to_seeds(&scan->roster, &seeds);
+    (void)TEXT_COPY(scan->set.name, seeds.set_name);
+    (void)TEXT_COPY(scan->target.auth_source, seeds.auth_source);
+    scan->pending = 1;
+    for (uint32_t i = 0; i < seeds.count; i++) {
+        (void)add_member(scan, seeds.hosts[i]);
+    }
+    if (seeds.count > 0 && scan->other[0] != '\0') {
+        (void)add_member(scan, scan->other);
     }
     finish_part(scan);
 }
@@ -235,6 +237,7 @@ void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *cl
     scan->client = client;
     scan->on_done = on_done;
     scan->context = context;
+    scan->roster = target->roster;
     scan->start_ms = clock_boottime_ms(clock);
     (void)TEXT_COPY(scan->target.uri, target->set.uri);
     (void)TEXT_COPY(scan->target.credentials, target->set.credentials);

@@ -35,6 +35,7 @@ struct mongo_scan {
     struct mongo_link *seeds;
     uint32_t pending;
     uint64_t start_ms;
+    struct roster roster;
     struct replica_set set;                          /* all that was said */
     char trouble[MONGO_DETAIL_SIZE + NAME_SIZE + 8]; /* why nobody could be asked; "" */
     void (*on_done)(void *context);

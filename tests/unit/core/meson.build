@@ -23,6 +23,7 @@ foreach name : [
   'random',
   'read',
   'restored',
+  'roster',
   'runs',
   'schedule',
   'spec_rules',

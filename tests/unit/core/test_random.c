@@ -108,6 +108,10 @@ static void any_fact(struct world *w, struct command *c) {
                                         .copies = near32(w, (uint32_t)below(w, 20)),
                                         .spec_index = near(w, s->spec_index)};
         break;
+    case COMMAND_ROSTER:
+        c->roster = (struct command_roster){
+            near32(w, 0), near(w, s->spec_index), {.set_name = "rs0", .hosts = {"east:27017"}}};
+        break;
     case COMMAND_TOLD:
         (void)TEXT_COPY(c->told.service, s->services[below(w, SERVICES)].name);
         (void)TEXT_COPY(c->told.told.receiver, chance(w, 2) ? "chat" : "mail");

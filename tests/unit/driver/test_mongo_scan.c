@@ -40,7 +40,8 @@ struct mongo_client {
     uint32_t reconfigs;                /* that were asked for */
     int64_t asked_version;             /* of the last one */
     uint32_t hellos;                   /* since then */
-    uint32_t thaws;                    /* of places: whom a replSetFreeze: 0 has reached */
+    bool has_no_dns;
+    uint32_t thaws; /* of places: whom a replSetFreeze: 0 has reached */
 };
 
 struct mongo_link {
@@ -76,7 +77,7 @@ void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_repl
                              "]", "setName", BCON_UTF8("rs0"));
     (void)link;
     (void)timeout_ms;
-    answer(callback, context, MONGO_RESULT_OK, 0, seeds);
+    answer(callback, context, played.has_no_dns ? MONGO_RESULT_TIMEOUT : MONGO_RESULT_OK, 0, seeds);
     bson_destroy(seeds);
 }
 
@@ -220,6 +221,22 @@ static void play(int64_t term, int64_t version, int64_t config_term) {
         played.members[i] =
             (struct played){.term = term, .version = version, .config_term = config_term};
     }
+}
+
+static void test_without_dns_the_roster_names_the_members(void **state) {
+    static struct mongo_scan scan;
+    static struct driver_target target = {.roster = {.set_name = "rs0", .hosts = {"m1:1"}}};
+    struct error why;
+    bool is_done = false;
+    (void)state;
+    play(2, 3, 2);
+    played.has_no_dns = true;
+    assert_int_equal(found(&why), 0);
+    scan_begin(&scan, NULL, &clock_system, &played, &target, "", on_done, &is_done);
+    played.has_no_dns = false;
+    assert_true(is_done);
+    assert_non_null(scan_config(&scan, &why));
+    scan_end(&scan);
 }
 
 static void test_a_majority_has_it(void **state) {
@@ -640,6 +657,7 @@ static void test_a_freeze_is_ended(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_majority_has_it),
+        cmocka_unit_test(test_without_dns_the_roster_names_the_members),
         cmocka_unit_test(test_two_configs_of_one_version),
         cmocka_unit_test(test_a_config_of_an_older_term_can_be_lost),
         cmocka_unit_test(test_the_term_is_asked_after_the_config),

@@ -46,6 +46,7 @@ enum command_kind {
     COMMAND_RUN_CHOICE,
     /* by the leader again */
     COMMAND_SLOT,
+    COMMAND_ROSTER,
     COMMAND_KIND_END
 };
 
@@ -82,6 +83,12 @@ struct command_peak {
     uint32_t service, capacity;
     uint32_t copies;
     uint64_t spec_index; /* the spec whose places these are */
+};
+
+struct command_roster {
+    uint32_t service;
+    uint64_t spec_index; /* the spec whose place that is; refused under another */
+    struct roster roster;
 };
 
 /* A receiver has a message about the service's move, or it was given up. */
@@ -256,6 +263,7 @@ struct command {
         struct command_run_choice run_choice;
         struct command_run_step run_step;
         struct command_slot slot;
+        struct command_roster roster;
     };
 };
 

@@ -74,6 +74,14 @@ struct mongo_member {
                                          MONGO_AGE_NEVER: not while this node watches */
 };
 
+/* The members of a service's replica set, as a leader last read them. Watchers and steps start from
+ * them as well as from the spec's `uri`, whose hosts, or whose DNS, may die with a region. */
+struct roster {
+    char set_name[NAME_SIZE];
+    char auth_source[NAME_SIZE];                   /* by the TXT record of mongodb+srv; or "" */
+    char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE]; /* voters first; "": an empty place */
+};
+
 /* What one node knows of one set. */
 struct mongo_facts {
     uint32_t member_count; /* told: voters first, by `_id` */

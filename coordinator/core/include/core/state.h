@@ -20,6 +20,7 @@
  *      that are newer than the group; a check's `headers`; capacity; messages about moves;
  *      runbooks; records of all services at once; the latch
  *   3  corrected rules and new entries, one a line:
+ *      ROSTER: the members of replica sets
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -121,6 +122,7 @@ struct service {
     uint32_t told_count;
     struct told told[RECEIVER_MAX];
     struct runbook_record records[RUNBOOK_MAX]; /* by place in the spec */
+    struct roster roster;
 };
 
 enum override_kind {

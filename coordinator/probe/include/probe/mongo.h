@@ -76,6 +76,14 @@ enum error_code probe_mongo_create(uv_loop_t *loop, const struct clock *clock,
 enum error_code probe_mongo_configure(struct probe_mongo *watch, const struct spec *spec,
                                       const uint32_t active[SERVICE_MAX], struct error *error);
 
+/* The members that the group knows: asked beside the seeds. Copied. */
+void probe_mongo_add_roster(struct probe_mongo *watch, uint32_t service,
+                            const struct roster *roster);
+
+/* The members as this node has read them. False: no primary was seen lately, or no majority has
+ * the config, so the members may be those of an old side. */
+bool probe_mongo_read_roster(const struct probe_mongo *watch, uint32_t service, struct roster *ret);
+
 /* This node leads: its canary speaks for the group. */
 void probe_mongo_lead(struct probe_mongo *watch, bool leads);
 

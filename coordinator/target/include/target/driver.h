@@ -147,6 +147,7 @@ struct driver_target {
     struct driver_record_key records[DRIVER_RECORD_MAX];
     /* Of a replica set, instead of the zone: */
     struct spec_mongo set;
+    struct roster roster;
     char regions[REGION_MAX][NAME_SIZE]; /* the spec's */
     uint32_t region_count;
     uint32_t to;             /* place of the one that is to come first */
@@ -169,7 +170,8 @@ struct driver_target {
 };
 
 /* error: NULL when it went well; reading: NULL otherwise. Neither outlives the call.
- * ERROR_NOT_FOUND: there is no such zone. */
+ * ERROR_NOT_FOUND: the target itself says that there is no such zone. An error that can't pass
+ * (error_retryable) may end a step: only the target's own answer, or the spec, gives one. */
 typedef void (*driver_read_cb)(void *context, const struct error *error,
                                const struct driver_reading *reading);
 typedef void (*driver_send_cb)(void *context, const struct driver_sent *sent);
@@ -242,6 +244,10 @@ static inline void driver_close(struct driver *driver, driver_closed_cb on_close
 
 /* A fence's text: 1 to DRIVER_FENCE_MAX - 1 characters of [-A-Za-z0-9_./():]. */
 bool driver_fence_is_valid(const char *fence);
+
+/* For an error that isn't the target's answer, but this node's or the network's (a certificate, a
+ * file, a proxy's page): the same words, with a code that can pass. ERROR_OK stays. */
+struct error driver_error_on_the_way(const struct error *error);
 
 /* For drivers of capacity: a number that a target tells, kept within COPIES_MAX; a target's own
  * words, as one line; and what `seen` says of its copies, with `more` (", 3 started again") in the
