@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "cloud/xml_document.h"
 
+#define CODE_IN_HEADER "-" /* stands for the code of EKS, which the body lacks */
+
 static const struct {
     const char *code;
     enum aws_error_class class;
@@ -25,6 +27,8 @@ static const struct {
     {"ConcurrentUpdateException", AWS_ERROR_BUSY},
     {"InstanceRefreshInProgress", AWS_ERROR_BUSY},
     {"ResourceContention", AWS_ERROR_BUSY},
+    {"ConcurrentModification", AWS_ERROR_BUSY},
+    {"OperationAborted", AWS_ERROR_BUSY},
     {"ScalingActivityInProgress", AWS_ERROR_BUSY},
     {"RequestExpired", AWS_ERROR_SKEWED},
     {"RequestTimeTooSkewed", AWS_ERROR_SKEWED},
@@ -34,6 +38,8 @@ static const struct {
     {"InvalidClientTokenId", AWS_ERROR_CREDENTIALS},
     {"UnrecognizedClientException", AWS_ERROR_CREDENTIALS},
     {"InvalidToken", AWS_ERROR_CREDENTIALS},
+    {"InvalidAccessKeyId", AWS_ERROR_CREDENTIALS},
+    {"TokenRefreshRequired", AWS_ERROR_CREDENTIALS},
     {"SignatureDoesNotMatch", AWS_ERROR_SIGNATURE},
     {"InvalidSignatureException", AWS_ERROR_SIGNATURE},
     {"AuthFailure", AWS_ERROR_SIGNATURE},
@@ -57,6 +63,9 @@ static const struct {
     {"ServiceUnavailable", AWS_ERROR_SERVER},
     {"InternalFailure", AWS_ERROR_SERVER},
     {"InternalError", AWS_ERROR_SERVER},
+    {"RequestTimeout", AWS_ERROR_SERVER},
+    {"RequestTimeoutException", AWS_ERROR_SERVER},
+    {"RequestAbortedException", AWS_ERROR_SERVER},
 };
 
 /* A SignatureDoesNotMatch that is about time says so only in its words. */
@@ -73,7 +82,7 @@ static enum aws_error_class classify(long status, const char *code, const char *
                                                                           : class;
         }
     }
-    if (status >= 500) {
+    if (status >= 500 || status == 408) {
         return AWS_ERROR_SERVER;
     }
     if (status == 429) {
@@ -85,7 +94,13 @@ static enum aws_error_class classify(long status, const char *code, const char *
     if (status == 401 || status == 403) {
         return AWS_ERROR_DENIED;
     }
-    return status == 404 ? AWS_ERROR_NOT_FOUND : AWS_ERROR_INVALID;
+    if (status != 404) {
+        return AWS_ERROR_INVALID;
+    }
+    /* Another service's endpoint, or a gateway, answers 404 with other codes. */
+    return text_starts_with(code, "NoSuch") || text_equal(code, CODE_IN_HEADER)
+               ? AWS_ERROR_NOT_FOUND
+               : AWS_ERROR_STRANGE;
 }
 
 /* Messages > Message, as InvalidChangeBatch has them. */
@@ -158,9 +173,10 @@ void aws_error_read_json(long status, const char *body, size_t size_bytes,
     clean(status, ret_error);
     if (code == NULL && message != NULL && ret_error->class == AWS_ERROR_STRANGE) {
         /* EKS names the code in a header alone; its words tell as much. */
-        ret_error->class = tells_of_time(message)                      ? AWS_ERROR_SKEWED
-                           : strstr(message, "security token") != NULL ? AWS_ERROR_CREDENTIALS
-                                                                       : classify(status, "-", "");
+        ret_error->class = tells_of_time(message) ? AWS_ERROR_SKEWED
+                           : strstr(message, "security token") != NULL
+                               ? AWS_ERROR_CREDENTIALS
+                               : classify(status, CODE_IN_HEADER, "");
     }
     json_decref(root);
 }

@@ -65,13 +65,13 @@ static void on_credentials(void *context, const struct credential_result *result
         fetch_fail(fetch, &cancelled);
         return;
     }
-    char region[AWS_REGION_SIZE];
-    credential_find_region(fetch->source->region, region);
+    struct sts_regions regions;
+    credential_find_sts_regions(fetch->source, &regions);
     fetch->role_count--;
     struct sts_role role = {fetch->roles[fetch->role_count].arn,
                             fetch->roles[fetch->role_count].external_id,
                             fetch->roles[fetch->role_count].session_name};
-    sts_assume_role(fetch->source->http, region, &result->credential->keys, &role, on_credentials,
+    sts_assume_role(fetch->source->http, &regions, &result->credential->keys, &role, on_credentials,
                     fetch);
 }
 
@@ -148,9 +148,9 @@ static void fetch_web_identity(struct fetch *fetch, const char *token_file,
         return;
     }
     token[strcspn(token, "\n")] = '\0';
-    char region[AWS_REGION_SIZE];
-    credential_find_region(fetch->source->region, region);
-    sts_assume_role_with_web_identity(fetch->source->http, region, token, role, on_credentials,
+    struct sts_regions regions;
+    credential_find_sts_regions(fetch->source, &regions);
+    sts_assume_role_with_web_identity(fetch->source->http, &regions, token, role, on_credentials,
                                       fetch);
     file_forget(token, size_bytes);
 }
@@ -336,6 +336,12 @@ void credential_find_region(const char *node_region, char ret_region[AWS_REGION_
     }
     (void)snprintf(ret_region, AWS_REGION_SIZE, "%s", candidates[i]);
     explicit_bzero(&profile, sizeof profile);
+}
+
+void credential_find_sts_regions(const struct credential_source *source, struct sts_regions *ret) {
+    char configured[AWS_REGION_SIZE];
+    credential_find_region(source->region, configured);
+    sts_choose_regions(source->region, configured, ret);
 }
 
 void credential_source_init(struct credential_source *source, uv_loop_t *loop,

@@ -107,6 +107,10 @@ static void entry_fail(struct entry *entry, const struct error *error) {
     delay_ms = entropy_between(owner->options.entropy, delay_ms / 2, delay_ms);
     entry->retry_at_ms = now_ms(owner) + delay_ms;
     entry->last_error = *error;
+    /* A missing file or STS's refusal says nothing about the target that the keys are for. */
+    if (!error_retryable(error->code) && error->code != ERROR_CANCELLED) {
+        entry->last_error.code = ERROR_NO_CREDENTIALS;
+    }
     if (entry->failures < UINT32_MAX) {
         entry->failures++;
     }
@@ -141,10 +145,10 @@ static void on_base_keys(void *context, const struct error *error, const struct 
         on_fetched(entry, &(struct credential_result){.error = error != NULL ? error : &cancelled});
         return;
     }
-    char region[AWS_REGION_SIZE];
-    credential_find_region(owner->source.region, region);
+    struct sts_regions regions;
+    credential_find_sts_regions(&owner->source, &regions);
     struct sts_role role = {entry->role_arn, entry->external_id, owner->source.session_name};
-    sts_assume_role(owner->options.http, region, keys, &role, on_fetched, entry);
+    sts_assume_role(owner->options.http, &regions, keys, &role, on_fetched, entry);
 }
 
 static void entry_fetch(struct entry *entry) {

@@ -144,7 +144,7 @@ static void on_look(void *context, const struct error *error, const struct drive
     const struct step *step = task_step(task, service);
     bool lowers = step->kind == STEP_LOWER;
     if (error != NULL) {
-        bool silent = error->code == ERROR_UNAVAILABLE || error->code == ERROR_TIMEOUT;
+        bool silent = error_retryable(error->code) || error->code == ERROR_PROTOCOL;
         uint64_t limit_ms =
             lowers ? LOWER_SHOWS_MS : capacity_of(task, service)->ready_within_ms + RAISE_FOR_MS;
         task->is_refused = !silent;

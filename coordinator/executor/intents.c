@@ -207,8 +207,14 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         task_propose(task, COMMAND_CLOSING, &fields, task_on_proposed);
         return;
     }
-    if (error.code != ERROR_OK ||
-        prepare_intent(task, service, &target, reading, &fields, &error) != ERROR_OK) {
+    enum error_code code = error.code != ERROR_OK
+                               ? error.code
+                               : prepare_intent(task, service, &target, reading, &fields, &error);
+    if (code == ERROR_NO_MEMORY) {
+        task_end_in_trouble(task, error.message);
+        return;
+    }
+    if (code != ERROR_OK) {
         /* Nothing was sent: the step is refused, in the words of what stands against it. */
         task_propose_outcome(task, service, STEP_REFUSED, error.message);
         return;

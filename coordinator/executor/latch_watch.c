@@ -207,7 +207,9 @@ static void on_object(void *context, const struct error *error,
                       const struct driver_reading *reading) {
     struct look *look = context;
     bool is_missing = error != NULL && error->code == ERROR_NOT_FOUND;
-    if (look->watch->closing || (error != NULL && !is_missing && error->code != ERROR_DENIED)) {
+    bool is_denied =
+        error != NULL && (error->code == ERROR_DENIED || error->code == ERROR_NO_CREDENTIALS);
+    if (look->watch->closing || (error != NULL && !is_missing && !is_denied)) {
         end_look(look, error != NULL ? error : &changed, NULL);
         return;
     }

@@ -13,6 +13,15 @@ bool driver_fence_is_valid(const char *fence) {
                length;
 }
 
+struct error driver_error_on_the_way(const struct error *error) {
+    struct error passing = *error;
+    if (error->code != ERROR_OK && error->code != ERROR_CANCELLED &&
+        !error_retryable(error->code)) {
+        passing.code = ERROR_UNAVAILABLE;
+    }
+    return passing;
+}
+
 uint32_t driver_count(int64_t number) {
     return number < 0 ? 0 : number > COPIES_MAX ? COPIES_MAX : (uint32_t)number;
 }

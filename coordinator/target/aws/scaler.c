@@ -190,7 +190,7 @@ static void learn_time(struct operation *op, const struct http_response *respons
 static void on_response(void *context, const struct http_response *response) {
     struct operation *op = context;
     const struct scaler_kind *kind = op->scaler->kind;
-    struct error error = response->error;
+    struct error error = driver_error_on_the_way(&response->error);
     struct driver_sent sent = {.reply =
                                    response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT};
     if (error.code == ERROR_OK && response->status != 200 &&

@@ -7,6 +7,7 @@
 #include "base/text.h"
 
 #define WORDS_SIZE 512
+#define NO_REASON "no reason given" /* no Status object: a proxy may have answered */
 
 /* The server's own words (a Status object). `ret_is_invalid`: they are about wrong values, not
  * about a failed test, which has the same status (422). */
@@ -15,7 +16,7 @@ static void read_status(const struct http_response *response, char words[WORDS_S
     json_t *status = json_loadb(response->body, response->body_size_bytes, 0, NULL);
     const char *message = json_string_value(json_object_get(status, "message"));
     *ret_is_invalid = json_object_get(json_object_get(status, "details"), "causes") != NULL;
-    (void)snprintf(words, WORDS_SIZE, "%s", message == NULL ? "no reason given" : message);
+    (void)snprintf(words, WORDS_SIZE, "%s", message == NULL ? NO_REASON : message);
     (void)text_make_line(text_clean(words));
     json_decref(status);
 }
@@ -55,13 +56,13 @@ static void explain_status(const struct http_response *response,
                         cluster);
     } else if (status == 403) {
         explain_forbidden(place, resource, words, ret);
-    } else if (status == 404) {
+    } else if (status == 404 && !text_equal(words, NO_REASON)) {
         (void)error_set(error, ERROR_NOT_FOUND, "%.120s (namespace %s of %s)", words,
                         place->namespace, cluster);
     } else if (has_met_another) {
         (void)error_set(error, ERROR_CONFLICT,
                         "somebody changed it at the same time, so nothing was written");
-    } else if (status >= 500 || status == 429) {
+    } else if (status >= 500 || status == 429 || status == 404) {
         (void)error_set(error, ERROR_UNAVAILABLE, "%s answers %ld: %s", cluster, status, words);
     } else {
         ret->for_good = true;
@@ -79,6 +80,7 @@ bool kubernetes_is_refused(const struct http_response *response,
     if (response->error.code != ERROR_OK) {
         ret->reply = response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT;
         if (place->region[0] != '\0') { /* else the settings are what is wrong */
+            ret->error = driver_error_on_the_way(&response->error);
             (void)error_prefix(&ret->error, "%s", cluster);
         }
         return true;

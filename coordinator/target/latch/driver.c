@@ -148,10 +148,10 @@ static void put(struct operation *op, const struct latch_object *object) {
 /* --- replies --- */
 
 /* An answer that isn't 2xx, in words. */
-static void describe(const struct operation *op, const struct http_response *response,
-                     const struct aws_error *refused, struct error *error) {
+static void describe(const struct operation *op, const struct aws_error *refused,
+                     struct error *error) {
     enum error_code code = aws_error_code(refused->class);
-    if (response->status / 100 == 3) {
+    if (text_equal(refused->code, "PermanentRedirect")) {
         code = ERROR_INVALID; /* another region's bucket */
     } else if (code == ERROR_DENIED && refused->class != AWS_ERROR_DENIED) {
         code = ERROR_UNAVAILABLE; /* keys get renewed, and clocks set */
@@ -229,12 +229,12 @@ static void judge_put(struct operation *op, const struct http_response *response
 static void on_reply(void *context, const struct http_response *response) {
     struct operation *op = context;
     struct aws_error refused = {.code = ""};
-    struct error error = response->error;
+    struct error error = driver_error_on_the_way(&response->error);
     if (error.code != ERROR_OK) {
         (void)error_prefix(&error, "S3, bucket %s", op->target.zone);
     } else if (response->status != 200) {
         aws_error_read(response->status, response->body, response->body_size_bytes, &refused);
-        describe(op, response, &refused, &error);
+        describe(op, &refused, &error);
     }
     if (refused.class == AWS_ERROR_CREDENTIALS && error.code != ERROR_OK) {
         credentials_distrust(op->latch->credentials, op->target.role_arn, op->target.external_id);

@@ -119,6 +119,12 @@ static void read_failed(struct route53_call *call, struct error *error) {
     route53_call_end(call, error);
 }
 
+/* No answer came, or one that isn't Route 53's. */
+static void read_unanswered(struct route53_call *call, const struct error *error) {
+    struct error passing = driver_error_on_the_way(error);
+    read_failed(call, &passing);
+}
+
 static bool is_no_such_change(const struct http_response *response) {
     struct aws_error refused;
     aws_error_read(response->status, response->body, response->body_size_bytes, &refused);
@@ -130,13 +136,13 @@ static void on_change_reply(void *context, const struct http_response *response)
     struct error error = response->error;
     struct route53_change_info info = {.insync = false};
     if (error.code != ERROR_OK) {
-        read_failed(call, &error);
+        read_unanswered(call, &error);
         return;
     }
     if (response->status == 200) {
         if (route53_read_change_info(response->body, response->body_size_bytes, &info, &error) !=
             ERROR_OK) {
-            read_failed(call, &error);
+            read_unanswered(call, &error);
             return;
         }
         call->sync = info.insync ? DRIVER_SYNC_INSYNC : DRIVER_SYNC_PENDING;
@@ -183,8 +189,7 @@ static void on_list_reply(void *context, const struct http_response *response) {
         if (has_page) {
             take_page(call, &query, &page);
         } else if (error.code != ERROR_OK) {
-            struct error own = error;
-            read_failed(call, &own);
+            read_unanswered(call, &error);
         } else {
             read_refused(call, response);
         }

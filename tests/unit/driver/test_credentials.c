@@ -29,9 +29,10 @@ static struct {
     uint64_t boottime_ms;
     bool closed;
     /* What the server does. */
-    int status;          /* of the call that gives credentials; 0: never answered */
-    const char *expires; /* by the clock of STUB_DATE */
-    unsigned given;      /* so many sets of keys */
+    int status;             /* of the call that gives credentials; 0: never answered */
+    const char *only_scope; /* of signatures; NULL: any */
+    const char *expires;    /* by the clock of STUB_DATE */
+    unsigned given;         /* so many sets of keys */
     char first_body[1024], last_body[1024]; /* of POSTs */
     char last_headers[2048];
     char token_file[64];
@@ -97,7 +98,11 @@ static bool answer(void *context, const struct stub_request *request, struct buf
     if (test.status == 0) {
         return true;
     }
-    if (test.status != 200) {
+    if (test.only_scope != NULL && strcasestr(request->headers, test.only_scope) == NULL) {
+        stub_reply(
+            reply, 403,
+            "<ErrorResponse><Error><Code>SignatureDoesNotMatch</Code></Error></ErrorResponse>");
+    } else if (test.status != 200) {
         stub_reply(reply, test.status,
                    "<ErrorResponse><Error><Code>AccessDenied</Code><Message>no role for you"
                    "</Message></Error></ErrorResponse>");
@@ -263,10 +268,10 @@ static void assert_keys(const char *role, const char *access_key_id) {
     assert_string_equal(o.keys.access_key_id, access_key_id);
 }
 
-static void assert_fails(enum error_code code, const char *words) {
+static void assert_fails(const char *words) {
     struct outcome o;
     get(&o, "", "");
-    assert_int_equal(o.error.code, code);
+    assert_true(error_retryable(o.error.code)); /* or a step would end for it */
     assert_non_null(strstr(o.error.message, words));
 }
 
@@ -284,7 +289,7 @@ static void set_static_keys(void) {
 static void test_environment(void **state) {
     (void)state;
     setenv("AWS_ACCESS_KEY_ID", "AKIAENV", 1);
-    assert_fails(ERROR_INVALID, "only one of");
+    assert_fails("only one of");
     setenv("AWS_SECRET_ACCESS_KEY", "secret\n", 1); /* of a Kubernetes secret made by `echo` */
     setenv("AWS_SESSION_TOKEN", " token\r\n", 1);
     struct outcome o;
@@ -298,7 +303,7 @@ static void test_environment(void **state) {
 static void test_a_profile_that_is_not_there(void **state) {
     (void)state;
     setenv("AWS_PROFILE", "nobody", 1);
-    assert_fails(ERROR_NOT_FOUND, "nobody");
+    assert_fails("nobody");
     assert_int_equal(test.server.requests, 0); /* and nobody else's identity is taken */
 }
 
@@ -317,7 +322,7 @@ static void test_web_identity_without_its_file(void **state) {
     (void)state;
     setenv("AWS_ROLE_ARN", ROLE, 1);
     setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "/nonexistent/token", 1);
-    assert_fails(ERROR_NOT_FOUND, "/nonexistent/token");
+    assert_fails("/nonexistent/token");
 }
 
 static void test_container(void **state) {
@@ -338,7 +343,7 @@ static void test_container_elsewhere_is_refused(void **state) {
     (void)state;
     setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://example.com/creds", 1);
     setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN", "plain", 1);
-    assert_fails(ERROR_INVALID, "https");
+    assert_fails("https");
 }
 
 static void test_instance_metadata(void **state) {
@@ -363,14 +368,14 @@ static void test_instance_metadata_beside_closed_files(void **state) {
 static void test_instance_metadata_switched_off(void **state) {
     (void)state;
     setenv("AWS_EC2_METADATA_DISABLED", "true", 1);
-    assert_fails(ERROR_NOT_FOUND, "no AWS credentials");
+    assert_fails("no AWS credentials");
     assert_int_equal(test.server.requests, 0);
 }
 
 static void test_no_instance_metadata(void **state) {
     (void)state;
     setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://127.0.0.1:1", 1);
-    assert_fails(ERROR_UNAVAILABLE, "no AWS credentials");
+    assert_fails("no AWS credentials");
 }
 
 static void test_metadata_address(void **state) {
@@ -404,6 +409,59 @@ static void test_region(void **state) {
     assert_string_equal(region, "cn-north-1");
 }
 
+static void assert_sts_regions(const char *own, const char *configured, const char *expected) {
+    struct sts_regions regions;
+    char names[STS_REGION_MAX * AWS_REGION_SIZE] = "";
+    sts_choose_regions(own, configured, &regions);
+    for (uint32_t i = 0; i < regions.count; i++) {
+        size_t used = strlen(names);
+        (void)snprintf(names + used, sizeof names - used, "%s ", regions.names[i]);
+    }
+    assert_string_equal(names, expected);
+}
+
+static void test_regions_of_sts(void **state) {
+    (void)state;
+    assert_sts_regions("eu-west-1", "us-east-1", "eu-west-1 us-east-1 us-west-2 ");
+    assert_sts_regions("us-west-2", "us-west-2", "us-west-2 eu-west-1 ");
+    assert_sts_regions("hetzner-fsn-1", "us-east-1", "us-east-1 us-west-2 eu-west-1 ");
+    assert_sts_regions("us-east-1", "cn-north-1", "cn-north-1 cn-northwest-1 ");
+    assert_sts_regions("eusc-de-east-1", "eusc-de-east-1", "eusc-de-east-1 ");
+}
+
+/* A proxy sees which hosts are asked for. */
+static bool answer_as_proxy(void *context, const struct stub_request *request,
+                            struct buffer *reply) {
+    buffer_append_format(context, "%s ", request->path);
+    stub_reply(reply, 503, "");
+    return true;
+}
+
+static void test_another_sts_is_asked_when_the_own_one_fails(void **state) {
+    (void)state;
+    struct stub_server proxy;
+    struct buffer hosts;
+    struct outcome o;
+    buffer_init(&hosts, 0);
+    stub_server_start(&proxy, &test.loop, answer_as_proxy, &hosts);
+    set_static_keys();
+    setenv("AWS_REGION", "us-east-1", 1);
+    setenv("https_proxy", proxy.url, 1);
+    setenv("no_proxy", "", 1);
+    setenv("NO_PROXY", "", 1);
+    unsetenv("AWS_ENDPOINT_URL_STS");
+    get(&o, ROLE, "");
+    close_all();
+    unsetenv("https_proxy");
+    stub_server_stop(&proxy);
+    uv_run(&test.loop, UV_RUN_NOWAIT);
+    assert_int_equal(o.error.code, ERROR_UNAVAILABLE);
+    assert_string_equal(hosts.data, "sts.us-west-2.amazonaws.com:443 "
+                                    "sts.us-east-1.amazonaws.com:443 "
+                                    "sts.eu-west-1.amazonaws.com:443 ");
+    buffer_finish(&hosts);
+}
+
 static void test_nothing_anywhere_says_where(void **state) {
     (void)state;
     char words[256];
@@ -415,7 +473,7 @@ static void test_nothing_anywhere_says_where(void **state) {
                    "is switched off; /dev/null/credentials: Not a directory; %s/config has no "
                    "profile 'default'",
                    test.directory);
-    assert_fails(ERROR_NOT_FOUND, words);
+    assert_fails(words);
 }
 
 #define PROCESS                                                                                    \
@@ -492,22 +550,19 @@ static void test_profiles_that_lead_nowhere(void **state) {
     (void)state;
     static const struct {
         const char *config, *words;
-        enum error_code code;
     } table[] = {
-        {"[default]\nrole_arn = r\n", "source_profile or credential_source", ERROR_INVALID},
-        {"[default]\nrole_arn = r\nsource_profile = default\n", "in a circle", ERROR_LIMIT},
-        {"[default]\nrole_arn = r\nsource_profile = x\n", "no profile 'x'", ERROR_NOT_FOUND},
-        {"[default]\nrole_arn = r\ncredential_source = EcsContainer\n", "'EcsContainer' gives no",
-         ERROR_NOT_FOUND},
-        {"[default]\nweb_identity_token_file = /x\n", "AWS_ROLE_ARN", ERROR_INVALID},
-        {"[default]\naws_access_key_id = A\n", "no aws_secret_access_key", ERROR_INVALID},
-        {"[default]\nsso_session = x\n", "log in", ERROR_UNSUPPORTED},
-        {"[default]\ncredential_process = /nonexistent/x\n", "can't be started: no such file",
-         ERROR_UNAVAILABLE},
+        {"[default]\nrole_arn = r\n", "source_profile or credential_source"},
+        {"[default]\nrole_arn = r\nsource_profile = default\n", "in a circle"},
+        {"[default]\nrole_arn = r\nsource_profile = x\n", "no profile 'x'"},
+        {"[default]\nrole_arn = r\ncredential_source = EcsContainer\n", "'EcsContainer' gives no"},
+        {"[default]\nweb_identity_token_file = /x\n", "AWS_ROLE_ARN"},
+        {"[default]\naws_access_key_id = A\n", "no aws_secret_access_key"},
+        {"[default]\nsso_session = x\n", "log in"},
+        {"[default]\ncredential_process = /nonexistent/x\n", "can't be started: no such file"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
         write_file("AWS_CONFIG_FILE", table[i].config);
-        assert_fails(table[i].code, table[i].words);
+        assert_fails(table[i].words);
         test.boottime_ms += HOUR_MS; /* past the pause between tries */
     }
     assert_int_equal(test.server.requests, 0);
@@ -542,7 +597,17 @@ static void test_role(void **state) {
     assert_null(strstr(test.last_body, "ExternalId"));
     setenv("AWS_REGION", "eu-west-1", 1);
     get(&o, "arn:aws:iam::1:role/z", "");
-    assert_non_null(strcasestr(test.last_headers, "/eu-west-1/sts/aws4_request"));
+    assert_non_null(strcasestr(test.last_headers, "/us-west-2/sts/aws4_request")); /* its own */
+}
+
+/* As an endpoint in a VPC of another region does. */
+static void test_an_endpoint_that_wants_the_configured_region(void **state) {
+    (void)state;
+    set_static_keys();
+    setenv("AWS_REGION", "eu-west-1", 1);
+    test.only_scope = "/eu-west-1/sts/aws4_request";
+    assert_keys(ROLE, "STS1");
+    assert_int_equal(test.server.requests, 2);
 }
 
 static void test_many_ask_one_fetch(void **state) {
@@ -620,11 +685,11 @@ static void test_failure_says_why_and_pauses(void **state) {
     set_static_keys();
     test.status = 403;
     get(&o, ROLE, "");
-    assert_int_equal(o.error.code, ERROR_DENIED);
+    assert_int_equal(o.error.code, ERROR_NO_CREDENTIALS);
     assert_non_null(strstr(o.error.message, "no role for you"));
     unsigned requests = test.server.requests;
     get(&o, ROLE, "");
-    assert_int_equal(o.error.code, ERROR_DENIED);
+    assert_int_equal(o.error.code, ERROR_NO_CREDENTIALS);
     assert_int_equal(test.server.requests, requests); /* not again within the same moment */
     test.status = 200;
     test.boottime_ms += HOUR_MS;
@@ -716,6 +781,8 @@ int main(void) {
         TEST(test_no_instance_metadata),
         cmocka_unit_test(test_metadata_address),
         TEST(test_region),
+        cmocka_unit_test(test_regions_of_sts),
+        TEST(test_another_sts_is_asked_when_the_own_one_fails),
         TEST(test_nothing_anywhere_says_where),
         TEST(test_order),
         TEST(test_profile_over_profiles),
@@ -723,6 +790,7 @@ int main(void) {
         TEST(test_profiles_that_lead_nowhere),
         TEST(test_close_with_a_process_under_way),
         TEST(test_role),
+        TEST(test_an_endpoint_that_wants_the_configured_region),
         TEST(test_many_ask_one_fetch),
         TEST(test_renewed_before_the_end),
         TEST(test_last_good_ones_are_kept),

@@ -261,6 +261,8 @@ static void test_reads_that_fail(void **state) {
         {"SlowDown", 503, ERROR_UNAVAILABLE},
         /* Keys get renewed: no reason to give the latch up. */
         {"ExpiredToken", 400, ERROR_UNAVAILABLE},
+        {"InvalidAccessKeyId", 403, ERROR_UNAVAILABLE},
+        {"TemporaryRedirect", 307, ERROR_PROTOCOL},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {

@@ -297,6 +297,20 @@ static void test_a_record_that_is_not_there(void **state) {
     refused_at_intent(scene, "record nocturnal.com A is missing");
 }
 
+static void test_what_can_pass_ends_no_step(void **state) {
+    static const enum error_code codes[] = {ERROR_NO_CREDENTIALS, ERROR_UNAVAILABLE, ERROR_TIMEOUT,
+                                            ERROR_PROTOCOL, ERROR_NO_MEMORY};
+    struct scene *scene = *state;
+    begin_move(scene);
+    for (size_t i = 0; i < ARRAY_LENGTH(codes); i++) {
+        scene_fail_read(scene, scene_read(scene), codes[i], "not now");
+        assert_true(scene_is_quiet(scene));
+        pass_back_off(scene);
+    }
+    scene_settle(scene, 20);
+    assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
+}
+
 static void test_a_burnt_fence_of_ours_is_a_start(void **state) {
     struct scene *scene = *state;
     (void)TEXT_COPY(the_target(scene)->fence, "void(prod/nocturnal/5.1/0)");
@@ -372,6 +386,7 @@ int main(void) {
         PLAYED(test_another_groups_fence),
         PLAYED(test_a_group_whose_name_begins_alike),
         PLAYED(test_a_record_that_is_not_there),
+        PLAYED(test_what_can_pass_ends_no_step),
         PLAYED(test_a_burnt_fence_of_ours_is_a_start),
         PLAYED(test_the_age_of_the_evidence),
         PLAYED(test_a_pause_acts_between_steps),

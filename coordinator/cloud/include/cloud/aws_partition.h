@@ -9,6 +9,8 @@ struct aws_partition {
     const char *domain;         /* of regional endpoints: SERVICE.REGION.domain */
     const char *route53_url;    /* one for all its regions */
     const char *route53_region; /* that requests to it are signed for */
+    const char
+        *spare_regions[2]; /* that every account has: asked when another region's STS fails */
 };
 
 /* By a region's name. NULL: no region of AWS's has such a name, as in "hetzner-fsn-1". */

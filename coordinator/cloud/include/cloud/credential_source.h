@@ -29,6 +29,7 @@ void credential_source_init(struct credential_source *source, uv_loop_t *loop,
 /* The region whose services are asked: the first that is one of AWS's of AWS_REGION,
  * AWS_DEFAULT_REGION, the profile's and the node's own; else us-east-1. */
 void credential_find_region(const char *node_region, char ret_region[AWS_REGION_SIZE]);
+void credential_find_sts_regions(const struct credential_source *source, struct sts_regions *ret);
 
 /* on_result may fire from inside the call (environment and files). The source outlives it. One at a
  * time. */

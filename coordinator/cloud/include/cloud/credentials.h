@@ -27,7 +27,8 @@ struct credentials_options {
 enum error_code credentials_create(const struct credentials_options *options,
                                    struct credentials **ret_credentials, struct error *error);
 
-/* error is NULL and keys are given, or the other way round. Neither outlives the call. */
+/* error is NULL and keys are given, or the other way round. Neither outlives the call.
+ * Every error but ERROR_CANCELLED can pass (error_retryable). */
 typedef void (*credentials_cb)(void *context, const struct error *error,
                                const struct aws_keys *keys);
 

@@ -4,9 +4,21 @@
 #define CLOUD_STS_H
 
 #include "cloud/aws_http.h"
+#include "cloud/aws_partition.h"
 #include "cloud/credential.h"
 
 #define STS_DURATION_S 3600
+#define STS_REGION_MAX 3
+
+/* The regions whose STS is asked, each when the one before it hangs or fails. */
+struct sts_regions {
+    uint32_t count;
+    char names[STS_REGION_MAX][AWS_REGION_SIZE];
+};
+
+/* First the node's own region, which lives as long as the node does, if it is in the partition of
+ * `configured` (credential_find_region); then `configured`, and the partition's spare regions. */
+void sts_choose_regions(const char *own, const char *configured, struct sts_regions *ret);
 
 struct sts_role {
     const char *role_arn;
@@ -26,12 +38,12 @@ struct credential_result {
 /* Fires exactly once. Only what lies below says whether from inside the call. */
 typedef void (*credential_cb)(void *context, const struct credential_result *result);
 
-/* region: one of AWS's, whose STS is asked: it lives on when another region is dead. Everything is
- * copied. on_result may fire from inside the call when the request can't be made. */
-void sts_assume_role(struct aws_http *http, const char *region, const struct aws_keys *keys,
-                     const struct sts_role *role, credential_cb on_result, void *context);
-void sts_assume_role_with_web_identity(struct aws_http *http, const char *region, const char *token,
-                                       const struct sts_role *role, credential_cb on_result,
-                                       void *context);
+/* Everything is copied. on_result may fire from inside the call when the request can't be made. */
+void sts_assume_role(struct aws_http *http, const struct sts_regions *regions,
+                     const struct aws_keys *keys, const struct sts_role *role,
+                     credential_cb on_result, void *context);
+void sts_assume_role_with_web_identity(struct aws_http *http, const struct sts_regions *regions,
+                                       const char *token, const struct sts_role *role,
+                                       credential_cb on_result, void *context);
 
 #endif
