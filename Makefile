@@ -42,7 +42,7 @@ sim: ## whole groups on virtual time: SEEDS=1000 from SEED=1 on, JOBS=2; SEED=7 
 	@build/$(SIM_BUILD)/tests/sim/noctua-sim $(if $(SEED),--seed $(SEED)) $(if $(MONTH),--month) \
 	    $(if $(SECONDS),--seconds $(SECONDS)) $(if $(WITHOUT),--without $(WITHOUT)) \
 	    $(if $(SMALL),--small) $(if $(SET),--set) $(if $(CAPACITY),--capacity) $(if $(RUNBOOKS),--runbooks) $(if $(LATCH),--latch) $(if $(SALT),--salt $(SALT)) \
-	    $(if $(STAGED),--staged $(STAGED)) \
+	    $(if $(STAGED),--staged $(STAGED)) $(if $(READY),--ready) \
 	    $(if $(TRACE),--trace,$(if $(SHRINK),--shrink,--seeds $(SEEDS) --jobs $(JOBS)$(if $(MONTH), --batch 1)))
 
 mutants: ## deliberate bugs, each of which the simulator must find; some minutes to half an hour

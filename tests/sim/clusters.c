@@ -509,6 +509,28 @@ void clusters_begin(struct sim_clusters *clusters) {
     on_people(clusters);
 }
 
+void clusters_refuse(struct sim_clusters *clusters, uint32_t region) {
+    begin_fault(&clusters->regions[region], SIM_CLUSTER_REFUSES);
+}
+
+bool clusters_serve_all_users(struct sim_clusters *clusters, uint32_t service, uint32_t region) {
+    bool all = true;
+    for (uint32_t c = 0; c < clusters->count; c++) {
+        char path[128];
+        (void)snprintf(path, sizeof path, "/apis/apps/v1/namespaces/svc%u/deployments/%s",
+                       service + 1, names[c]);
+        struct cluster_request request = {
+            .method = "GET", .path = path, .query = "", .content_type = "", .user_agent = "judge"};
+        struct cluster_reply reply;
+        cluster_handle(run(&clusters->regions[region]), &request, &reply);
+        const json_t *status = json_object_get(reply.body, "status");
+        all = all &&
+              json_integer_value(json_object_get(status, "availableReplicas")) >= COPIES_ACTIVE;
+        json_decref(reply.body);
+    }
+    return all;
+}
+
 void clusters_heal(struct sim_clusters *clusters) {
     for (uint32_t r = 0; r < CLUSTER_COUNT; r++) {
         recover(&clusters->regions[r]);

@@ -25,6 +25,10 @@ void clusters_send(struct sim_clusters *clusters, struct sim_node *node,
 
 /* The faults begin: from here on clusters fail by themselves, and people see to capacity. */
 void clusters_begin(struct sim_clusters *clusters);
+/* The region's API refuses every request from now on. */
+void clusters_refuse(struct sim_clusters *clusters, uint32_t region);
+/* As many copies of the service are ready there as its users had at the beginning. */
+bool clusters_serve_all_users(struct sim_clusters *clusters, uint32_t service, uint32_t region);
 /* All is well again, but for copies that are starting. */
 void clusters_heal(struct sim_clusters *clusters);
 /* The last failure is near, and the region is to take over: its API is dead or refuses, or no more

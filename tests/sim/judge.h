@@ -21,7 +21,7 @@ enum judge_request {
     REPLY_LOST
 };
 
-enum judge_request judge_request_fate(struct sim *sim, bool effect);
+enum judge_request judge_request_fate(struct sim *sim, const struct sim_node *node, bool effect);
 /* Likewise to S3, which dies with its region. */
 enum judge_request judge_object_fate(struct sim *sim, bool effect);
 bool judge_has_latch(const struct sim *sim); /* this world's services */

@@ -24,7 +24,7 @@ static const char help[] =
     "usage: noctua-sim [--seed N] [--seeds N] [--jobs N] [--seconds N] [--trace]\n"
     "                  [--batch N] [--shrink] [--without FAULT,...] [--small] [--set] "
     "[--capacity] [--latch]\n"
-    "                  [--runbooks] [--month] [--salt N] [--staged NAME]\n"
+    "                  [--runbooks] [--month] [--ready] [--salt N] [--staged NAME]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -33,6 +33,7 @@ static const char help[] =
     "--set: in each world there is a replica set, which fails, and hardly anything else does.\n"
     "--capacity, --runbooks, --latch: in each world services have capacity, runbooks or latches.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
+    "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
     "--staged: in each world people and faults bring one moment about, again and again.\n"
     "Ctrl-C ends a run after the worlds that have begun, with its table; a second one at once.\n"
     "Exit status: 0 all held, 1 one was broken, 2 usage.\n";
@@ -42,6 +43,7 @@ struct totals {
     struct wish_count wishes[WISH_COUNT];
     uint64_t simulated_s, worlds;
     uint64_t demanded, latched, skipped[LAST_FAILURE_SKIP_COUNT]; /* by last failures */
+    struct ready_counts ready;
 };
 
 static void add_counts(struct totals *totals, const uint64_t counts[SIM_FAULT_COUNT],
@@ -110,6 +112,7 @@ static void run_one(const struct sim_options *options, struct totals *totals) {
     add_counts(totals, sim.counts, sim.wishes);
     add_demands(totals, sim.last_failure.demanded, sim.last_failure.latched,
                 sim.last_failure.skipped);
+    ready_add_counts(&totals->ready, &sim.ready);
     totals->simulated_s += sim.now_us / SIM_SECOND;
     totals->worlds++;
     world_destroy(&sim);
@@ -158,7 +161,7 @@ static pid_t start_batch(struct sim_options options, uint64_t count, int *ret_pi
     exit(0);
 }
 
-static void print_totals(const struct totals *totals, double seconds, uint64_t broken) {
+static void print_faults(const struct totals *totals) {
     static const char *const wish_texts[] = {
 #define X(name, text) text,
         PEOPLE_WISH_TABLE(X)
@@ -181,6 +184,15 @@ static void print_totals(const struct totals *totals, double seconds, uint64_t b
                      totals->wishes[i].accepted == 0 ? "  NEVER MET" : "");
     }
     last_failure_print(totals->demanded, totals->latched, totals->skipped);
+}
+
+static void print_totals(const struct sim_options *options, const struct totals *totals,
+                         double seconds, uint64_t broken) {
+    if (options->of_ready) {
+        ready_print(&totals->ready);
+    } else {
+        print_faults(totals);
+    }
     (void)printf("%llu worlds, %llu simulated seconds in %.1f s (%.0f a second); %llu broken\n",
                  (unsigned long long)totals->worlds, (unsigned long long)totals->simulated_s,
                  seconds, (double)totals->simulated_s / seconds, (unsigned long long)broken);
@@ -206,6 +218,7 @@ static void reap(struct job *jobs, uint64_t job_count, struct totals *totals, ui
             if (read(jobs[j].pipe, &part, sizeof part) == (ssize_t)sizeof part) {
                 add_counts(totals, part.counts, part.wishes);
                 add_demands(totals, part.demanded, part.latched, part.skipped);
+                ready_add_counts(&totals->ready, &part.ready);
                 totals->simulated_s += part.simulated_s;
                 totals->worlds += part.worlds;
             }
@@ -230,15 +243,25 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
-        {"latch", no_argument, NULL, 'l'},         {"capacity", no_argument, NULL, 'c'},
-        {"runbooks", no_argument, NULL, 'r'},      {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},
+        {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'},
+        {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},
+        {"salt", required_argument, NULL, 'a'},
+        {"latch", no_argument, NULL, 'l'},
+        {"capacity", no_argument, NULL, 'c'},
+        {"runbooks", no_argument, NULL, 'r'},
+        {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},
+        {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},
+        {"ready", no_argument, NULL, 'R'},
+        {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -286,6 +309,9 @@ int main(int argc, char **argv) {
             options.month = true;
             options.seconds = MONTH_SECONDS;
             break;
+        case 'R':
+            options.of_ready = true;
+            break;
         case 'a':
             options.salt = (uint32_t)number(optarg);
             break;
@@ -317,7 +343,7 @@ int main(int argc, char **argv) {
     }
     if (seeds == 1) {
         run_one(&options, &totals);
-        print_totals(&totals, now_s() - begun, 0);
+        print_totals(&options, &totals, now_s() - begun, 0);
         return 0;
     }
     job_count = job_count == 0 ? 1 : job_count > 64 ? 64 : job_count;
@@ -350,6 +376,6 @@ int main(int argc, char **argv) {
             (void)fflush(stdout);
         }
     }
-    print_totals(&totals, now_s() - begun, broken);
+    print_totals(&options, &totals, now_s() - begun, broken);
     return broken > 0;
 }

@@ -116,6 +116,10 @@ bool people_transfer(struct sim *sim) {
     return false;
 }
 
+void people_transfer_to(struct sim_node *node) {
+    act_on(node, MEMBER_LEAD);
+}
+
 /* Another one first, so that there are enough. */
 static void replace(struct sim_node *lost) {
     struct sim *sim = lost->sim;

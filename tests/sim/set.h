@@ -66,6 +66,8 @@ bool set_ask(struct sim_set *set, struct sim_node *node, const struct set_questi
 void set_faults_begin(struct sim_set *set);
 /* A step of a move has just been committed: what was late comes in the middle of the next. */
 void set_at_moment(struct sim_set *set);
+/* SIM_MEMBER_KILLED, SIM_MEMBER_LAGS or SIM_MEMBERS_CUT befalls some member, until then. */
+void set_plant(struct sim_set *set, enum sim_fault fault, uint64_t until_us);
 /* All members run, and see each other. */
 void set_heal(struct sim_set *set);
 /* A region is down until then: its members, too. */

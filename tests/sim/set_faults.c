@@ -445,3 +445,25 @@ void set_heal(struct sim_set *set) {
     mend(set);
     set_follow(set);
 }
+
+void set_plant(struct sim_set *set, enum sim_fault fault, uint64_t until_us) {
+    struct set_member *member = any_member(set);
+    uint32_t place = place_of(set, member);
+    set_run(set);
+    if (fault == SIM_MEMBER_KILLED) {
+        kill_one(set, member, until_us);
+    } else if (fault == SIM_MEMBER_LAGS) {
+        uint64_t delay_ms = chance_between(&set->chance, 500, 30000);
+        sim_say(set->sim, member->host, "lags by %llu ms", (unsigned long long)delay_ms);
+        mongo_set_apply_delay(set->core, place, delay_ms);
+        member->lag_until_us = until_us;
+    } else {
+        uint64_t other =
+            (place + chance_between(&set->chance, 1, set->member_count - 1)) % set->member_count;
+        sim_say(set->sim, member->host, "and %s don't reach each other", set->members[other].host);
+        member->cut_until_us[other] = until_us;
+        set->members[other].cut_until_us[place] = until_us;
+        set_all_packets(set);
+    }
+    set_follow(set);
+}

@@ -132,6 +132,9 @@ bool judge_is_up(const struct sim *sim, uint32_t region) {
 }
 
 bool judge_reaches(struct sim *sim, const struct sim_node *node, uint32_t region) {
+    if ((sim->lasting.without_inside[node->place] >> region & 1) != 0) {
+        return false;
+    }
     if (text_equal(node->region, world_regions[region])) {
         return judge_is_up(sim, region);
     }

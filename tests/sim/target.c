@@ -276,7 +276,7 @@ static void arrive(struct wire *wire, uint64_t after_us) {
 static void put_on_the_wire(struct wire *wire) {
     struct sim *sim = wire->target->sim;
     enum judge_request fate = wire->of_latch ? judge_object_fate(sim, wire->effect)
-                                             : judge_request_fate(sim, wire->effect);
+                                             : judge_request_fate(sim, wire->node, wire->effect);
     wire->sent = fate != REQUEST_NOT_SENT;
     switch (fate) {
     case REQUEST_NOT_SENT:

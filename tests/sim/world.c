@@ -364,7 +364,10 @@ static enum judge_request draw_fate(struct sim *sim, bool effect) {
     return REQUEST_FINE;
 }
 
-enum judge_request judge_request_fate(struct sim *sim, bool effect) {
+enum judge_request judge_request_fate(struct sim *sim, const struct sim_node *node, bool effect) {
+    if ((sim->lasting.without_zones >> node->place & 1) != 0) {
+        return sim->lasting.zones_hang ? REQUEST_LOST : REQUEST_NOT_SENT;
+    }
     if (sim->now_us < sim->target_dead_until_us) {
         uint64_t draw = chance_below(&sim->chance, 3);
         bool queued = draw == 2 && effect; /* and carried out later */
@@ -444,6 +447,9 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     if (options->month) {
         month_draw(sim);
     }
+    if (options->of_ready) {
+        ready_draw(sim);
+    }
     if (options->small) {
         sim->member_count = 3;
         sim->node_count = 3;
@@ -465,7 +471,7 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     sim->target = target_create(sim);
     set_begin(sim);
     sim->clusters = options->month ? NULL : clusters_create(sim);
-    sim->runbooks = runbooks_create(sim);
+    sim->runbooks = options->of_ready ? NULL : runbooks_create(sim);
     for (uint32_t i = 0; i < sim->node_count; i++) {
         char name[16];
         (void)snprintf(name, sizeof name, "n%u", i + 1);
@@ -516,6 +522,10 @@ void world_run(struct sim *sim) {
         pollers_begin(sim);
     }
     await_leader(sim, 60);
+    if (sim->options.of_ready) {
+        ready_run(sim);
+        return;
+    }
     people_first_spec(sim);
     world_run_until(sim, sim->now_us + 5 * SIM_SECOND);
     people_tidy(sim);

@@ -10,6 +10,7 @@
 #include "node.h"
 #include "probe/engine.h"
 #include "queue.h"
+#include "ready.h"
 #include "runbooks.h"
 #include "target.h"
 
@@ -67,6 +68,7 @@ struct sim_options {
     bool of_runbooks; /* ... and runbooks */
     bool of_latch;    /* ... and latches */
     bool month;       /* month.h */
+    bool of_ready;    /* ready.h */
     enum sim_staging staging;
     uint32_t salt; /* another course of the same world; 0: the usual one */
 };
@@ -143,6 +145,8 @@ struct sim {
     struct sim_recovery recovery;
     struct chance poll_chance, plan_chance; /* of who polls, of plans: others draw as before */
     struct sim_last_failure last_failure;
+    struct sim_lasting lasting;
+    struct ready_counts ready;
 
     /* how it is now */
     uint64_t cut_until_us[SIM_NODE_MAX][SIM_NODE_MAX];       /* from, to */
@@ -317,6 +321,7 @@ void people_look_after_nodes(struct sim *sim);
 bool people_add_node(struct sim *sim);
 bool people_remove_node(struct sim *sim);
 bool people_transfer(struct sim *sim);
+void people_transfer_to(struct sim_node *node);
 
 /* judge.c */
 struct judged *judged_create(void);
