@@ -53,7 +53,11 @@ static void append_silent_voters(const struct rehearsal *rehearsal, struct buffe
     for (uint32_t i = 0; i < set->member_count; i++) {
         const struct mongo_member *member = &set->members[i];
         if (member->votes && !member->answers && member->region != rehearsal->lost) {
-            buffer_append_format(line, "; no survivor gets an answer from %s", member->host);
+            buffer_append_format(line,
+                                 (rehearsal->cut_off_members >> i & 1) != 0
+                                     ? "; the member to promote doesn't reach %s"
+                                     : "; no survivor gets an answer from %s",
+                                 member->host);
         }
     }
 }
@@ -226,6 +230,30 @@ static void add_unplaced_voters(struct ready *ready) {
     }
 }
 
+static bool member_survives(const struct rehearsal *rehearsal, uint32_t place) {
+    const struct mongo_member *member = &rehearsal->mongo.facts.members[place];
+    return member->votes && (member->answers || (rehearsal->cut_off_members >> place & 1) != 0);
+}
+
+/* While the primary at home reaches all members, nobody notices that two others are cut apart. */
+static void add_member_links(struct ready *ready) {
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    const struct mongo_facts *set = &rehearsal->mongo.facts;
+    for (uint32_t a = 0; a < set->member_count; a++) {
+        for (uint32_t b = 0; b < set->member_count; b++) {
+            bool mutual = (set->members[b].unheard >> a & 1) != 0;
+            if ((set->members[a].unheard >> b & 1) != 0 && member_survives(rehearsal, a) &&
+                member_survives(rehearsal, b) && (!mutual || a < b)) {
+                ready_add(ready, "mongo links",
+                          document_format(mutual ? "%s and %s don't reach each other"
+                                                 : "%s doesn't reach %s",
+                                          set->members[a].host, set->members[b].host),
+                          "every voter", READY_WARNING);
+            }
+        }
+    }
+}
+
 /* Nobody suspects a region in maintenance. */
 static void add_maintenance(struct ready *ready) {
     const struct state *state = ready->facts->state;
@@ -252,5 +280,6 @@ void ready_add_rehearsal(struct ready *ready, const struct move_preview *today) 
     }
     add_room(ready);
     add_unplaced_voters(ready);
+    add_member_links(ready);
     add_maintenance(ready);
 }

@@ -8,8 +8,8 @@
 #include "document_mongo.h"
 #include "document_parts.h"
 
-static bool has(uint32_t nodes, uint32_t node) {
-    return (nodes >> node & 1) != 0;
+static bool has(uint32_t bits, uint32_t place) {
+    return (bits >> place & 1) != 0;
 }
 
 static uint32_t count(uint32_t bits) {
@@ -67,6 +67,17 @@ static void input_of(const struct api_facts *facts, uint32_t leader, uint32_t he
     ret->self_id = id;
 }
 
+static void silence(struct mongo_view *view, uint32_t place) {
+    struct mongo_member *member = &view->facts.members[place];
+    member->answers = false;
+    member->writable = false;
+    member->state = MONGO_UNKNOWN;
+    if (view->primary == place || view->primary == NONE_INDEX) {
+        view->primary = NONE_INDEX;
+        view->facts.primary_age_ms = 2 * view->facts.election_timeout_ms;
+    }
+}
+
 /* The replica set as the survivors reach it, once it has had its time to elect. */
 static void view_without_region(const struct api_facts *facts, const struct policy_input *input,
                                 uint32_t service, uint32_t lost, struct mongo_view *ret) {
@@ -82,17 +93,35 @@ static void view_without_region(const struct api_facts *facts, const struct poli
         ret->head_age_ms = today.head_age_ms;
     }
     for (uint32_t i = 0; i < ret->facts.member_count; i++) {
-        struct mongo_member *member = &ret->facts.members[i];
-        if (member->region == lost) {
-            member->answers = false;
-            member->writable = false;
-            member->state = MONGO_UNKNOWN;
-            ret->primary = ret->primary == i ? NONE_INDEX : ret->primary;
+        if (ret->facts.members[i].region == lost) {
+            silence(ret, i);
         }
     }
-    if (ret->primary == NONE_INDEX) {
-        ret->facts.primary_age_ms = 2 * ret->facts.election_timeout_ms;
+}
+
+/* A member is elected only by voters that it reaches. Takes out those that the best connected
+ * candidate of the target doesn't reach, and returns them. */
+static uint32_t silence_cut_off(struct mongo_view *view, uint32_t to) {
+    const struct mongo_facts *set = &view->facts;
+    uint32_t voters = 0;
+    uint32_t fewest = UINT32_MAX;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        voters |= (uint32_t)(set->members[i].answers && set->members[i].votes) << i;
     }
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        const struct mongo_member *member = &set->members[i];
+        if (has(voters, i) && member->region == to && member->priority_milli > 0 &&
+            count(member->unheard & voters) < count(fewest)) {
+            fewest = member->unheard & voters;
+        }
+    }
+    uint32_t cut_off = fewest == UINT32_MAX ? 0 : fewest;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        if (has(cut_off, i)) {
+            silence(view, i);
+        }
+    }
+    return cut_off;
 }
 
 static uint32_t gates_failing_by_layout(const struct mongo_facts *set, uint32_t lost) {
@@ -136,6 +165,7 @@ static void rehearse_under(const struct api_facts *facts, uint32_t service, uint
     input_of(facts, leader, ret->heard, &input);
     view_without_region(facts, &input, service, ret->lost, &ret->mongo);
     ret->to = to != NONE_INDEX ? to : policy_choose_target(state, &input, service, why_not);
+    ret->cut_off_members = silence_cut_off(&ret->mongo, ret->to);
     ret->failing =
         policy_read_gates(state, &input, service, ret->to, true, 0, &ret->mongo, ret->gates);
     overrule(ret, GATE_VERDICT, GATE_NOT_APPLICABLE);

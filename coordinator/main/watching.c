@@ -109,9 +109,14 @@ void node_share_rosters(struct noctuad *node) {
 }
 
 void node_report_sets(const struct noctuad *node, struct report *ret) {
+    uint32_t level = replica_state(node->replica)->feature_level;
     for (uint32_t s = 0; s < ret->service_count; s++) {
         if (!probe_mongo_facts(node->sets, s, &ret->mongo[s])) {
             memset(&ret->mongo[s], 0, sizeof ret->mongo[s]);
+        }
+        /* An older leader would refuse the report for it. */
+        for (uint32_t i = 0; level < 3 && i < ret->mongo[s].member_count; i++) {
+            ret->mongo[s].members[i].unheard = 0;
         }
     }
 }

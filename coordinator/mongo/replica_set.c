@@ -83,6 +83,7 @@ static void take_config(struct replica_set *set, const struct mongo_config *conf
         if (known != NULL && known->config.id == from->id) {
             set->members[i] = *known;
             set->members[i].is_alike = false;
+            set->members[i].unheard = 0; /* places may change */
         }
         set->members[i].config = *from;
         set->members[i].region = region_of(set, from->tag);
@@ -141,6 +142,18 @@ static void take_words(struct replica_set *set, const struct mongo_status *statu
     }
 }
 
+static uint32_t find_unheard(struct replica_set *set, const struct mongo_status *status) {
+    uint32_t unheard = 0;
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        const struct mongo_status_member *word = &status->members[i];
+        const struct set_member *of = find_id(set, word->id);
+        if (of != NULL && of - set->members < MONGO_MEMBER_MAX && !word->self && !word->healthy) {
+            unheard |= UINT32_C(1) << (of - set->members);
+        }
+    }
+    return unheard;
+}
+
 static enum mongo_state state_of_hello(const struct mongo_hello *hello) {
     return hello->writable    ? MONGO_PRIMARY
            : hello->secondary ? MONGO_SECONDARY
@@ -164,6 +177,7 @@ static void take_answer(struct replica_set *set, struct set_member *member,
                         const struct set_answer *answer) {
     const struct mongo_hello *hello = &answer->hello;
     member->result = answer->result;
+    member->unheard = 0;
     if (answer->result != MONGO_RESULT_OK) {
         member->answers = false;
         member->writable = false;
@@ -185,6 +199,7 @@ static void take_answer(struct replica_set *set, struct set_member *member,
         return;
     }
     member->state = answer->status.my_state;
+    member->unheard = find_unheard(set, &answer->status);
     member->rollback_ms = member->state == MONGO_ROLLBACK ? answer->asked_ms : member->rollback_ms;
     member->term = answer->status.term != 0 ? answer->status.term : hello->election_term;
     set_trouble(member, "");
@@ -314,6 +329,7 @@ static void tell_member(const struct replica_set *set, const struct set_member *
     ret->version = from->version;
     (void)TEXT_COPY(ret->trouble, from->trouble);
     ret->rollback_age_ms = age(now_ms, from->rollback_ms);
+    ret->unheard = from->unheard;
 }
 
 /* From 4.4 on a new primary writes its term into the config that it has, and changes nothing else

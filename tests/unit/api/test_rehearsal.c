@@ -222,6 +222,88 @@ static void test_a_primary_that_only_the_dying_node_reaches(void **state) {
     assert_true(is_ready());
 }
 
+static void test_members_that_are_cut_apart(void **state) {
+    (void)state;
+    add_good_set();
+    set.members[E2].unheard = BIT(W1);
+    set.members[W1].unheard = BIT(E2);
+    tell();
+    expect_no_doubt(); /* that link dies with the region anyway */
+    set.members[W1].unheard = BIT(X1);
+    tell();
+    assert_true(is_ready()); /* w2 can be elected */
+    expect_row("mongo links", "warning", "w1:27017 doesn't reach x1:27017");
+    set.members[W2].unheard = BIT(X1);
+    set.members[X1].unheard = BIT(W1) | BIT(W2);
+    tell();
+    assert_false(is_ready());
+    expect_row("mongo_majority", "FAIL",
+               "2 without us-east-1; the member to promote doesn't reach x1:27017");
+    expect_row("mongo links", "warning", "w1:27017 and x1:27017 don't reach each other");
+    expect_if_active_died("blocked: mongo_majority");
+}
+
+static void lose_link(uint32_t node, uint32_t other) {
+    struct report *report = group.reports[node];
+    report->tells_reach = true;
+    report->lost_links[report->lost_link_count++] =
+        (struct lost_link){group.state->nodes[other].id, 60000};
+}
+
+static void cut_link(uint32_t a, uint32_t b) {
+    lose_link(a, b);
+    lose_link(b, a);
+}
+
+static const char *obstacle(void) {
+    static struct rehearsal rehearsal;
+    struct api_facts facts;
+    leaders_facts(&facts);
+    rehearse(&facts, 0, NONE_INDEX, &rehearsal);
+    const char *word = rehearsal_obstacle(&rehearsal);
+    return word == NULL ? "none" : word;
+}
+
+static void test_survivors_that_are_cut_apart(void **state) {
+    (void)state;
+    cut_link(EAST, EU);
+    assert_string_equal(obstacle(), "none");
+    cut_link(WEST, EU);
+    assert_false(is_ready());
+    expect_row("quorum", "FAIL", "1 without us-east-1; n2 and n3 don't reach each other");
+}
+
+/* Of five nodes three survive, and only the one in the middle hears both others. */
+static void test_the_survivor_in_the_middle_leads(void **state) {
+    static struct rehearsal rehearsal;
+    struct spec *spec = spec_example();
+    struct api_facts facts;
+    (void)state;
+    reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-east-1",
+                                       "us-west-2", NULL});
+    free(spec);
+    cut_link(WEST, EU);
+    leaders_facts(&facts);
+    rehearse(&facts, 0, NONE_INDEX, &rehearsal);
+    assert_int_equal(rehearsal.leaders, BIT(4));
+    assert_null(rehearsal_obstacle(&rehearsal));
+}
+
+static void lose_zone(uint32_t node) {
+    struct report *report = group.reports[node];
+    report->tells_reach = true;
+    report->routes[report->route_count++] =
+        (struct report_route){.id = 1, .kind = ROUTE_ZONE, .services = 1, .region = NONE_INDEX};
+}
+
+static void test_one_survivor_must_reach_the_zone(void **state) {
+    (void)state;
+    lose_zone(WEST);
+    assert_string_equal(obstacle(), "none");
+    lose_zone(EU);
+    assert_string_equal(obstacle(), "reach");
+}
+
 /* Two voters at home and one in the standby: the operator has chosen to approve such a move. */
 static void test_a_layout_only_warns(void **state) {
     (void)state;
@@ -315,6 +397,10 @@ int main(void) {
         WELL(test_a_voter_that_is_dead_already),
         WELL(test_a_voter_that_only_the_dying_node_reaches),
         WELL(test_a_primary_that_only_the_dying_node_reaches),
+        WELL(test_members_that_are_cut_apart),
+        WELL(test_survivors_that_are_cut_apart),
+        WELL(test_the_survivor_in_the_middle_leads),
+        WELL(test_one_survivor_must_reach_the_zone),
         WELL(test_a_layout_only_warns),
         WELL(test_a_voter_without_a_region),
         WELL(test_services_compete_for_room),

@@ -30,7 +30,8 @@ struct rehearsal {
     uint32_t by_layout;
     uint64_t cooldown_end_ms, flapping_end_ms; /* committed time; 0: neither holds the move up */
     struct mongo_view mongo;
-    struct plan plan; /* without steps where a gate rules every plan out */
+    uint32_t cut_off_members; /* bits of places in `mongo`: alive, but out of the target's reach */
+    struct plan plan;         /* without steps where a gate rules every plan out */
 };
 
 /* The service must be adopted. `to` NONE_INDEX: the target that the survivors would choose. */

@@ -72,6 +72,8 @@ struct mongo_member {
     char trouble[MONGO_TROUBLE_SIZE]; /* why the last question failed: "timeout"; "": it didn't */
     uint32_t rollback_age_ms;         /* since it, or another member, said that it is in ROLLBACK;
                                          MONGO_AGE_NEVER: not while this node watches */
+    uint32_t unheard; /* bits of places: members that don't answer its heartbeats, by its own word;
+                         from feature level 3 on */
 };
 
 /* The members of a service's replica set, as a leader last read them. Watchers and steps start from

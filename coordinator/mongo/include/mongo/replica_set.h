@@ -16,6 +16,7 @@ struct set_member {
     enum mongo_state state;
     uint64_t term;
     uint32_t version;
+    uint32_t unheard; /* as in struct mongo_member */
     char sync_source[MONGO_HOST_SIZE];
     char trouble[MONGO_TROUBLE_SIZE];
     enum mongo_result result; /* of the last question */
