@@ -68,6 +68,21 @@ static void add_secrets(struct ready *ready) {
     }
 }
 
+/* An idle group writes nothing, so such a node runs on until the disaster makes it write. */
+static void add_disks(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report *report = document_report(facts, n);
+        if ((ready->rehearsal->survivors >> n & 1) != 0 && report != NULL && report->disk_is_full) {
+            ready_add(ready, "disk",
+                      document_format("the disk of %s is full, and the node may stop during the "
+                                      "move: make room in its data directory",
+                                      facts->state->nodes[n].name),
+                      "every node", READY_WARNING);
+        }
+    }
+}
+
 static void add_receivers(struct ready *ready) {
     const struct api_facts *facts = ready->facts;
     for (uint32_t i = 0; i < facts->trouble_count; i++) {
@@ -142,6 +157,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     add_checks(&ready);
     add_certificates(&ready);
     add_secrets(&ready);
+    add_disks(&ready);
     add_receivers(&ready);
     ready_add_records(&ready);
     ready_add(&ready, "mode", document_text(mode_text(spec->mode)), "auto",

@@ -83,6 +83,7 @@ void node_build_report(struct noctuad *node) {
     (void)TEXT_COPY(report->unread_secret, state->feature_level >= 2 ? node->unread_secret : "");
     report->unwritable_latches =
         state->feature_level >= 2 ? latch_watch_unwritable(node->latch_watch) : 0;
+    report->disk_is_full = state->feature_level >= 3 && replica_disk_is_full(node->replica);
     bool asks =
         node->lease_ask > node->lease_answered && node->lease_spec_index == state->spec_index;
     report->lease_ask = asks ? node->lease_ask : 0;

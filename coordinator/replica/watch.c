@@ -26,6 +26,10 @@ static uint64_t free_bytes(const struct replica *replica) {
     return (uint64_t)status.f_bavail * status.f_frsize;
 }
 
+bool replica_disk_is_full(const struct replica *replica) {
+    return free_bytes(replica) / 1024 < SEGMENT_ROOM_KIB;
+}
+
 static void fail_full(struct replica *replica) {
     replica_fail(replica, ERROR_IO,
                  "data directory %s: %s (%" PRIu64 " KiB free): make room, then start this node "
@@ -45,7 +49,7 @@ static void check_segments(struct replica *replica, uint64_t now_ms) {
         return;
     }
     uint64_t empty_ms = now_ms - replica->pool_empty_since_ms;
-    if (empty_ms >= NO_ROOM_PATIENCE_MS && free_bytes(replica) / 1024 < SEGMENT_ROOM_KIB) {
+    if (empty_ms >= NO_ROOM_PATIENCE_MS && replica_disk_is_full(replica)) {
         fail_full(replica);
     } else if (empty_ms >= WRITE_STALL_MS) {
         replica_fail(replica, ERROR_IO,

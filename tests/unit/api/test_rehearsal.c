@@ -382,6 +382,17 @@ static void test_the_last_week_of_a_certificate(void **state) {
     expect_text("summary", "nocturnal could be moved to us-west-2 now.");
 }
 
+static void test_a_survivor_with_a_full_disk(void **state) {
+    (void)state;
+    group.reports[EAST]->disk_is_full = true;
+    expect_no_doubt();
+    group.reports[EU]->disk_is_full = true;
+    assert_true(is_ready());
+    expect_row("disk", "warning",
+               "the disk of n3 is full, and the node may stop during the move: make room in its "
+               "data directory");
+}
+
 #define WELL(test) cmocka_unit_test_setup_teardown(test, set_up_well, tear_down)
 
 int main(void) {
@@ -405,6 +416,7 @@ int main(void) {
         WELL(test_a_voter_without_a_region),
         WELL(test_services_compete_for_room),
         WELL(test_a_peak_that_was_never_read),
+        WELL(test_a_survivor_with_a_full_disk),
         WELL(test_the_last_week_of_a_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

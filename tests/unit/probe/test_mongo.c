@@ -399,6 +399,19 @@ static void a_rollback_is_remembered(void **state) {
     assert_int_equal(facts_now().members[1].rollback_age_ms, 700);
 }
 
+static void a_member_tells_whom_it_does_not_hear(void **state) {
+    (void)state;
+    configure();
+    run_rounds(2);
+    assert_int_equal(facts_now().members[1].unheard, 0);
+    fake.members[2].mode = FAKE_REFUSED;
+    run_rounds(1);
+    assert_int_equal(facts_now().members[1].unheard, 1U << 2);
+    fake.members[1].mode = FAKE_REFUSED; /* its last word doesn't stay */
+    run_rounds(1);
+    assert_int_equal(facts_now().members[1].unheard, 0);
+}
+
 static void without_privileges_hello_tells_something(void **state) {
     (void)state;
     configure();
@@ -650,6 +663,7 @@ int main(void) {
         TEST(what_was_known_ages),
         TEST(the_newer_word_holds),
         TEST(a_rollback_is_remembered),
+        TEST(a_member_tells_whom_it_does_not_hear),
         TEST(without_privileges_hello_tells_something),
         TEST(our_own_trouble_is_no_evidence),
         TEST(a_region_needs_one_that_could_be_elected),

@@ -65,6 +65,7 @@ struct report {
     uint32_t lost_link_count;
     struct report_route routes[REPORT_ROUTE_MAX];
     uint32_t route_count;
+    bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
     uint32_t service_count, region_count; /* of `opinions` used */
     struct report_window windows[SERVICE_MAX];
     struct report_opinion opinions[SERVICE_MAX][REGION_MAX];

@@ -21,6 +21,7 @@
  *      runbooks; records of all services at once; the latch
  *   3  corrected rules and new entries, one a line:
  *      ROSTER: the members of replica sets
+ *      reports tell of a full disk, and whom each member of a replica set doesn't hear
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
