@@ -283,7 +283,7 @@ const struct client_command client_commands[] = {
      run_nodes_remove},
     {"nodes replace", "OLD NEW", 2, 2, OPTION_REASON | OPTION_WAIT,
      "add NEW, and remove OLD once NEW has a vote", run_nodes_replace},
-    {"ready", "SERVICE", 1, 1, OPTION_TO, "what would stop a move now (exit 3: something)",
+    {"ready", "SERVICE", 1, 1, OPTION_TO, "rehearses a failover (exit 3: it would not work)",
      run_ready},
     {"plan", "SERVICE", 1, 1, OPTION_TO | OPTION_SKIP | OPTION_DEAD,
      "what a failover would do now, and the plan's hash", run_plan},

@@ -31,6 +31,12 @@ MUTANTS = {
         [(CORE + "policy.c", "    if (failing == 0) {\n        propose_decide(",
           "    if (failing == UINT32_MAX) {\n        propose_decide(")],
     ),
+    "dead-votes-rehearsed": Mutant(
+        "`ready` rehearses with the votes of the region that is to die",
+        ["ready keeps its word (31)"],
+        [("coordinator/api/rehearsal.c", "    ret->absent_nodes = ~heard;\n", "    ret->absent_nodes = 0;\n")],
+        options=("--ready",),
+    ),
     "evidence-uncited": Mutant(
         "a decision doesn't cite one of the reports that it rests on",
         ["a decision is made again from its evidence (21)"],
