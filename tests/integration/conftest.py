@@ -40,7 +40,7 @@ SHORT = {
 # One worker runs all tests of a file: those that take longest come first, or the others end and wait.
 LONGEST = ["test_records.py", "test_mongo_move.py", "test_time.py", "test_targets.py", "test_any_node.py",
            "test_lease.py", "test_pages.py", "test_people.py", "test_move.py", "test_lifecycle.py",
-           "test_ready.py"]
+           "test_ready.py", "test_runbooks.py"]
 
 
 def of_replica_sets(item):
@@ -74,6 +74,12 @@ def pytest_collection_modifyitems(config, items):
     items[:] = sorted(chosen, key=lambda i: i.path.name not in LONGEST)
 
 
+# For a test that acts while a confirm window runs: long enough to be in time on a busy machine, and shorter
+# than the 5 s after which a silent node's opinions expire.
+WINDOW_S = 4
+WINDOW = f"{WINDOW_S}s"
+
+
 @contextlib.contextmanager
 def running_world(directory, *arguments):
     world = noctua.World(directory, arguments=arguments).start()
@@ -91,7 +97,7 @@ def running_group(directory, world, prepare=None, regions=noctua.REGIONS, **conf
         prepare(group)
     complaints = []
     try:
-        yield group.start()
+        yield group.start().wait_for_everybody()
         group.check()
     finally:
         complaints = group.end()

@@ -60,6 +60,7 @@ def test_the_leader_is_lost_under_a_command(group, end):
     assert len(vetoes(group)) == before + 1
 
 
+@pytest.mark.slow
 def test_without_a_leader_the_right_node_is_named(bare_group):
     group = bare_group
     leader = group.wait_for_leader()

@@ -28,6 +28,7 @@ def scaled(tmp_path, spec=SPEC, **config):
             noctua.wait_until(lambda: copies(group, "us-east-1").get("ready") == 6, 20,
                               "the peak is known")
             noctua.wait_until(lambda: capacity(group)["wanted"] == 6, 10, "and committed")
+            noctua.wait_until(lambda: copies(group, "us-west-2").get("ready") == 2, 20, "the standby is read")
             yield group
 
 
@@ -117,7 +118,7 @@ def test_a_switchover_begins_when_all_are_ready(group):
     group.world.kubernetes("us-west-2", object=APP, room=5)
     group.ctl("switchover", "nocturnal", "--yes")
     noctua.wait_until(lambda: scales(group) == [(2, 6)], 10, "the copies are asked for")
-    noctua.wait_until(lambda: "5 of 6 ready" in steps(group)["capacity"]["trouble"], 10, "5 come")
+    noctua.wait_until(lambda: "5 of 6 ready" in (steps(group)["capacity"]["trouble"] or ""), 10, "5 come")
     assert "Preparing us-west-2" in group.detail()["sentence"]
     assert group.service()["active"] == "us-east-1"
     group.world.kubernetes("us-west-2", object=APP, room=100)

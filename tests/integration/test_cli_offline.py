@@ -214,7 +214,7 @@ def test_wait_takes_its_seconds_anywhere(alice, arguments):
 def test_no_server(alice, command):
     began = time.monotonic()
     done = refuses(UNREACHABLE, "127.0.0.1:1", *command, "--tls", alice, "--timeout", "500ms")
-    assert time.monotonic() - began < 3 * noctua.PATIENCE
+    assert time.monotonic() - began < 8, "the default timeout is 10 s"
     assert done.stdout == ""
 
 
@@ -252,7 +252,7 @@ def test_somebody_who_is_no_node(alice, what):
         began = time.monotonic()
         refuses(UNREACHABLE, address, "status", "--tls", alice, "--timeout", "1s", "--endpoints",
                 address)
-        assert time.monotonic() - began < 3 * noctua.PATIENCE
+        assert time.monotonic() - began < 8, "the default timeout is 10 s"
 
 
 @pytest.mark.parametrize("endpoints", ["localhost", ":7601", "localhost:", "localhost:http",

@@ -44,8 +44,8 @@ def test_expired_certificates(old_group):
     refused = group.ctl("status", "--timeout", "2s", user="olivia", check=False,
                         wrapper=noctua.at_offset("-60h"))
     assert refused.returncode == 9, refused
-    assert any(e["event"] == "api_client_refused" and "expired" in e["why"]
-               for n in group.nodes.values() for e in n.events())
+    noctua.wait_until(lambda: any("expired" in e["why"] for n in group.nodes.values()
+                                  for e in n.logged("api_client_refused")), 20, "a node logs why")
     # A node's, too: it doesn't take part any more, the others go on.
     victim = group.followers()[0]
     victim.terminate()

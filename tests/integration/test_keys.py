@@ -1,6 +1,5 @@
 """Files of certificates and keys that can't be used: the nodes go on, and they say what to do."""
 
-import json
 import subprocess
 
 import noctua
@@ -31,10 +30,6 @@ def issue(folder):
     return folder / "client.key"
 
 
-def logged(node, event):
-    return [e for e in node.events() if e["event"] == event]
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("old_form", [False, True])
 def test_a_check_with_a_locked_key(group, tmp_path, old_form):
@@ -56,14 +51,14 @@ def test_a_check_with_a_locked_key(group, tmp_path, old_form):
     assert sentence in group.ctl("explain", "nocturnal").stdout
     assert sentence in group.ctl("ready", "nocturnal", check=False).stdout
     for node in group.nodes.values():
-        told = noctua.wait_until(lambda n=node: logged(n, "probe_file")[1:] and
-                                 logged(n, "probe_file"), 20, "it is logged for each region")
+        told = noctua.wait_until(lambda n=node: n.logged("probe_file")[1:] and
+                                 n.logged("probe_file"), 20, "it is logged for each region")
         assert [(e["check"], e["why"]) for e in told] == 2 * [("partner", why)]
     # The spec is in the log: a restart meets it again.
     node = group.followers()[0]
     assert node.terminate() == 0
     node.start()
-    noctua.wait_until(lambda: len(logged(node, "probe_file")) == 4, 20, "it runs, and says it")
+    noctua.wait_until(lambda: len(node.logged("probe_file")) == 4, 20, "it runs, and says it")
 
 
 @pytest.mark.slow
@@ -107,7 +102,7 @@ def test_a_secret_in_a_header(bare_group):
     line = "check api on n1, n2, n3: a secret in its `headers` can't be read: event probe_file"
     noctua.wait_until(lambda: line in bare_group.ctl("status", "nocturnal").stdout, 20, line)
     for node in bare_group.nodes.values():
-        assert logged(node, "probe_file")[-1]["why"].endswith("secrets/token: No such file or directory")
+        assert node.wait_for_log("probe_file")[-1]["why"].endswith("secrets/token: No such file or directory")
         (node.directory / "secrets" / "token").write_text("Bearer one\n")
     bare_group.wait_for_health()
     assert "Bearer" not in "".join(n.process.text() for n in bare_group.nodes.values())
@@ -124,13 +119,11 @@ def test_a_replica_set_with_a_locked_key(bare_group):
     bare_group.apply_spec(mode="observe", extra=f"    mongo: {{uri: '{uri}'}}\n")
     noctua.wait_until(lambda: (bare_group.votes(EAST).get("worst") or {}).get("code") ==
                       "key_encrypted", 20, "why")
-    status = json.loads(bare_group.ctl("status", "nocturnal", "-o", "json").stdout)
     assert bare_group.votes(EAST)["verdict"] == "unknown"
-    assert any(s.endswith("client.pem is encrypted: write it without a passphrase")
-               for s in status["concerns"])
-    node = bare_group.nodes["n1"]
-    assert logged(node, "mongo_member")[-1]["why"].endswith(
-        "secrets/client.pem is encrypted: write it without a passphrase")
+    why = "client.pem is encrypted: write it without a passphrase"
+    noctua.wait_until(lambda: any(s.endswith(why) for s in bare_group.detail()["concerns"]), 20, "status says why")
+    for node in bare_group.nodes.values():
+        assert node.wait_for_log("mongo_member")[-1]["why"].endswith(f"secrets/{why}")
 
 
 def test_a_nodes_own_key(bare_group):

@@ -2,7 +2,6 @@
 with Route 53's control plane."""
 
 import subprocess
-import time
 
 import latch
 import noctua
@@ -45,10 +44,7 @@ def prepare(group, directory):
             assert ran.returncode == 0, ran.stdout + ran.stderr
         return "prepared: " in said[-1]
 
-    for _ in range(40):
-        if step():
-            break
-        time.sleep(0.5)
+    noctua.wait_until(step, 120, "it says prepared")
     print("".join(said[:6] + said[-2:]))
     return said, scripts
 
@@ -59,7 +55,7 @@ def row(group, what):
 
 @pytest.mark.slow
 def test_prepared_by_the_letter(group, world, tmp_path):
-    assert row(group, "latch records")["result"] == "FAIL"
+    noctua.wait_until(lambda: row(group, "latch records")["result"] == "FAIL", 20, "not armed")
     said, scripts = prepare(group, tmp_path)
     assert len(scripts) == 1, said
     noctua.wait_until(lambda: row(group, "latch records")["result"] == "pass", 10, "armed")

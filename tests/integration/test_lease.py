@@ -8,7 +8,7 @@ import time
 
 import noctua
 import pytest
-from conftest import running_world
+from conftest import WINDOW, running_world
 from test_network import networked_group
 
 HOME = "us-east-1"
@@ -91,6 +91,15 @@ def lease_step(execution):
     return next(s for s in execution["steps"] if s["name"] == "lease")
 
 
+def wait_for_lease_step(group):
+    """A move's command is answered before the leader begins its first step."""
+    def waiting():
+        step = lease_step(group.execution())
+        return step["phase"] == "intended" and step["trouble"] and step
+
+    return noctua.wait_until(waiting, 20, "the move waits for the lease to end")
+
+
 @pytest.mark.slow
 @pytest.mark.sanitizers
 def test_a_switchover_outlasts_it(group):
@@ -111,7 +120,7 @@ def test_a_switchover_outlasts_it(group):
 @pytest.mark.slow
 def test_a_region_long_cut_off_costs_no_wait(group, world):
     """Its writers and its node die; what they had runs out while the suspicion is confirmed."""
-    with writers(group, confirm=f"{2 * LEASE_S}s") as holders:
+    with writers(group, lease="4s", confirm="6s") as holders:
         group.wait_to_lead(group.nodes["n2"])
         holders.wait_for(HOME)
         world.region(HOME, "refuse")
@@ -120,13 +129,13 @@ def test_a_region_long_cut_off_costs_no_wait(group, world):
         holders.wait_for(OTHER)
         group.wait_for_active(OTHER)
         execution = group.wait_for_end()
-        assert lease_step(execution)["took_ms"] < LEASE_S * 1000 / 2
+        assert lease_step(execution)["took_ms"] < 2000
 
 
 @pytest.mark.slow
 def test_its_leader_dies_in_the_confirm_window(group, world):
     """The new one knows nothing of what was granted, and waits for the longest."""
-    with writers(group) as holders:
+    with writers(group, confirm=WINDOW) as holders:
         leader = group.wait_to_lead(group.nodes["n1"])  # the others' votes are needed
         holders.wait_for(HOME)
         world.region(HOME, "refuse")
@@ -167,14 +176,14 @@ def test_a_shortened_lease_is_outlasted_by_its_old_length(group):
 
 
 def test_a_cancel_gives_it_back(group):
-    with writers(group, lease="6s") as holders:
+    with writers(group, lease="1m") as holders:
         group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes")
-        waiting = lease_step(group.execution())
-        assert waiting["phase"] == "intended"
+        waiting = wait_for_lease_step(group)
         assert f"{HOME} may hold its lease for another" in waiting["trouble"]
         group.ctl("cancel", "nocturnal", "--reason", "not now")
         assert group.wait_for_end()["result"] == "cancelled"
-        holders.wait_for(HOME)
+        granted = len(holders.held[HOME])
+        noctua.wait_until(lambda: len(holders.held[HOME]) > granted, 20, f"{HOME} gets the lease again")
         assert holders.held[OTHER] == []
 
 
@@ -184,7 +193,7 @@ def test_a_release_is_an_operators_word(group):
     group.adopt()
     group.wait_for_health()
     group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes")
-    assert lease_step(group.execution())["phase"] == "intended"
+    wait_for_lease_step(group)
     group.ctl("release", "nocturnal", "--step", "lease", "--reason", "all writers are shut down")
     assert group.wait_for_end()["result"] == "released"
     assert group.detail()["debts"] == []
@@ -214,7 +223,7 @@ def compiled(directory):
 
 @pytest.mark.parametrize("language", ["python", "c"])
 def test_the_documented_writers(group, tmp_path, language):
-    """They write in the active region, and stop there before the other one begins."""
+    """They write in the active region, and stop there when the service leaves."""
     group.apply_spec(extra=f"      lease: {LEASE_S}s\n", confirm="1s")
     group.adopt()
     group.wait_for_health()
@@ -241,7 +250,7 @@ def test_the_documented_writers(group, tmp_path, language):
         assert "write" not in writers[OTHER].text()
         group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes", "--wait", "30")
         noctua.wait_until(lambda: says(OTHER, "write"), 20, "the new one writes")
-        assert says(HOME, "fenced")
+        noctua.wait_until(lambda: says(HOME, "fenced"), 20, "the old one has stopped")
     finally:
         for writer in writers.values():
             writer.kill()

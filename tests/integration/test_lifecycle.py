@@ -13,16 +13,12 @@ import pytest
 from conftest import running_group
 
 
-def lines(node, name):
-    return [e for e in node.events() if e["event"] == name]
-
-
 def last_leads(group):
     """(node, term) of the newest leadership that a node has logged."""
     found = [
         (e["term"], node.name)
         for node in group.nodes.values()
-        for e in lines(node, "leadership")
+        for e in node.logged("leadership")
         if e["leads"]
     ]
     return max(found)
@@ -31,6 +27,7 @@ def last_leads(group):
 # --- SIGTERM
 
 
+@pytest.mark.slow
 @pytest.mark.sanitizers
 def test_sigterm_hands_leadership_over_under_load(tmp_path, world):
     """Elections would take 3 s and more here: who writes on, writes on before that."""
@@ -57,12 +54,12 @@ def test_sigterm_hands_leadership_over_under_load(tmp_path, world):
             over.set()
             thread.join()
         assert not refused
-        handed = lines(leader, "leadership_transfer")
+        handed = leader.logged("leadership_transfer")
         assert [e["reason"] for e in handed] == ["this node ends"]
-        assert not lines(leader, "leadership_kept")
+        assert not leader.logged("leadership_kept")
         assert last_leads(group)[1] != leader.name
         for node in group.nodes.values():
-            assert not lines(node, "election_hastened"), "it was no broken link that did it"
+            assert not node.logged("election_hastened"), "it was no broken link that did it"
         # Each command once, in the order in which they were given.
         done = [e["why"] for e in group.events("override", "override-end")]
         assert done == [f"load {i}" for i in range(len(written))]
@@ -74,7 +71,7 @@ def test_sigterm_without_anybody_to_take_over(bare_group):
     for node in group.followers():
         node.kill()
     assert leader.terminate() == 0
-    assert lines(leader, "leadership_kept") or not leader.is_leader()
+    assert leader.logged("leadership_kept") or not leader.is_leader()
     group.revive()
 
 
@@ -85,7 +82,7 @@ def test_sigterm_ends_a_node_whose_thread_hangs(bare_group, tmp_path):
     hangs = tmp_path / "hangs"
     assert node.terminate() == 0
     node.start(LD_PRELOAD=str(noctua.BUILD / "tests" / "libhang.so"), HANG_WHILE=str(hangs))
-    noctua.wait_until(lambda: lines(node, "node_started")[1:], 20, "it runs again")
+    noctua.wait_until(lambda: node.logged("node_started")[1:], 20, "it runs again")
     hangs.touch()
     bare_group.apply_spec(mode="observe")
     noctua.wait_until((tmp_path / "hangs.hangs").exists, 20, "its thread hangs")
@@ -103,7 +100,7 @@ def test_second_signal_ends_it_at_once(bare_group):
     for node in followers:
         node.stop()  # takes nothing over, and doesn't break its link
     leader.process.signal(signal.SIGTERM)
-    noctua.wait_until(lambda: lines(leader, "node_stopping"), 10, "it ends")
+    noctua.wait_until(lambda: leader.logged("node_stopping"), 10, "it ends")
     leader.process.signal(signal.SIGTERM)
     assert leader.process.wait(10) == 0
     for node in followers:
@@ -124,7 +121,7 @@ def test_transfer_leader(bare_group):
     assert group.wait_for_leader().name == heir.name
     assert group.ctl("transfer-leader", heir.name).stdout == f"{heir.name} leads already.\n"
     assert group.ask("transfer-leader")["leader"] != heir.name
-    told = lines(leader, "leadership_transfer")[0]
+    told = leader.wait_for_log("leadership_transfer")[0]
     assert (told["to"], told["actor"]) == (heir.name, "alice")
 
 
@@ -151,10 +148,10 @@ def test_transfer_leader_that_is_refused(bare_group):
 
 
 def reload(node, name):
-    before = len(lines(node, name))
+    before = len(node.logged(name))
     node.process.signal(signal.SIGHUP)
-    noctua.wait_until(lambda: len(lines(node, name)) > before, 20, f"{node.name}: {name}")
-    return lines(node, name)[-1]
+    noctua.wait_until(lambda: len(node.logged(name)) > before, 20, f"{node.name}: {name}")
+    return node.logged(name)[-1]
 
 
 def revoke(group, certificate):
@@ -188,7 +185,7 @@ def test_revoked_certificates_are_out_after_a_reload(bare_group):
         for node in rest:
             event = reload(node, "config_reloaded")
             assert event["needs_a_restart"] == ""
-        closed = [e for n in rest for e in lines(n, "api_client_closed")]
+        closed = noctua.wait_until(lambda: [e for n in rest for e in n.logged("api_client_closed")], 20, "closed")
         assert [e["actor"] for e in closed] == ["mallory"], "a standing connection is closed"
         assert watch.wait(30 * noctua.PATIENCE) == 9, watch.stderr.read()
         names = [n.name for n in rest]
@@ -196,7 +193,7 @@ def test_revoked_certificates_are_out_after_a_reload(bare_group):
         assert done.returncode == 9 and "revoked" in done.stderr, done
         assert group.ctl("status", user="bob", nodes=names).returncode == 0
         noctua.wait_until(
-            lambda: all(any(e["peer"] == victim.name for e in lines(n, "peer_link_down"))
+            lambda: all(any(e["peer"] == victim.name for e in n.logged("peer_link_down"))
                         for n in rest),
             20, "the links to the revoked node are down",
         )

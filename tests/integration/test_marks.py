@@ -50,7 +50,7 @@ def test_a_service_is_released(group, world):
     head, _, tail = group.spec_text().partition("  nocturnal:")
     group.apply_spec(head + "  another:" + tail)
     assert "nocturnal" not in [s["name"] for s in group.ask("status")["services"]]
-    assert serves(group.wait_for_leader(), HOME)[0] == 404
+    noctua.wait_until(lambda: serves(group.wait_for_leader(), HOME)[0] == 404, 20, "the endpoints forget it")
     assert world.dig() == [noctua.ADDRESSES[HOME]]
 
 

@@ -1,8 +1,7 @@
 """People are told of a move: each message arrives, and once, whoever leads meanwhile."""
 
-import json
-
 import noctua
+import pytest
 from conftest import running_group, serve
 
 
@@ -33,17 +32,12 @@ def test_beginning_and_end_are_told(bare_group, receiver):
     assert "nocturnal is moving from us-east-1 to us-west-2" in first["text"]
     assert last["severity"] == "P3" and "running in us-west-2" in last["text"]
     # Who can't be reached holds nobody up, and is named.
-    rows = bare_group.ask("ready", "nocturnal", check=False)["rows"]
-    assert any(r["what"] == "messages" and "gone can't be told" in r["value"] for r in rows), rows
+    noctua.wait_until(lambda: any(r["what"] == "messages" and "gone can't be told" in r["value"]
+                                  for r in bare_group.ask("ready", "nocturnal", check=False)["rows"]), 20, "named")
     shown = bare_group.ctl("notify", "--test", "nocturnal", check=False)
     assert shown.returncode == 3, shown
     assert "reached" in shown.stdout and "FAILED" in shown.stdout, shown.stdout
     assert told(receiver)[-1] == (0, "test")
-
-
-def has_logged(node, event):
-    return any(json.loads(line).get("event") == event
-               for line in node.process.log.read_text().splitlines() if line.startswith("{"))
 
 
 def test_a_new_leader_repeats_nothing(bare_group, world, receiver):
@@ -53,7 +47,7 @@ def test_a_new_leader_repeats_nothing(bare_group, world, receiver):
     move(bare_group)
     wait_for_kinds(receiver, "initial")
     leader = bare_group.leader()
-    noctua.wait_until(lambda: has_logged(leader, "message_sent"), 10, "the leader knows it")
+    leader.wait_for_log("message_sent")
     bare_group.ask("version")  # what was proposed before is committed
     leader.kill()
     bare_group.wait_for_leader(30, besides=[leader.name])
@@ -73,6 +67,7 @@ def test_a_leader_that_dies_before_it_tells(tmp_path, world, receiver):
         victim.start()
 
 
+@pytest.mark.slow
 def test_a_receiver_that_is_down_hears_it_later(bare_group, receiver):
     bare_group.wait_for_level()
     serve(bare_group, extra=notify(receiver))

@@ -42,8 +42,8 @@ def test_switchover_and_back(group, world):
 
 @pytest.mark.slow
 def test_both_regions_dead_stays_and_says_why(group, world):
-    world.region(DEAD, "refuse")
     world.region(NEW, "refuse")
+    world.region(DEAD, "refuse")
     noctua.wait_until(lambda: group.service()["state"] == "blocked", 20, "blocked")
     explained = group.ask("explain", "nocturnal")
     assert "target_healthy" in explained["failing"]

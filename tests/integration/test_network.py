@@ -43,6 +43,7 @@ def agree(group, seconds=40):
     noctua.wait_until(same, seconds, "all nodes agree")
 
 
+@pytest.mark.slow
 @pytest.mark.sanitizers
 def test_cut_off_leader(group, world):
     """The majority elects another and moves; the old leader answers what it knew, does nothing, and
@@ -93,7 +94,7 @@ def test_everybody_alone(group, world):
     for node in group.nodes.values():
         noctua.wait_until(lambda n=node: n.get("/readyz")[0] == 503, 20, f"{node.name} not ready")
     for node in group.nodes.values():
-        assert node.get("/leader")[0] == 503
+        noctua.wait_until(lambda n=node: n.get("/leader")[0] == 503, 20, f"{node.name} doesn't lead")
         assert node.get(f"/services/nocturnal/regions/{DEAD}/active")[0] == 200
         assert node.get(f"/services/nocturnal/regions/{NEW}/active")[0] == 503
     lost = group.ctl("failover", "nocturnal", "--to", NEW, "--yes", "--timeout", "2s", check=False)

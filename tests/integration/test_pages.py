@@ -50,6 +50,7 @@ def test_an_approval(group, world, receiver):
     group.wait_for_active(OTHER)
 
 
+@pytest.mark.slow
 def test_blocked(group, world, receiver):
     serve(group)
     world.region(OTHER, "refuse")

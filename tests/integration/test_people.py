@@ -2,7 +2,7 @@
 
 import noctua
 import pytest
-from conftest import running_group, running_world, serve
+from conftest import WINDOW, running_group, running_world, serve
 
 HOME = "us-east-1"
 OTHER = "us-west-2"
@@ -113,11 +113,12 @@ def test_veto_after_the_end_holds_the_next_move(group, world):
     assert world.dig() == [noctua.ADDRESSES[to]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["veto", "pause"])
 def test_held_while_it_confirms(group, world, kind):
     """In the window: nothing begins, and nothing of the window is lost."""
     epoch, active, to = standing(group)
-    group.apply_spec(confirm="2s")
+    group.apply_spec(confirm=WINDOW)
     group.wait_for_health()
     world.region(active, "refuse")
     noctua.wait_until(lambda: group.service()["state"] == "confirming", 20, "the window runs")
@@ -240,18 +241,19 @@ def test_second_move_while_one_is_open(group, world):
 
 def test_maintenance_of_a_region(group):
     """Neither a target nor suspected, for one service or for all; and it ends."""
-    done = group.ctl("maintenance", OTHER, "--for", "30m", "--reason", "new switches")
+    _, active, to = standing(group)
+    done = group.ctl("maintenance", to, "--for", "30m", "--reason", "new switches")
     assert "in maintenance until" in done.stdout, done
-    refused = group.ctl("plan", "nocturnal", "--to", OTHER, check=False)
+    refused = group.ctl("plan", "nocturnal", "--to", to, check=False)
     assert refused.returncode == 3 and "target_maintenance" in refused.stderr, refused
-    group.ctl("unmaintenance", OTHER)
-    planned = group.ctl("plan", "nocturnal", "--to", OTHER)
-    assert f"us-east-1 -> {OTHER}" in planned.stdout
-    assert group.service()["active"] == "us-east-1"
-    group.ctl("maintenance", "us-east-1", "nocturnal", "--reason", "its load balancer")
-    assert group.detail()["regions"][0]["maintenance"] is True
-    group.ctl("unmaintenance", "us-east-1", "nocturnal")
-    assert group.detail()["regions"][0]["maintenance"] is False
+    group.ctl("unmaintenance", to)
+    planned = group.ctl("plan", "nocturnal", "--to", to)
+    assert f"{active} -> {to}" in planned.stdout
+    assert group.service()["active"] == active
+    group.ctl("maintenance", active, "nocturnal", "--reason", "its load balancer")
+    assert group.votes(active)["maintenance"] is True
+    group.ctl("unmaintenance", active, "nocturnal")
+    assert group.votes(active)["maintenance"] is False
     done = group.ctl("maintenance", "nowhere", "--reason", "x", check=False)
     assert done.returncode == 2, done
     assert group.ctl("maintenance", OTHER, check=False).returncode == 2  # without a reason

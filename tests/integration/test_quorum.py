@@ -31,8 +31,8 @@ def test_restart_does_not_tell_old_news(bare_group):
         return [e["index"] for e in node.events() if e["event"] == "state_event"]
 
     noctua.wait_until(told, 30, "something is told")
-    before = told()
     node.terminate()
+    before = told()
     node.start()
     group.ctl("pause", "--all", "--reason", "something new")
     noctua.wait_until(lambda: len(told()) > len(before), 30, "the news is told")
@@ -81,5 +81,5 @@ def test_rejoins_by_snapshot(tmp_path, world):
         noctua.wait_until(
             lambda: (victim.status() or {}).get("applied_index", 0) >= index, 30, "caught up"
         )
-        assert "snapshot_restored" in [e["event"] for e in victim.events()]
+        victim.wait_for_log("snapshot_restored")
         assert victim.get(f"/services/nocturnal/regions/{DEAD}/active")[0] == 200

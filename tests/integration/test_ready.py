@@ -60,8 +60,8 @@ def test_a_record_that_somebody_else_changed(group, world, receiver):
     set_record(world, noctua.ADDRESSES[HOME])
     wait_for(group, zone(), "pass")
     noctua.wait_until(lambda: receiver.actions("/hook", key)[-1] == "resolve", 20, "over")
-    told = [e["event"] for e in group.wait_for_leader().events()]
-    assert "target_foreign" in told and "target_right" in told
+    for event in ("target_foreign", "target_right"):
+        group.wait_for_leader().wait_for_log(event)
     assert len(world.effects()) == 1, "it only reads"
 
 

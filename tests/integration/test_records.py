@@ -141,6 +141,7 @@ def test_a_move_cancelled_behind_its_switch(group, world, receiver):
     wait_for_peace(receiver)
 
 
+@pytest.mark.slow
 def test_the_fence_is_gone(group, world, receiver):
     """Two commands, and nobody edits a record by hand."""
     world.edit({"delete": {"Name": FENCE, "Type": "TXT"}})

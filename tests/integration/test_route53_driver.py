@@ -518,17 +518,18 @@ def test_a_forgotten_change_is_seen(quiet_world, tool, status):
     assert reading["sync"] == ("NO_SUCH_CHANGE" if status == "missing" else "PENDING")
 
 
-def test_one_request_at_a_time_and_effects_first(quiet_world, tool):
+def test_one_listing_at_a_time_and_none_holds_an_effect_up(quiet_world):
+    tool = Tool(environment_of(quiet_world, TOOL_REQUEST_TIMEOUT_MS="20000"))
     tool.adopt()
-    quiet_world.fault(kind="slow", operation="list", ms=1000)
-    first = tool.begin("read", target=TARGET, change_id="")
-    # On its way: until then the effect would rightly overtake it, too.
+    held = quiet_world.fault(kind="delay", operation="list", count=1)
+    reads = [tool.begin("read", target=TARGET, change_id="")]
     noctua.wait_until(lambda: quiet_world.faults()[0]["fired"], 10, "the first read")
-    later = [tool.begin("read", target=TARGET, change_id="") for _ in range(3)]
-    effect = tool.begin_send(fence(1), fence(2))
-    assert tool.wait(first)["fence"] == fence(1)
-    assert tool.wait(effect)["reply"] == "ACCEPTED"
-    assert [tool.wait(n)["fence"] for n in later] == [fence(2)] * 3
+    reads += [tool.begin("read", target=TARGET, change_id="") for _ in range(3)]
+    assert tool.send(fence(1), fence(2))["reply"] == "ACCEPTED"
+    assert not tool.replies.keys() & reads
+    quiet_world.release(held)
+    assert [tool.wait(n)["fence"] for n in reads] == [fence(2)] * 4
+    assert tool.end() == 0
 
 
 def test_a_hung_zone_does_not_hold_up_the_end(quiet_world):

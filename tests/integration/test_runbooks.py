@@ -53,6 +53,7 @@ def test_a_runbook_runs_from_top_to_bottom(group):
     assert [e["kind"] for e in group.events("run", "run-ended")] == ["run", "run-ended"]
 
 
+@pytest.mark.slow
 def test_a_run_outlives_its_leader(group):
     group.world.kubernetes("us-east-1", object=APP, ready_ms=3000)
     group.ctl("run", "nocturnal", "app-failure", "--yes")
@@ -62,6 +63,7 @@ def test_a_run_outlives_its_leader(group):
     assert len(restarts(group)) == 1
 
 
+@pytest.mark.slow
 def test_a_run_asks(group):
     group.ctl("run", "nocturnal", "careful", "--yes")
     shown = noctua.wait_until(lambda: "RUNBOOK WAITS" in (s := group.ctl("status").stdout) and s, 10,
@@ -83,6 +85,7 @@ def test_a_run_asks(group):
     noctua.wait_until(lambda: run(group)["phase"] == "done", 20, "the run ends")
 
 
+@pytest.mark.slow
 def test_a_long_run_pages_and_may_hold_moves(group):
     held = """      restore-by-hand:
         expect: 5s
@@ -128,7 +131,8 @@ echo "$1 $2 $NOCTUA_SERVICE $NOCTUA_FROM" >> {log}
 
 
 def test_a_program_runs_once(group):
-    began = install(group, "sleep 3; echo 12 collections restored")
+    go_on = group.directory / "go-on"
+    began = install(group, f"until [ -e {go_on} ]; do sleep 0.1; done; echo 12 collections restored")
     group.ctl("run", "nocturnal", "restore", "--yes")
     noctua.wait_until(began, 10, "it begins")
     node = group.wait_for_leader()
@@ -136,11 +140,13 @@ def test_a_program_runs_once(group):
     group.wait_for_leader(besides=[node.name])
     assert phases(group) == ["started"]
     node.start()
+    go_on.touch()
     noctua.wait_until(lambda: run(group)["phase"] == "done", 30, "its node tells how it ended")
     assert "12 collections restored" in run(group)["steps"][0]["detail"]
     assert began() == ["latest a b nocturnal us-east-1"]
 
 
+@pytest.mark.slow
 def test_a_program_that_fails(group):
     group.ctl("run", "nocturnal", "restore", "--yes")
     noctua.wait_until(lambda: run(group)["phase"] == "asks", 20, "there is no such program")
@@ -159,6 +165,7 @@ def test_a_program_that_fails(group):
     noctua.wait_until(log.exists, 20, "an abort ends the program")
 
 
+@pytest.mark.slow
 def test_a_drill_goes_there_and_back(group, receiver):
     drill = """      drill:
         counts_as: drill

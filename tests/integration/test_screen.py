@@ -71,6 +71,7 @@ def test_a_pipe_gets_whole_cells(group):
     assert "…" not in group.ctl("explain", "nocturnal").stdout
 
 
+@pytest.mark.slow
 def test_status_again_and_again(group):
     status, text = on_terminal(group, "status", "-w", "--wait=5")
     assert status == 0

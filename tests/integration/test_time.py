@@ -6,7 +6,7 @@ import time
 
 import noctua
 import pytest
-from conftest import running_group, serve
+from conftest import WINDOW, WINDOW_S, running_group, serve
 
 DEAD = "us-east-1"
 NEW = "us-west-2"
@@ -163,20 +163,23 @@ def confirming(group, world, region=DEAD):
     noctua.wait_until(lambda: group.service()["state"] == "confirming", 20, "the window runs")
 
 
+def outlast_the_window():
+    """Afterwards the window would be over by the clock alone."""
+    time.sleep(WINDOW_S)
+
+
 @pytest.mark.slow
 @pytest.mark.sanitizers
 def test_stopped_observers_dont_pass_off_old_results(bare_group, world):
     """Both observers are stopped in the window, the region comes back, they go on: what they saw
     before is no evidence any more."""
-    group = serve(bare_group, confirm="1s")
+    group = serve(bare_group, confirm=WINDOW)
     confirming(group, world)
     observers = [group.nodes["n2"], group.nodes["n3"]]
     for node in observers:
         node.stop()
     world.region(DEAD, "up")
-    # Longer than the window: by the clock alone it would be over.
-    end = time.monotonic() + 2
-    noctua.wait_until(lambda: time.monotonic() > end, 5, "the window's time is over")
+    outlast_the_window()
     for node in observers:
         node.resume()
     group.wait_for_leader()
@@ -186,15 +189,15 @@ def test_stopped_observers_dont_pass_off_old_results(bare_group, world):
     assert len(world.effects()) == 1
 
 
+@pytest.mark.slow
 def test_everybody_is_stopped_in_the_window(bare_group, world):
     """The same for the whole group, leader and all, as when one machine is suspended."""
-    group = serve(bare_group, confirm="1s")
+    group = serve(bare_group, confirm=WINDOW)
     confirming(group, world)
     for node in group.nodes.values():
         node.stop()
     world.region(DEAD, "up")
-    end = time.monotonic() + 2
-    noctua.wait_until(lambda: time.monotonic() > end, 5, "the window's time is over")
+    outlast_the_window()
     for node in group.nodes.values():
         node.resume()
     group.wait_for_leader()
@@ -205,7 +208,7 @@ def test_everybody_is_stopped_in_the_window(bare_group, world):
 @pytest.mark.slow
 def test_follower_stopped_in_the_window_delays_the_move(bare_group, world):
     """Without its vote there are too few; with it again, the move happens."""
-    group = serve(bare_group, confirm="1s")
+    group = serve(bare_group, confirm=WINDOW)
     group.wait_to_lead(group.nodes["n2"])
     group.wait_for_health()
     confirming(group, world)
@@ -223,7 +226,7 @@ def test_follower_stopped_in_the_window_delays_the_move(bare_group, world):
 @pytest.mark.parametrize("how", ["stop", "kill"])
 def test_window_survives_an_election(bare_group, world, how):
     """The leader falls silent while the window runs; the next one goes on with the same window."""
-    group = serve(bare_group, confirm="3s")
+    group = serve(bare_group, confirm=WINDOW)
     leader = group.wait_to_lead(group.nodes["n1"])
     group.wait_for_health()
     confirming(group, world)
@@ -240,7 +243,7 @@ def test_window_survives_an_election(bare_group, world, how):
 def test_flapping(bare_group, world):
     """The region dies and comes back within the window again and again: it is never moved, and
     then automation holds a service back that flaps."""
-    group = serve(bare_group, confirm="1s")
+    group = serve(bare_group, confirm=WINDOW)
     for n in range(5):
         confirming(group, world)
         world.region(DEAD, "up")

@@ -490,9 +490,8 @@ def test_pending_then_insync(make_world):
     assert fence("e1") in client.list_resource_record_sets(HostedZoneId=ZONE)[
         "ResourceRecordSets"
     ]
-    if time.monotonic() - before < 0.4:
-        assert client.get_change(Id=info["Id"])["ChangeInfo"]["Status"] == "PENDING"
-        assert world.dig("nocturnal.com") == ["127.0.1.1"]
+    early = client.get_change(Id=info["Id"])["ChangeInfo"]["Status"], world.dig("nocturnal.com")
+    assert early == ("PENDING", ["127.0.1.1"]) or time.monotonic() - before >= 0.6
     wait_for(
         lambda: client.get_change(Id=info["Id"])["ChangeInfo"]["Status"] == "INSYNC", "INSYNC"
     )

@@ -66,7 +66,7 @@ def test_an_api_that_is_dead_or_dying(cluster):
     for mode, error in (("refuse", ConnectionRefusedError), ("hang", TimeoutError), ("reset", ConnectionError)):
         cluster.region("us-east-1/kubernetes", mode)
         with pytest.raises(error):
-            ask(cluster, timeout=0.2)
+            ask(cluster, timeout=0.2 if mode == "hang" else 20)
     cluster.region("us-east-1/kubernetes", "up")
     cluster.kubernetes("us-east-1", mishap={"kind": "answer", "status": 429, "retry_after": 7})
     status, _, headers = ask(cluster)

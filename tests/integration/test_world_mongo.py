@@ -55,8 +55,7 @@ class ReplicaSet:
         return wait_until(lambda: [newest()] if newest() is not None else None, 20, "a primary")[0]
 
     def wait_for_other(self, old):
-        wait_until(lambda: [i for i in self.writable() if i != old], 20, "another primary")
-        return next(i for i in self.writable() if i != old)
+        return wait_until(lambda: [i for i in self.writable() if i != old], 20, "another primary")[0]
 
     def wait_for_state(self, process, state):
         wait_until(lambda: self.processes()[process]["state"] == state, 20, f"state {state}")
@@ -68,8 +67,8 @@ class ReplicaSet:
 
 
 @contextlib.contextmanager
-def running_set(directory, release, members=3, *arguments):
-    options = ["--mongo", f"rs0:{release}:{members}:1", "--mongo-speed", SPEED, *arguments]
+def running_set(directory, release, members=3, speed=SPEED):
+    options = ["--mongo", f"rs0:{release}:{members}:1", "--mongo-speed", speed]
     with running_world(directory / "world", *options) as world:
         yield ReplicaSet(world)
 
@@ -140,7 +139,7 @@ def test_the_driver_finds_the_primary_and_writes(replica_set, client):
     with pytest.raises(pymongo.errors.DuplicateKeyError):
         collection.insert_one({"_id": 4})
     secondary = client.app.get_collection("c", read_preference=ReadPreference.SECONDARY)
-    assert secondary.count_documents({}) == 10
+    wait_until(lambda: secondary.count_documents({}) == 10, 10, "a secondary has them")
 
 
 def tuple_of(host):
@@ -176,6 +175,7 @@ def attempt(function):
         return None
 
 
+@pytest.mark.slow
 @pytest.mark.sanitizers
 def test_no_acknowledged_write_is_lost_over_elections(replica_set):
     writer = Writer(replica_set)
@@ -207,7 +207,16 @@ def grown(writer, by=20):
     return True
 
 
-def test_a_cut_off_primary_loses_its_writes(replica_set):
+@pytest.fixture(params=RELEASES)
+def patient_set(request, tmp_path):
+    """Its primary takes writes for over 3 s after it is cut off."""
+    with running_set(tmp_path, request.param, speed=3) as replica_set:
+        yield replica_set
+
+
+@pytest.mark.slow
+def test_a_cut_off_primary_loses_its_writes(patient_set):
+    replica_set = patient_set
     old = replica_set.primary()
     others = [i for i in range(3) if i != old]
     for other in others:
@@ -332,7 +341,7 @@ def test_five_members_survive_two(tmp_path):
         replica_set.wait_for_other(old)
         with contextlib.closing(client_of(replica_set)) as client:
             majority(client).insert_one({"_id": 1})
-            assert len(client.nodes) == 3
+            wait_until(lambda: len(client.nodes) == 3, 10, "the driver has found the three")
 
 
 @pytest.mark.sanitizers

@@ -131,6 +131,10 @@ class Process:
     def running(self):
         return self.popen is not None and self.popen.poll() is None
 
+    def stands_still(self):
+        """Whether a SIGSTOP has taken effect."""
+        return Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()[0] == "T"
+
     def signal(self, number):
         if self.running():
             os.kill(self.pid, number)
@@ -348,6 +352,7 @@ log: {{level: info, format: json}}
         """SIGSTOP: it holds its sockets and does nothing."""
         self.stopped = True
         self.process.signal(signal.SIGSTOP)
+        wait_until(lambda: not self.running() or self.process.stands_still(), 10, f"{self.name} stands still")
 
     def resume(self):
         self.stopped = False
@@ -372,6 +377,7 @@ log: {{level: info, format: json}}
         return http_request(self.http, method, path, timeout=timeout)
 
     def status(self):
+        """As of the node's last rendering, which may be older than the answer to a command."""
         with contextlib.suppress(OSError, http.client.HTTPException, ValueError):
             status, text, _ = self.get("/status", timeout=2)
             return json.loads(text) if status == 200 else None
@@ -385,6 +391,13 @@ log: {{level: info, format: json}}
                 lines.append(json.loads(line))
         return lines
 
+    def logged(self, event, **fields):
+        return [line for line in self.events() if line["event"] == event and fields.items() <= line.items()]
+
+    def wait_for_log(self, event, **fields):
+        """These lines, once there is one. A node may log an effect after others have seen that effect."""
+        return wait_until(lambda: self.logged(event, **fields), 20, f"{self.name} logs {event} {fields}")
+
 
 def faketime_library():
     """Preloaded without the program `faketime`, which fails where an ended process of the same pid
@@ -397,6 +410,10 @@ def faketime_library():
 def at_offset(offset):
     """A command's wrapper: it runs with its clock that far off."""
     return ["env", f"LD_PRELOAD={faketime_library()}", f"FAKETIME={offset}"]
+
+
+def line_of(status, name):
+    return next((service for service in (status or {}).get("services", []) if service["name"] == name), None)
 
 
 class Group:
@@ -459,6 +476,14 @@ class Group:
         for node in self.nodes.values():
             wait_until(lambda n=node: n.status() or not n.running(), 20, f"{node.name} answers")
             assert node.running(), f"{node.name} ended: {node.process.text()[-2000:]}"
+        return self
+
+    def wait_for_everybody(self):
+        """A leader needs only a majority. Here all nodes are linked, follow it, and have reported to it."""
+        for node, peer in itertools.permutations(self.nodes.values(), 2):
+            node.wait_for_log("peer_link_up", peer=peer.name)
+        wait_until(lambda: all(node.is_ready() for node in self.nodes.values()), 20, "all nodes are ready")
+        wait_until(lambda: all(row["version"] for row in self.ask("nodes")["nodes"]), 20, "all nodes have reported")
         return self
 
     def end(self):
@@ -576,8 +601,7 @@ class Group:
         def hit(node):
             if not node.running():
                 return True
-            state = Path(f"/proc/{node.process.pid}/stat").read_text().rsplit(")", 1)[1].split()[0]
-            node.stopped = state == "T"
+            node.stopped = node.process.stands_still()
             return node.stopped
 
         def victim():
@@ -586,16 +610,25 @@ class Group:
 
         return wait_until(victim, seconds, "a node gets to the test point")
 
-    def service(self, name="nocturnal"):
-        """The service's line of /status on any node that answers, the leader first."""
+    def leaders_status(self):
+        """With every command in it that was answered before; None while no leader answers."""
+        leader = self.leader()
+        if leader is None:
+            return None
+        done = self.ctl("status", "-o", "json", "--timeout", "2s", check=False, nodes=[leader.name])
+        return json.loads(done.stdout) if done.stdout else None
+
+    def polled_service(self, name="nocturnal"):
+        """The service's line of /status on any node that answers, the leader first. Cheap, and so for waits,
+        but it may be out of date."""
         leader = self.leader()
         order = ([leader] if leader else []) + list(self.nodes.values())
-        for node in order:
-            status = node.status() if node.running() and not node.stopped else None
-            for service in (status or {}).get("services", []):
-                if service["name"] == name:
-                    return service
-        return None
+        lines = (line_of(node.status(), name) for node in order if node.running() and not node.stopped)
+        return next(filter(None, lines), None)
+
+    def service(self, name="nocturnal"):
+        """The service's line of the leader's status; without a leader, of any node's."""
+        return line_of(self.leaders_status(), name) or self.polled_service(name)
 
     def detail(self, name="nocturnal", **options):
         return self.ask("status", name, **options)
@@ -605,8 +638,9 @@ class Group:
 
     def wait_for_active(self, region, seconds=30, name="nocturnal"):
         return wait_until(
-            lambda: (self.service(name) or {}).get("active") == region, seconds,
-            f"{name} active in {region}: {self.service(name)}",
+            lambda: (self.polled_service(name) or {}).get("active") == region
+            and (self.service(name) or {}).get("active") == region, seconds,
+            f"{name} active in {region}: {self.polled_service(name)}",
         )
 
     def wait_for_end(self, seconds=40, name="nocturnal", epoch=None, nodes=None):
@@ -703,5 +737,6 @@ services:
 
     def events(self, *kinds):
         """Committed events of these kinds, oldest first."""
+        self.leaders_status()  # a leader that answers has logged what it applied before
         committed = invariants.committed_events(self.nodes.values())
         return [event for event, _ in committed if event["kind"] in kinds]
