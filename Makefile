@@ -23,11 +23,13 @@ all: ## build the product, and the test world of the demo, into build/release (d
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release demo
 
-demo: ## three regions on loopback, one dies, the service and its replica set move; KEEP=1 leaves it running, MODE=observe only watches, CONTROL_PLANE=dead: Route 53 takes no changes
+DEMO_BUILD = $(or $(NOCTUA_BUILD),build/release)
+demo: ## three regions on loopback, one dies, the service and its replica set move; KEEP=1 leaves it running, MODE=observe only watches, CONTROL_PLANE=dead: Route 53 takes no changes, REAL=1: real MongoDB and Kubernetes
 	@deploy/bootstrap/install $(if $(filter dead,$(CONTROL_PLANE)),demo-latch,demo)
-	@deploy/bootstrap/configure release
-	@$(NINJA) -C build/release demo
-	@tests/demo/run
+	@$(if $(filter 1,$(REAL)),deploy/bootstrap/servers mongodb kubernetes && deploy/bootstrap/install demo-real)
+	@$(if $(NOCTUA_BUILD),,deploy/bootstrap/configure release)
+	@$(NINJA) -C '$(DEMO_BUILD)' demo
+	@$(if $(filter 1,$(REAL)),deploy/bootstrap/servers mongodb kubernetes --) tests/demo/run
 
 bench: ## durable writes and failover of the log, etcd beside it; real replica sets' moves; half an hour
 	@deploy/bootstrap/install bench
