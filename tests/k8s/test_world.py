@@ -87,6 +87,8 @@ def test_kubectl_on_the_test_world(tmp_path):
         kubectl("rollout", "restart", "deployment", "app")
         kubectl("annotate", "deploy", "app", "a=b")
         assert kubectl("get", "deploy", "app", "-o", "jsonpath={.spec.replicas} {.metadata.annotations.a}") == "5 b"
-        assert [e.get("rollout", False) for e in world.ledger()] == [False, False, True, False]
+        # When the status changes between kubectl's read and its write, the write is refused and made again.
+        changes = [e for e in world.ledger() if e.get("status") != 409]
+        assert [e.get("rollout", False) for e in changes] == [False, False, True, False]
     finally:
         world.process.terminate()
