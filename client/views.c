@@ -67,15 +67,26 @@ static void print_steps(const json_t *execution, FILE *out) {
     table_finish(&table);
 }
 
+/* Of a plan or an execution: "us-east-1 -> us-west-2". A lowering moves nothing. */
+static void print_regions(const json_t *document, FILE *out) {
+    const char *from = field_text(document, "from");
+    const char *to = field_text(document, "to");
+    if (text_equal(field_text(document, "kind"), "standby")) {
+        (void)fprintf(out, "lower the copies in %s (%s stays active)", to, from);
+    } else {
+        (void)fprintf(out, "%s%s%s", from, from[0] == '\0' ? "" : " -> ", to);
+    }
+}
+
 static void print_execution(const json_t *execution, FILE *out) {
     if (!json_is_object(execution)) {
         return;
     }
     const char *phase = field_text(execution, "phase");
     bool ended = text_equal(phase, "ended");
-    (void)fprintf(out, "%s %s: %s -> %s  epoch %" PRIu64 "  by %s  %s\n", ended ? "Last" : "Open",
-                  field_text(execution, "kind"), field_text(execution, "from"),
-                  field_text(execution, "to"), field_u64(execution, "epoch"),
+    (void)fprintf(out, "%s %s: ", ended ? "Last" : "Open", field_text(execution, "kind"));
+    print_regions(execution, out);
+    (void)fprintf(out, "  epoch %" PRIu64 "  by %s  %s\n", field_u64(execution, "epoch"),
                   field_text(execution, "actor"), ended ? field_text(execution, "result") : phase);
     char dead[1024];
     join(json_object_get(execution, "declared_dead"), ", ", dead, sizeof dead);
@@ -346,15 +357,15 @@ void view_plan(const json_t *document, FILE *out) {
     const json_t *epoch = json_object_get(document, "epoch");
     const json_t *steps = json_object_get(document, "steps");
     char rto[CELL_SIZE];
-    const char *from = field_text(document, "from");
-    (void)fprintf(out, "%s%s%s  epoch %" PRIu64 " -> %" PRIu64 "  plan %s", from,
-                  from[0] == '\0' ? "" : " -> ", field_text(document, "to"),
-                  field_u64(epoch, "old"), field_u64(epoch, "new"), field_text(document, "plan"));
+    print_regions(document, out);
+    (void)fprintf(out, "  epoch %" PRIu64 " -> %" PRIu64 "  plan %s", field_u64(epoch, "old"),
+                  field_u64(epoch, "new"), field_text(document, "plan"));
     if (!field_is_null(document, "expected_ms")) {
         (void)fprintf(out, "  expected ~%s",
                       cell_duration(json_object_get(document, "expected_ms"), rto));
     }
-    if (field_u64(document, "rto_ms") != 0) {
+    if (field_u64(document, "rto_ms") != 0 &&
+        !text_equal(field_text(document, "kind"), "standby")) {
         (void)fprintf(out, "  RTO %s", cell_duration(json_object_get(document, "rto_ms"), rto));
     }
     (void)fputc('\n', out);
@@ -396,8 +407,9 @@ void view_plan(const json_t *document, FILE *out) {
 void view_event(const json_t *event, FILE *out) {
     char took[CELL_SIZE] = "";
     bool timed = !field_is_null(event, "took_ms");
+    bool lowers = text_equal(field_text(event, "operation"), "standby");
     (void)fprintf(out, "%.12s  %-12s %s%s%s%s%s\n", time_of_day(field_text(event, "at")),
-                  field_text(event, "kind"), field_text(event, "service"),
+                  lowers ? "lowering" : field_text(event, "kind"), field_text(event, "service"),
                   field_text(event, "service")[0] == '\0' ? "" : "  ", field_text(event, "text"),
                   timed ? "  " : "",
                   timed ? cell_duration(json_object_get(event, "took_ms"), took) : "");

@@ -87,6 +87,10 @@ static json_t *event_sentence(const struct event *event) {
     case EVENT_BLOCKED:
         return gates_sentence(event);
     case EVENT_DECIDED:
+        if (event->value == EXECUTION_STANDBY) {
+            return document_format("epoch %" PRIu64 ", the copies in %s; %s stays active",
+                                   event->epoch, event->to, event->region);
+        }
         return document_format("epoch %" PRIu64 ", %s", event->epoch, event->to);
     case EVENT_LAPSED:
         return document_format("epoch %" PRIu64 ": %s; nothing was sent", event->epoch,
@@ -128,6 +132,10 @@ json_t *document_event(const struct event *event, uint64_t number) {
     document_set(row, "at", document_time(event->wall_ms));
     document_set(row, "wall_ms", document_number(event->wall_ms));
     document_set(row, "kind", document_text(event_kind_text(event->kind)));
+    if (event->kind == EVENT_DECIDED) {
+        document_set(row, "operation",
+                     document_text(execution_kind_text((enum execution_kind)event->value)));
+    }
     document_set(row, "service", document_text(event->service));
     document_set(row, "region", document_text(event->region));
     document_set(row, "to", document_text(event->to));

@@ -94,6 +94,11 @@ static void say_moved(const struct api_facts *facts, uint32_t service, uint64_t 
                        "%s (epoch %" PRIu64 "). In a minute: %s",
                        arms ? "the records are being armed" : "the latch's object is being written",
                        execution->epoch, ADVICE(dns_prepare, name));
+    } else if (execution->kind == EXECUTION_STANDBY) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "epoch %" PRIu64 " lowers the copies in %s; %s stays active: %s",
+                       execution->epoch, document_region_name(state, execution->to),
+                       document_region_name(state, execution->from), ADVICE(capacity, name));
     } else if (execution_is_open(execution)) {
         (void)snprintf(answer->message, sizeof answer->message,
                        "epoch %" PRIu64 " to %s is under way: %s", execution->epoch,

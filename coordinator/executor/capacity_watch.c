@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "target.h"
 
 #define GAP_MS 100 /* between two readings: a region's API serves others as well */
@@ -109,7 +110,9 @@ static void on_look(void *context, const struct error *error, const struct drive
             &watch->found[watch->service][watch->capacity][watch->region];
         found->read_ms = clock_boottime_ms(watch->options.clock);
         found->failed = error != NULL;
-        (void)TEXT_COPY(found->words, error != NULL ? error->message : seen->copies.against);
+        (void)TEXT_COPY(found->words, error != NULL              ? error->message
+                                      : seen->warning[0] != '\0' ? seen->warning
+                                                                 : seen->copies.against);
         if (error == NULL) {
             found->asked = seen->copies.asked;
             found->ready = seen->copies.ready;
@@ -138,6 +141,24 @@ static bool find_next(struct capacity_watch *watch, const struct spec *spec) {
     return false;
 }
 
+/* A standby is asked what it would say to the next move's raise. */
+static void look(struct capacity_watch *watch) {
+    const struct state *state = state_of(watch);
+    const struct service *service = &state->services[watch->service];
+    enum target_kind kind = state->spec.services[watch->service].capacity[watch->capacity].kind;
+    bool is_raised =
+        execution_is_open(&service->execution) && service->execution.to == watch->region;
+    char eid[EID_SIZE];
+    eid_format(eid, service->name, state->incarnation, service->epoch + 1, 0);
+    target_of_capacity(state, watch->service, watch->capacity, watch->region,
+                       capacity_wanted(state, watch->service, watch->capacity), &watch->target);
+    watch->target.rehearses =
+        service_is_managed(service) && service->active != watch->region && !is_raised;
+    watch->asked_term = watch->term;
+    watch->busy = true;
+    driver_look(watch->options.drivers[kind], &watch->target, DRIVER_RAISED, eid, on_look, watch);
+}
+
 static void on_timer(uv_timer_t *timer) {
     struct capacity_watch *watch = timer->data;
     const struct state *state = state_of(watch);
@@ -155,12 +176,7 @@ static void on_timer(uv_timer_t *timer) {
         continue_in(watch, watch->options.every_ms);
         return;
     }
-    target_of_capacity(state, watch->service, watch->capacity, watch->region, 0, &watch->target);
-    watch->asked_term = watch->term;
-    watch->busy = true;
-    driver_look(
-        watch->options.drivers[state->spec.services[watch->service].capacity[watch->capacity].kind],
-        &watch->target, DRIVER_RAISED, "", on_look, watch);
+    look(watch);
 }
 
 struct capacity_watch *capacity_watch_create(const struct capacity_watch_options *options) {

@@ -25,6 +25,7 @@ struct work {
     uint64_t term; /* what was seen in an earlier one may be so no more */
     bool busy;     /* a request or a proposal is under way */
     bool holds;
+    bool is_hopeless; /* a restart was refused for good, or undone: `trouble` says how */
     uint64_t acted_ms, holds_since_ms; /* CLOCK_BOOTTIME; 0: not yet, it doesn't */
     uint64_t wanted_ms;                /* since when its move should have begun */
     char trouble[REASON_SIZE];
@@ -183,6 +184,8 @@ static void ask_url(struct work *work, const struct spec_run_step *step) {
 
 static void on_sent(void *context, const struct driver_sent *sent) {
     struct work *work = context;
+    const struct spec_run_step *step = step_of(work);
+    work->is_hopeless = sent->for_good && step != NULL && step->kind == RUN_RESTART;
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
         (void)TEXT_COPY(work->trouble, sent->message);
         work->acted_ms = 0;
@@ -199,6 +202,7 @@ static void on_look(void *context, const struct error *error, const struct drive
         (void)TEXT_COPY(work->trouble, error->message);
     } else if (step != NULL && step->kind == RUN_RESTART) {
         (void)TEXT_COPY(work->trouble, seen->words);
+        work->is_hopeless = seen->is_undone;
     } else {
         const char *against = seen->copies.against;
         (void)snprintf(work->trouble, sizeof work->trouble,
@@ -357,7 +361,7 @@ static void carry_on(struct work *work, const struct run *run, const struct run_
         (void)TEXT_COPY(work->trouble, "the move is under way");
     } else if (is_done(work, &step->what)) {
         propose(work, RUN_STEP_DONE, work->trouble);
-    } else if (passed_ms >= step->what.timeout_ms) {
+    } else if (work->is_hopeless || passed_ms >= step->what.timeout_ms) {
         propose(work, RUN_STEP_FAILED,
                 work->trouble[0] == '\0' ? "not done in time" : work->trouble);
     } else if (step->what.kind == RUN_HTTP) {

@@ -1,6 +1,8 @@
 """Capacity: a region runs enough before users come, and no dead API holds a failover up."""
 
 import contextlib
+import json
+import urllib.request
 
 import noctua
 import pytest
@@ -145,6 +147,8 @@ def test_standby_takes_it_back(group):
     done = group.ctl("capacity", "nocturnal", "--standby", "--yes", "--wait", "20")
     assert scales(group) == [(2, 6), (6, 2)], done.stdout
     assert scales(group, "us-east-1") == []
+    assert done.stdout.startswith("lower the copies in us-west-2 (us-east-1 stays active)"), done.stdout
+    assert "moving" not in done.stdout and "to us-west-2" not in done.stdout, done.stdout
 
 
 @pytest.mark.slow
@@ -156,3 +160,46 @@ def test_who_sets_it_back_is_named(tmp_path):
         group.wait_for_active("us-west-2", 40)
         assert scales(group) == [(2, 6), (6, 2)]
         assert "set back by argocd: 2 asked for" in steps(group)["scale-app"]["trouble"]
+
+
+def ready_row(group, what="capacity app"):
+    return next(row for row in group.ask("ready", "nocturnal", check=False)["rows"] if row["what"] == what)
+
+
+@pytest.mark.slow
+def test_ready_warns_of_a_raise_that_would_be_refused(group):
+    noctua.wait_until(lambda: ready_row(group)["result"] == "pass", 10, "the standby is read")
+    group.world.kubernetes("us-west-2", denied="patch deployments")
+    noctua.wait_until(lambda: "a dry run of the raise failed" in ready_row(group)["value"], 10, "the dry run fails")
+    assert ready_row(group)["result"] == "warning"
+    assert "to Noctua's Role" in copies(group, "us-west-2")["trouble"]
+    assert scales(group) == []
+
+
+def patch_app(group, patch):
+    address = group.world.addresses["regions"]["us-east-1"]["kubernetes"]
+    request = urllib.request.Request(
+        f"http://{address}/apis/apps/v1/namespaces/nocturnal/deployments/nocturnal-app", json.dumps(patch).encode(),
+        {"Content-Type": "application/merge-patch+json"}, method="PATCH")
+    urllib.request.urlopen(request, timeout=10).close()
+
+
+@pytest.mark.slow
+def test_a_restart_that_cannot_succeed_fails_at_once(tmp_path):
+    """Not after the step's timeout of ten minutes."""
+    def rollouts():
+        return [e for e in group.world.ledger() if e.get("rollout")]
+
+    def has_failed(shown, words):
+        return any("failed" in line and words in line for line in shown.stdout.splitlines())
+
+    runbooks = "    runbooks:\n      first: [{restart: app}]\n      second: [{restart: app, on_failure: stop}]\n"
+    with scaled(tmp_path, SPEC + runbooks) as group:
+        group.world.kubernetes("us-east-1", object=APP, ready_ms=-1)
+        group.ctl("run", "nocturnal", "first", "--yes")
+        noctua.wait_until(rollouts, 20, "the restart has begun")
+        patch_app(group, {"spec": {"template": {"metadata": {"annotations": None}}, "strategy": {"type": "Recreate"}}})
+        noctua.wait_until(lambda: has_failed(group.ctl("runs", check=False), "undone the rollout"), 20, "it fails")
+        before = rollouts()
+        assert has_failed(group.ctl("run", "nocturnal", "second", "--yes", "--wait", "60", check=False), "Recreate")
+        assert rollouts() == before

@@ -15,7 +15,7 @@ import control_plane  # noqa: E402
 import drivers  # noqa: E402
 
 DEPLOYMENT = "/apis/apps/v1/namespaces/nocturnal/deployments/nocturnal-app"
-AUTOSCALER = "/apis/autoscaling/v1/namespaces/nocturnal/horizontalpodautoscalers/nocturnal-app"
+AUTOSCALER = "/apis/autoscaling/v2/namespaces/nocturnal/horizontalpodautoscalers/nocturnal-app"
 
 
 @pytest.fixture(scope="module")
@@ -69,14 +69,15 @@ class RecorderHandler(http.server.BaseHTTPRequestHandler):
 class Driver(drivers.Driver):
     """Its requests go through a recorder."""
 
-    def __init__(self, server, directory, user="noctua"):
+    def __init__(self, server, directory, user="noctua", namespace="nocturnal"):
+        self.namespace = namespace
         self.recorder = Recorder(server)
         port = self.recorder.server_address[1]
         server.write_kubeconfig(directory / "kube", f"http://127.0.0.1:{port}", user)
         super().__init__("kubernetes", TOOL_SECRETS=str(directory), TOOL_DATA=str(directory))
 
     def do(self, what, aim, number=0, name="deployment nocturnal-app", **more):
-        settings = f"kubeconfig file:kube\nnamespace nocturnal\n{name}\n"
+        settings = f"kubeconfig file:kube\nnamespace {self.namespace}\n{name}\n"
         return super().do(what, aim, number, settings=settings, **more)
 
     def patches(self):

@@ -28,10 +28,10 @@ def set_status(app, path=DEPLOYMENT, **status):
     app.do("PATCH", f"{path}/status", {"status": {"observedGeneration": generation, **status}}, MERGE)
 
 
-def add_autoscaler(app, low, high):
+def add_autoscaler(app, low, high, name="nocturnal-app", **spec):
     app.do("POST", AUTOSCALER.rsplit("/", 1)[0], {
-        "apiVersion": "autoscaling/v1", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "nocturnal-app"},
-        "spec": {"minReplicas": low, "maxReplicas": high, "scaleTargetRef": {
+        "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": name},
+        "spec": {"minReplicas": low, "maxReplicas": high, **spec, "scaleTargetRef": {
             "apiVersion": "apps/v1", "kind": "Deployment", "name": "nocturnal-app"}}})
 
 
@@ -158,6 +158,39 @@ def test_no_replicas_below_an_autoscaler(app, driver):
     app.do("PATCH", DEPLOYMENT, {"spec": {"replicas": 0}}, MERGE)
     assert driver.act("raised", 6)["reply"] == "ACCEPTED"
     assert (bounds(app), replicas(app)) == ((6, 6), 6)
+    assert driver.act("lowered", 0, eid="g/nocturnal/1.9/standby")["reply"] == "ACCEPTED"
+    assert (bounds(app), replicas(app)) == ((1, 6), 0)
+    assert driver.look("lowered", 0)["holds"]
+
+
+def test_an_autoscaler_keeps_its_metrics(app, driver):
+    """Through autoscaling/v1 the server refuses a patch of this one."""
+    requests = {"type": "Object", "object": {
+        "metric": {"name": "requests-per-second"}, "target": {"type": "AverageValue", "averageValue": "2k"},
+        "describedObject": {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "name": "main"}}}
+    add_autoscaler(app, 2, 20, metrics=[requests], behavior={"scaleDown": {"stabilizationWindowSeconds": 7}})
+    before = app.do("GET", AUTOSCALER)["spec"]
+    assert driver.act("raised", 6)["reply"] == "ACCEPTED"
+    assert app.do("GET", AUTOSCALER)["spec"] == {**before, "minReplicas": 6}
+
+
+def test_a_rehearsal_changes_nothing(app, driver):
+    add_autoscaler(app, 1, 3)
+    before = [app.do("GET", path) for path in (DEPLOYMENT, AUTOSCALER)]
+    assert driver.look("raised", 6, rehearses=True)["warning"] == ""
+    assert driver.patches() == 2
+    assert [app.do("GET", path) for path in (DEPLOYMENT, AUTOSCALER)] == before
+
+
+def test_a_rehearsal_finds_a_missing_right(app, driver):
+    """The Role names another autoscaler: everything can be read, and nothing raised."""
+    add_autoscaler(app, 2, 20, name="app-hpa")
+    try:
+        look = driver.look("raised", 6, rehearses=True)
+        assert look["asked"] == 2
+        assert "resources: [horizontalpodautoscalers], verbs: [list, patch]" in look["warning"]
+    finally:
+        app.do("DELETE", AUTOSCALER.replace("nocturnal-app", "app-hpa"))
 
 
 def test_lower_to_standby(app, driver):

@@ -182,7 +182,7 @@ struct wire {
     uint64_t life;
     sim_reply_function function;
     void *context;
-    char method[8], path[256];
+    char method[8], path[256], query[32];
     char *body;
     size_t body_bytes;
     struct sim_reply reply;
@@ -280,7 +280,7 @@ static void execute(struct wire *wire) {
     struct sim_cluster *own = wire->cluster;
     struct cluster_request request = {.method = wire->method,
                                       .path = wire->path,
-                                      .query = "",
+                                      .query = wire->query,
                                       .content_type = "application/json-patch+json",
                                       .user_agent = "noctuad/1",
                                       .body = wire->body,
@@ -389,6 +389,11 @@ void clusters_send(struct sim_clusters *clusters, struct sim_node *node,
     wire->context = context;
     (void)TEXT_COPY(wire->method, request->method);
     (void)TEXT_COPY(wire->path, strchr(region, '/'));
+    char *query = strchr(wire->path, '?');
+    if (query != NULL) {
+        *query = '\0';
+        (void)TEXT_COPY(wire->query, query + 1);
+    }
     wire->body = request->body == NULL ? NULL : strndup(request->body, request->body_bytes);
     wire->body_bytes = request->body_bytes;
     if (late) {

@@ -104,7 +104,10 @@ static void hear_of_activity(const struct xml_document *xml, const struct xml_no
 static void hear_of_refresh(const struct xml_document *xml, const struct xml_node *refresh,
                             struct scaler_reading *reading) {
     (void)aws_parse_time(text_in(xml, refresh, "StartTime"), &reading->restart_ms);
-    reading->is_restarted = text_equal(text_in(xml, refresh, "Status"), "Successful");
+    const char *status = text_in(xml, refresh, "Status");
+    reading->is_restarted = text_equal(status, "Successful");
+    reading->is_undone = text_equal(status, "Failed") || text_starts_with(status, "Cancel") ||
+                         text_starts_with(status, "Rollback");
     driver_copy_words(reading->against, sizeof reading->against,
                       text_in(xml, refresh, "StatusReason"));
 }

@@ -100,6 +100,7 @@ static void see(const struct operation *op, struct driver_seen *ret) {
                     (reading->against_ms == 0 || reading->against_ms + AGAINST_MS > op->now_ms);
     *ret = (struct driver_seen){
         .holds = holds(op),
+        .is_undone = op->aim == DRIVER_RESTARTED && has_restart(op) && reading->is_undone,
         .copies = {.asked =
                        has_floor ? greater(reading->desired, reading->floor) : reading->desired,
                    .ready = reading->ready,
@@ -109,8 +110,9 @@ static void see(const struct operation *op, struct driver_seen *ret) {
     (void)TEXT_COPY(ret->copies.against, is_stuck ? reading->against : "");
     driver_describe_copies(ret, op->aim != DRIVER_RESTARTED ? ""
                                 : ret->holds                ? ", all started again"
-                                : has_restart(op)           ? ", starting again"
-                                                            : ", not started again yet");
+                                : ret->is_undone  ? ", the restart has failed or was undone"
+                                : has_restart(op) ? ", starting again"
+                                                  : ", not started again yet");
 }
 
 /* --- the end --- */

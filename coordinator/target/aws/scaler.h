@@ -26,6 +26,7 @@ struct scaler_reading {
     uint64_t against_ms;     /* when that was found, by AWS's clock; 0: it is so */
     uint64_t restart_ms;     /* when the last restart of all copies began, by AWS's clock */
     bool is_restarted;       /* ... and it is over */
+    bool is_undone;          /* ... or it has failed, was cancelled, or is rolled back */
 };
 
 /* What a change writes; NONE_INDEX: this stays. */

@@ -60,19 +60,24 @@ static void find_obstacle(const json_t *service, struct scaler_reading *reading)
     }
 }
 
-/* A deployment replaces every task; it is over when no older one is left. */
+/* A deployment replaces every task; it is over when no older one is left. After a rollback the
+ * newest deployment is the failed one, and an older one is PRIMARY again. */
 static void find_deployment(const json_t *service, struct scaler_reading *reading) {
     const json_t *deployments = json_object_get(service, "deployments");
     size_t i;
     const json_t *deployment;
     json_array_foreach(deployments, i, deployment) {
         double created_s = json_number_value(json_object_get(deployment, "createdAt"));
-        if (text_equal(text_in(deployment, "status"), "PRIMARY") && created_s > 0 &&
-            created_s < 1e11) {
-            reading->restart_ms = (uint64_t)(created_s * 1000);
+        uint64_t created_ms = created_s > 0 && created_s < 1e11 ? (uint64_t)(created_s * 1000) : 0;
+        bool has_failed = text_equal(text_in(deployment, "rolloutState"), "FAILED");
+        if ((has_failed || text_equal(text_in(deployment, "status"), "PRIMARY")) &&
+            created_ms > reading->restart_ms) {
+            reading->restart_ms = created_ms;
+            reading->is_undone = has_failed;
         }
     }
-    reading->is_restarted = json_array_size(deployments) == 1 && reading->ready >= reading->desired;
+    reading->is_restarted = json_array_size(deployments) == 1 && !reading->is_undone &&
+                            reading->ready >= reading->desired;
 }
 
 static enum error_code hear_of_service(const json_t *answer, struct scaler_reading *reading,

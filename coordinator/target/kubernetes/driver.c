@@ -1,8 +1,9 @@
 /* Kubernetes as capacity: how many replicas of a Deployment or StatefulSet run in a region.
  *
  * The driver: reads the object, then the namespace's autoscalers, and sends what is to be changed.
- * One operation has one request under way: with the access, which finds the way to the cluster, or
- * with the HTTP client. */
+ * A rehearsal sends the same patches with dryRun=All: they pass authorization, validation and
+ * admission webhooks, and are not stored. One operation has one request under way: with the access,
+ * which finds the way to the cluster, or with the HTTP client. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -39,10 +40,14 @@ struct operation {
     struct kubernetes_want want;
     char eid[EID_SIZE];
     enum step step;
+    unsigned turn;            /* of the part that is changed next */
+    bool rehearses;           /* a look that tries the patches */
+    bool lacks_v2;            /* the server is older than 1.23, and has autoscaling/v1 */
     bool asked_again;         /* after a 401, with fresh credentials */
     bool has_reread;          /* after a conflict */
     bool has_changed;         /* one of the changes was accepted */
     json_t *object, *scalers; /* as read */
+    struct driver_seen seen;  /* what they say */
     struct buffer patch;
     uint64_t deadline_ms;
     driver_look_cb on_look; /* or */
@@ -59,12 +64,9 @@ static void free_operation(struct operation *op) {
     free(op);
 }
 
-static void end_look(struct operation *op, const struct error *error,
-                     const struct driver_seen *seen) {
-    driver_look_cb on_look = op->on_look;
-    void *context = op->context;
+static void end_look(struct operation *op, const struct error *error) {
+    op->on_look(op->context, error, error == NULL ? &op->seen : NULL);
     free_operation(op);
-    on_look(context, error, seen);
 }
 
 static void end_act(struct operation *op, const struct driver_sent *sent) {
@@ -74,12 +76,28 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
     on_sent(context, sent);
 }
 
+/* The reading stands, whatever became of the dry run. A patch that met another change says nothing
+ * of the next one. */
+static void end_rehearsal(struct operation *op, const struct kubernetes_refusal *refusal) {
+    char *warning = op->seen.warning;
+    if (refusal->error.code != ERROR_CONFLICT) {
+        (void)snprintf(warning, sizeof op->seen.warning, "a dry run of the raise failed: %.220s",
+                       refusal->error.message);
+        (void)text_clean(warning);
+    }
+    end_look(op, NULL);
+}
+
 static void end_refused(struct operation *op, const struct kubernetes_refusal *refusal) {
     struct driver_sent sent = {.reply = refusal->reply,
                                .retry_later = refusal->retry_later,
                                .for_good = refusal->for_good};
+    if (op->rehearses && op->step >= CHANGE_AUTOSCALER) {
+        end_rehearsal(op, refusal);
+        return;
+    }
     if (op->on_look != NULL) {
-        end_look(op, &refusal->error, NULL);
+        end_look(op, &refusal->error);
         return;
     }
     if (op->step < CHANGE_AUTOSCALER) { /* reading sends nothing that counts */
@@ -99,25 +117,34 @@ static void end_failed(struct operation *op, const struct error *error) {
 
 /* --- one request --- */
 
+static bool is_at_object(const struct operation *op) {
+    return op->step == READ_OBJECT || op->step == CHANGE_OBJECT;
+}
+
 static const char *resource_of(const struct operation *op) {
-    bool is_object = op->step == READ_OBJECT || op->step == CHANGE_OBJECT;
-    return is_object ? op->place.resource : AUTOSCALERS;
+    return is_at_object(op) ? op->place.resource : AUTOSCALERS;
 }
 
 static const json_t *autoscaler_of(const struct operation *op) {
     return kubernetes_find_autoscaler(op->scalers, op->object);
 }
 
+/* A patch through autoscaling/v1 converts the whole autoscaler there and back, and not every metric
+ * survives that. */
+static const char *api_of(const struct operation *op) {
+    return is_at_object(op) ? "apps/v1" : op->lacks_v2 ? "autoscaling/v1" : "autoscaling/v2";
+}
+
 static bool write_url(const struct operation *op, const char *server, char url[URL_MAX]) {
     const json_t *metadata = json_object_get(autoscaler_of(op), "metadata");
-    bool is_object = op->step == READ_OBJECT || op->step == CHANGE_OBJECT;
-    const char *name = is_object ? op->place.name
+    const char *name = is_at_object(op) ? op->place.name
                        : op->step == CHANGE_AUTOSCALER
                            ? json_string_value(json_object_get(metadata, "name"))
                            : "";
-    int length = snprintf(url, URL_MAX, "%s/apis/%s/v1/namespaces/%s/%s%s%s", server,
-                          is_object ? "apps" : "autoscaling", op->place.namespace, resource_of(op),
-                          name[0] == '\0' ? "" : "/", name);
+    bool is_dry = op->rehearses && op->step >= CHANGE_AUTOSCALER;
+    int length = snprintf(url, URL_MAX, "%s/apis/%s/namespaces/%s/%s%s%s%s", server, api_of(op),
+                          op->place.namespace, resource_of(op), name[0] == '\0' ? "" : "/", name,
+                          is_dry ? "?dryRun=All" : "");
     return length < URL_MAX;
 }
 
@@ -133,7 +160,7 @@ static void send_request(struct operation *op, const struct kubernetes_connectio
         .body_size_bytes = changes ? op->patch.size_bytes : 0,
         .timeout_ms = REQUEST_TIMEOUT_MS,
         .connect_timeout_ms = CONNECT_TIMEOUT_MS,
-        .effect = changes,
+        .effect = changes && !op->rehearses,
         .deadline_boottime_ms = op->deadline_ms,
         .tls = &connection->tls,
     };
@@ -179,10 +206,11 @@ static void ask(struct operation *op, enum step step, bool refused) {
 /* --- from one request to the next --- */
 
 /* What was read is as the aim wants it, or here is the patch that is left. */
-static void change_next(struct operation *op, enum kubernetes_part part) {
+static void change_next(struct operation *op) {
     const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
     struct driver_sent sent = {.reply = DRIVER_REPLY_ACCEPTED};
-    for (; part < KUBERNETES_PART_COUNT; part++) {
+    while (op->turn < KUBERNETES_PART_COUNT) {
+        enum kubernetes_part part = kubernetes_part_in_turn(op->want.aim, op->turn++);
         buffer_clear(&op->patch);
         kubernetes_write_patch(&reading, &op->want, part, &op->patch);
         if (op->patch.failed) {
@@ -195,25 +223,32 @@ static void change_next(struct operation *op, enum kubernetes_part part) {
             return;
         }
     }
+    if (op->rehearses) {
+        end_look(op, NULL);
+        return;
+    }
     (void)TEXT_COPY(sent.message, op->has_changed ? "written" : "it is so already");
     end_act(op, &sent);
 }
 
 static void conclude_reading(struct operation *op) {
     const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
-    const char *objection = kubernetes_objection(&reading, &op->want);
-    struct driver_seen seen;
+    struct kubernetes_objection objection = kubernetes_objection(&reading, &op->want);
     struct error error;
-    if (kubernetes_see(&reading, &op->want, &seen, &error) != ERROR_OK) {
+    op->turn = 0;
+    if (kubernetes_see(&reading, &op->want, &op->seen, &error) != ERROR_OK) {
         end_failed(op, &error);
+    } else if (op->rehearses) {
+        kubernetes_foresee(&reading, op->seen.warning, sizeof op->seen.warning);
+        change_next(op);
     } else if (op->on_look != NULL) {
-        end_look(op, NULL, &seen);
-    } else if (objection != NULL) {
-        struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED};
-        (void)TEXT_COPY(sent.message, objection);
+        end_look(op, NULL);
+    } else if (objection.words != NULL) {
+        struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .for_good = objection.for_good};
+        (void)TEXT_COPY(sent.message, objection.words);
         end_act(op, &sent);
     } else {
-        change_next(op, KUBERNETES_AUTOSCALER);
+        change_next(op);
     }
 }
 
@@ -254,6 +289,9 @@ static void on_response(void *context, const struct http_response *response) {
     if (response->status == 401 && !op->asked_again) {
         op->asked_again = true;
         ask(op, op->step, true);
+    } else if (response->status == 404 && op->step == READ_AUTOSCALERS && !op->lacks_v2) {
+        op->lacks_v2 = true;
+        ask(op, READ_AUTOSCALERS, false);
     } else if (kubernetes_is_refused(response, &op->place, resource_of(op), &refusal)) {
         if (!read_again(op, &refusal)) {
             end_refused(op, &refusal);
@@ -262,7 +300,7 @@ static void on_response(void *context, const struct http_response *response) {
         take_reading(op, response);
     } else {
         op->has_changed = true;
-        change_next(op, op->step == CHANGE_AUTOSCALER ? KUBERNETES_OBJECT : KUBERNETES_PART_COUNT);
+        change_next(op);
     }
 }
 
@@ -292,7 +330,10 @@ static void begin(struct driver *base, const struct driver_target *target,
 
 static void look(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
                  const char *eid, driver_look_cb on_look, void *context) {
-    const struct operation what = {.want = {.aim = aim}, .on_look = on_look, .context = context};
+    const struct operation what = {.want = {.aim = aim},
+                                   .rehearses = target->rehearses && aim == DRIVER_RAISED,
+                                   .on_look = on_look,
+                                   .context = context};
     begin(driver, target, &what, eid);
 }
 

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -10,6 +11,7 @@
 
 #define MARK "noctua.io/capacity"
 #define RESTART_MARK "noctua.io/restarted"
+#define WAKE_PATH "/metadata/annotations/noctua.io~1woken"
 
 /* --- what was read --- */
 
@@ -78,24 +80,61 @@ static const char *find_manager(const json_t *json, const char *field, char mana
     return last;
 }
 
-/* A Deployment tells when its pods are refused (ReplicaFailure: a quota, say), and when none became
- * ready for its progressDeadlineSeconds. The latter stays there from an older rollout: it counts
- * when it is newer than the number. A StatefulSet tells nothing. */
-static void find_obstacle(const json_t *object, const char *written, struct driver_copies *copies) {
+static const json_t *find_condition(const json_t *object, const char *type, const char *status) {
     size_t i;
     const json_t *condition;
     json_array_foreach(part_of(object, "status", "conditions"), i, condition) {
-        const char *type = text_in(condition, "type");
-        const char *status = text_in(condition, "status");
-        bool refused = text_equal(type, "ReplicaFailure") && text_equal(status, "True");
-        bool stands = text_equal(type, "Progressing") && text_equal(status, "False") &&
-                      strcmp(text_in(condition, "lastUpdateTime"), written) >= 0;
-        if (refused || (stands && !copies->is_stuck)) {
-            copies->is_stuck = true;
-            driver_copy_words(copies->against, sizeof copies->against,
-                              text_in(condition, "message"));
+        if (text_equal(text_in(condition, "type"), type) &&
+            text_equal(text_in(condition, "status"), status)) {
+            return condition;
         }
     }
+    return NULL;
+}
+
+/* The cluster refuses the Deployment's pods: a quota, say. */
+static const json_t *find_refusal(const json_t *object) {
+    return find_condition(object, "ReplicaFailure", "True");
+}
+
+/* No pod became ready for the Deployment's progressDeadlineSeconds. */
+static const json_t *find_standstill(const json_t *object) {
+    return find_condition(object, "Progressing", "False");
+}
+
+/* A standstill stays there from an older rollout: it counts when it is newer than the number. A
+ * StatefulSet has no conditions. */
+static void find_obstacle(const json_t *object, const char *written, struct driver_copies *copies) {
+    const json_t *obstacle = find_refusal(object);
+    const json_t *standstill = find_standstill(object);
+    if (obstacle == NULL && strcmp(text_in(standstill, "lastUpdateTime"), written) >= 0) {
+        obstacle = standstill;
+    }
+    copies->is_stuck = obstacle != NULL;
+    driver_copy_words(copies->against, sizeof copies->against, text_in(obstacle, "message"));
+}
+
+/* A Deployment shares new pods out between the old version and the one that doesn't come up. A
+ * StatefulSet starts no pod behind one that isn't ready, unless its policy is Parallel. */
+void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, size_t size) {
+    const json_t *object = reading->object;
+    const json_t *standstill = find_standstill(object);
+    uint32_t ready = number_in(object, "status", "readyReplicas");
+    bool is_parallel =
+        text_equal(text_in(json_object_get(object, "spec"), "podManagementPolicy"), "Parallel");
+    bool rolls_out = !json_equal(part_of(object, "status", "currentRevision"),
+                                 part_of(object, "status", "updateRevision"));
+    text[0] = '\0';
+    if (standstill != NULL) {
+        (void)snprintf(text, size, "its rollout is stuck, so a raise would fall short: %s",
+                       text_in(standstill, "message"));
+    } else if (is_stateful(object) && is_observed(object) && ready < replicas_of(reading) &&
+               (rolls_out || !is_parallel)) {
+        (void)snprintf(
+            text, size, "%s %" PRIu32 " of %" PRIu32 " pods ready, so a raise would fall short",
+            rolls_out ? "its rollout has" : "the StatefulSet has", ready, replicas_of(reading));
+    }
+    (void)text_make_line(text_clean(text));
 }
 
 static void count_copies(const struct kubernetes_reading *reading, struct driver_copies *ret) {
@@ -118,35 +157,21 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
     }
 }
 
+/* The eid of Noctua's last change; "": there was none. */
+static const char *mark_of(const json_t *json) {
+    return text_in(part_of(json, "metadata", "annotations"), MARK);
+}
+
 /* A move of the same service has changed it since the wanted change was decided. */
 static bool is_marked_later(const json_t *json, const char *eid) {
-    const char *mark = text_in(part_of(json, "metadata", "annotations"), MARK);
     struct fence own;
     struct fence last;
-    return eid_parse(eid, &own) && eid_parse(mark, &last) &&
+    return eid_parse(eid, &own) && eid_parse(mark_of(json), &last) &&
            text_equal(own.service, last.service) &&
            fence_is_after(&last, own.incarnation, own.epoch);
 }
 
-const char *kubernetes_objection(const struct kubernetes_reading *reading,
-                                 const struct kubernetes_want *want) {
-    const json_t *strategy = part_of(reading->object, "spec", "updateStrategy");
-    if (want->aim == DRIVER_LOWERED && (is_marked_later(reading->object, want->eid) ||
-                                        is_marked_later(reading->autoscaler, want->eid))) {
-        return "a later move has raised it, so nothing was lowered";
-    }
-    if (want->aim != DRIVER_RESTARTED) {
-        return NULL;
-    }
-    if (json_is_true(part_of(reading->object, "spec", "paused"))) {
-        return "its rollouts are paused: run kubectl rollout resume";
-    }
-    return text_equal(text_in(strategy, "type"), "OnDelete")
-               ? "its update strategy is OnDelete: delete its pods by hand"
-               : NULL;
-}
-
-/* --- the aim --- */
+/* --- a restart --- */
 
 /* Of the pods to come. */
 static const json_t *template_annotations(const json_t *object) {
@@ -168,6 +193,78 @@ static bool is_restarted(const struct kubernetes_reading *reading, const char *e
            number_in(object, "status", "replicas") == replicas && copies->ready == replicas;
 }
 
+/* How many pods a rolling update takes away at once. A Deployment rounds a percentage down (its
+ * default is 25%), a StatefulSet rounds it up (its default is one pod). */
+static uint32_t count_unavailable(const json_t *object, const json_t *rolling, uint32_t replicas) {
+    const json_t *most = json_object_get(rolling, "maxUnavailable");
+    if (json_is_string(most)) {
+        uint64_t percent = driver_count(strtoll(json_string_value(most), NULL, 10));
+        return (uint32_t)((percent * replicas + (is_stateful(object) ? 99 : 0)) / 100);
+    }
+    return most == NULL ? is_stateful(object) : driver_count(json_integer_value(most));
+}
+
+/* A restart that ends every pod at once is an outage, and is followed by a failover. */
+static const char *object_to_strategy(const struct kubernetes_reading *reading, const char *eid) {
+    const json_t *object = reading->object;
+    const json_t *strategy =
+        part_of(object, "spec", is_stateful(object) ? "updateStrategy" : "strategy");
+    const json_t *rolling = json_object_get(strategy, "rollingUpdate");
+    uint32_t replicas = replicas_of(reading);
+    if (text_equal(text_in(strategy, "type"), "OnDelete")) {
+        return "its update strategy is OnDelete: delete its pods by hand";
+    }
+    if (is_marked_restarted(reading, eid)) {
+        return NULL; /* an earlier leader has begun it */
+    }
+    if (text_equal(text_in(strategy, "type"), "Recreate")) {
+        return "not restarted: the strategy Recreate ends every pod at once. Use RollingUpdate";
+    }
+    if (json_integer_value(json_object_get(rolling, "partition")) > 0) {
+        return "not restarted: `partition` keeps some pods as they are. Set it to 0";
+    }
+    return replicas > 0 && count_unavailable(object, rolling, replicas) >= replicas
+               ? "not restarted: the rolling update would end every pod at once. Run more "
+                 "replicas, or lower maxUnavailable"
+               : NULL;
+}
+
+/* --- the aim --- */
+
+struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading *reading,
+                                                 const struct kubernetes_want *want) {
+    struct kubernetes_objection objection = {.words = NULL};
+    if (want->aim == DRIVER_LOWERED && (is_marked_later(reading->object, want->eid) ||
+                                        is_marked_later(reading->autoscaler, want->eid))) {
+        objection.words = "a later move has raised it, so nothing was lowered";
+    } else if (want->aim == DRIVER_RESTARTED) {
+        objection.words = object_to_strategy(reading, want->eid);
+        objection.for_good = objection.words != NULL;
+        if (!objection.for_good && json_is_true(part_of(reading->object, "spec", "paused"))) {
+            objection.words = "its rollouts are paused: run kubectl rollout resume";
+        }
+    }
+    return objection;
+}
+
+enum kubernetes_part kubernetes_part_in_turn(enum driver_aim aim, unsigned turn) {
+    return (aim == DRIVER_LOWERED) == (turn == 0) ? KUBERNETES_OBJECT : KUBERNETES_AUTOSCALER;
+}
+
+/* The API takes no floor below 1. */
+static uint32_t floor_for(const struct kubernetes_want *want) {
+    return want->number > 0 ? want->number : 1;
+}
+
+/* The floor of an autoscaler that sleeps, or is put to sleep, keeps no pod running. It is taken
+ * back only where Noctua wrote it: whoever starts one pod there would get as many as the move. */
+static bool is_floor_too_high(const struct kubernetes_reading *reading,
+                              const struct kubernetes_want *want) {
+    bool stays_awake = want->number > 0 && replicas_of(reading) > 0;
+    return floor_of(reading->autoscaler) > floor_for(want) &&
+           (stays_awake || mark_of(reading->autoscaler)[0] != '\0');
+}
+
 /* Whether a part has to get the wanted number. An autoscaler that is awake raises by itself, but
  * never goes down to 0; at 0 it sleeps. */
 static bool is_to_change(const struct kubernetes_reading *reading,
@@ -176,10 +273,9 @@ static bool is_to_change(const struct kubernetes_reading *reading,
     uint32_t number = want->number;
     bool is_scaled = reading->autoscaler != NULL;
     if (part == KUBERNETES_AUTOSCALER) {
-        uint32_t floor = floor_of(reading->autoscaler);
         return is_scaled &&
-               ((want->aim == DRIVER_RAISED && floor < number) ||
-                (want->aim == DRIVER_LOWERED && floor > number && number > 0 && replicas > 0));
+               ((want->aim == DRIVER_RAISED && floor_of(reading->autoscaler) < number) ||
+                (want->aim == DRIVER_LOWERED && is_floor_too_high(reading, want)));
     }
     return (want->aim == DRIVER_RAISED && replicas < number && (!is_scaled || replicas == 0)) ||
            (want->aim == DRIVER_LOWERED && replicas > number && (!is_scaled || number == 0));
@@ -197,11 +293,14 @@ static bool holds(const struct kubernetes_reading *reading, const struct kuberne
 static void write_words(const struct kubernetes_reading *reading,
                         const struct kubernetes_want *want, struct driver_seen *seen) {
     char restarted[64] = "";
+    if (seen->is_undone) {
+        (void)TEXT_COPY(seen->words, "the pod template has lost this restart's annotation: "
+                                     "somebody has undone the rollout, or replaced it by another");
+        return;
+    }
     if (want->aim == DRIVER_RESTARTED) {
         (void)snprintf(restarted, sizeof restarted, ", %" PRIu32 " started again",
-                       is_marked_restarted(reading, want->eid)
-                           ? number_in(reading->object, "status", "updatedReplicas")
-                           : 0);
+                       number_in(reading->object, "status", "updatedReplicas"));
     }
     driver_describe_copies(seen, restarted);
 }
@@ -227,6 +326,8 @@ enum error_code kubernetes_see(const struct kubernetes_reading *reading,
     *ret = (struct driver_seen){.holds = false};
     count_copies(reading, &ret->copies);
     ret->holds = holds(reading, want, &ret->copies);
+    ret->needs_waking = ret->copies.is_stuck && find_refusal(reading->object) != NULL;
+    ret->is_undone = want->aim == DRIVER_RESTARTED && !is_marked_restarted(reading, want->eid);
     write_words(reading, want, ret);
     return ERROR_OK;
 }
@@ -295,8 +396,13 @@ static void write_restart(const struct kubernetes_reading *reading,
 /* A raise marks what is high enough already, too: a lowering that comes late tests the mark that it
  * has read, and is refused then. */
 static bool is_to_mark(const json_t *json, const struct kubernetes_want *want) {
-    return want->aim == DRIVER_RAISED && json != NULL &&
-           !text_equal(text_in(part_of(json, "metadata", "annotations"), MARK), want->eid);
+    return want->aim == DRIVER_RAISED && json != NULL && !text_equal(mark_of(json), want->eid);
+}
+
+/* After each refused pod the ReplicaSet's controller doubles its pause, up to 17 minutes, and a
+ * higher quota doesn't end the pause. Any new annotation of the Deployment does. */
+static bool is_to_wake(const json_t *json, const struct kubernetes_want *want) {
+    return want->aim == DRIVER_RAISED && find_refusal(json) != NULL;
 }
 
 void kubernetes_write_patch(const struct kubernetes_reading *reading,
@@ -308,15 +414,19 @@ void kubernetes_write_patch(const struct kubernetes_reading *reading,
         write_restart(reading, want, patch);
     }
     bool changes = is_to_change(reading, want, part);
-    if (!changes && !is_to_mark(json, want)) {
+    if (!changes && !is_to_mark(json, want) && !is_to_wake(json, want)) {
         return;
     }
     add_mark(patch, json, part_of(json, "metadata", "annotations"), "/metadata/annotations", MARK,
              want);
+    if (is_to_wake(json, want)) {
+        add_text(patch, "add", WAKE_PATH,
+                 text_in(json_object_get(json, "metadata"), "resourceVersion"));
+    }
     if (changes && part == KUBERNETES_OBJECT) {
         add_number(patch, json, "replicas", want->number);
     } else if (changes) {
-        add_number(patch, json, "minReplicas", want->number);
+        add_number(patch, json, "minReplicas", floor_for(want));
         if (number_in(json, "spec", "maxReplicas") < want->number) {
             add_number(patch, json, "maxReplicas", want->number);
         }

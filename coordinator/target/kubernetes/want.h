@@ -2,7 +2,7 @@
  *
  * Two objects can hold the number: an autoscaler (HPA) that is awake keeps its target at its own
  * floor, so that floor is what changes. At 0 replicas it sleeps, and the object itself changes.
- * Source: Kubernetes API reference, apps/v1 and autoscaling/v1; RFC 6902 (JSON Patch). */
+ * Source: Kubernetes API reference, apps/v1 and autoscaling/v2; RFC 6902 (JSON Patch). */
 #ifndef TARGET_KUBERNETES_WANT_H
 #define TARGET_KUBERNETES_WANT_H
 
@@ -23,10 +23,14 @@ struct kubernetes_want {
     const char *eid;
 };
 
-/* In the order in which they are changed: an autoscaler that wakes up finds its new floor. */
 enum kubernetes_part { KUBERNETES_AUTOSCALER, KUBERNETES_OBJECT, KUBERNETES_PART_COUNT };
 
-/* The autoscaler of the list (autoscaling/v1) that scales the object; NULL: none does. */
+/* The part that is changed first (turn 0), and second. A raise begins with the autoscaler, which
+ * then wakes up to its new floor. A lowering begins with the object: an autoscaler that is awake
+ * could answer a lower floor by changing the number that the object's patch tests. */
+enum kubernetes_part kubernetes_part_in_turn(enum driver_aim aim, unsigned turn);
+
+/* The autoscaler of the list (autoscaling/v2 or v1) that scales the object; NULL: none does. */
 const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *object);
 
 /* PROTOCOL: that is no Deployment or StatefulSet, or its autoscaler is none. */
@@ -34,17 +38,23 @@ enum error_code kubernetes_see(const struct kubernetes_reading *reading,
                                const struct kubernetes_want *want, struct driver_seen *ret,
                                struct error *error);
 
-/* Why the object can't, or must not, be changed for the aim; NULL: nothing is known to be against
- * it.
- */
-const char *kubernetes_objection(const struct kubernetes_reading *reading,
-                                 const struct kubernetes_want *want);
+/* Why the object can't, or must not, be changed for the aim. */
+struct kubernetes_objection {
+    const char *words; /* NULL: nothing is known to be against the change */
+    bool for_good;     /* waiting is of no use */
+};
+struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading *reading,
+                                                 const struct kubernetes_want *want);
+
+/* Why more replicas wouldn't all become ready, though the API accepts the number; "": no reason is
+ * known. */
+void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, size_t size);
 
 /* Appends the JSON Patch for one part of what kubernetes_see has taken; nothing: that part is as
  * wanted. Raising lowers nothing, and lowering raises nothing. The patch tests each number that it
  * replaces, and the mark of Noctua's last change, so it lands once. Where there is no mark yet to
  * test, a lowering and a restart test that the object is wholly unchanged; raising is harmless. A
- * raise writes its mark in any case. */
+ * raise writes its mark in any case, and wakes a Deployment whose pods were refused. */
 void kubernetes_write_patch(const struct kubernetes_reading *reading,
                             const struct kubernetes_want *want, enum kubernetes_part part,
                             struct buffer *patch);

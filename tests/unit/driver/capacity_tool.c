@@ -9,9 +9,9 @@
  *   {"id": 4, "do": "close"}          (also at the end of the input)
  *
  * Settings are as the spec keeps them: "kubeconfig file:a\nnamespace b\ndeployment c\n". The aim is
- * raised, lowered or restarted, the last with "asked_ms_ago". TOOL_SECRETS is the directory of
- * kubeconfig files, TOOL_DATA where addresses of clusters are kept; AWS's credentials come from the
- * environment. */
+ * raised, lowered or restarted, the last with "asked_ms_ago"; a look may have "rehearses".
+ * TOOL_SECRETS is the directory of kubeconfig files, TOOL_DATA where addresses of clusters are
+ * kept; AWS's credentials come from the environment. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -56,11 +56,12 @@ static void on_look(void *context, const struct error *error, const struct drive
     }
     const struct driver_copies *copies = &seen->copies;
     answer(id,
-           json_pack("{s:b,s:s,s:i,s:i,s:o,s:b,s:s,s:s}", "holds", seen->holds, "words",
+           json_pack("{s:b,s:s,s:i,s:i,s:o,s:b,s:s,s:s,s:b,s:b,s:s}", "holds", seen->holds, "words",
                      seen->words, "asked", (int)copies->asked, "ready", (int)copies->ready, "floor",
                      copies->floor == NONE_INDEX ? json_null() : json_integer(copies->floor),
                      "is_stuck", copies->is_stuck, "against", copies->against, "manager",
-                     copies->manager));
+                     copies->manager, "needs_waking", seen->needs_waking, "is_undone",
+                     seen->is_undone, "warning", seen->warning));
 }
 
 static void on_sent(void *context, const struct driver_sent *sent) {
@@ -103,6 +104,7 @@ static void do_command(const json_t *command) {
     assert(fits);
     target.number = (uint32_t)json_integer_value(json_object_get(command, "number"));
     target.asked_ms_ago = (uint64_t)json_integer_value(json_object_get(command, "asked_ms_ago"));
+    target.rehearses = json_is_true(json_object_get(command, "rehearses"));
     if (text_equal(what, "look")) {
         driver_look(tool.driver, &target, aim_of(command), text_of(command, "eid"), on_look,
                     context);

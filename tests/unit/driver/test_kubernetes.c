@@ -15,7 +15,8 @@
 #include "stub_server.h"
 
 #define OBJECT_PATH "/apis/apps/v1/namespaces/nocturnal/deployments/nocturnal-app"
-#define SCALERS_PATH "/apis/autoscaling/v1/namespaces/nocturnal/horizontalpodautoscalers"
+#define SCALERS_PATH "/apis/autoscaling/v2/namespaces/nocturnal/horizontalpodautoscalers"
+#define OLD_SCALERS_PATH "/apis/autoscaling/v1/namespaces/nocturnal/horizontalpodautoscalers"
 #define OBJECT(replicas)                                                                           \
     "{\"kind\":\"Deployment\",\"metadata\":{\"name\":\"nocturnal-app\",\"resourceVersion\":\"7\"," \
     "\"annotations\":{}},\"spec\":{\"replicas\":" replicas "}}"
@@ -38,6 +39,7 @@ static struct scene {
     const char *refusal, *refused_method;
     unsigned refusals_left;
     bool is_cut, is_silent; /* instead of an answer to a PATCH */
+    bool lacks_v2;
     /* What it got: */
     char log[2048]; /* "GET PATH\n" ... */
     char patch[1024];
@@ -64,12 +66,14 @@ static bool answer(void *context, const struct stub_request *request, struct buf
     if (changes && (scene.is_cut || scene.is_silent)) {
         return !scene.is_cut;
     }
-    if (scene.refusals_left > 0 && text_equal(request->method, scene.refused_method)) {
+    if (scene.lacks_v2 && strstr(request->path, "/v2/") != NULL) {
+        stub_reply(reply, 404, "{}");
+    } else if (scene.refusals_left > 0 && text_equal(request->method, scene.refused_method)) {
         scene.refusals_left--;
         stub_reply(reply, scene.status, scene.refusal);
     } else {
         stub_reply(reply, 200,
-                   strstr(request->path, SCALERS_PATH) != NULL ? scene.scalers : scene.object);
+                   strstr(request->path, "/autoscaling/") != NULL ? scene.scalers : scene.object);
     }
     return true;
 }
@@ -194,6 +198,41 @@ static void a_sleeping_autoscaler_gets_its_floor_first(void **state) {
     act();
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_ACCEPTED);
     assert_non_null(strstr(scene.log, "PATCH " SCALERS_PATH "/app\nPATCH " OBJECT_PATH "\n"));
+}
+
+static void an_old_server_is_asked_through_v1(void **state) {
+    (void)state;
+    scene.lacks_v2 = true;
+    scene.scalers = SCALERS("2");
+    act();
+    assert_int_equal(scene.sent.reply, DRIVER_REPLY_ACCEPTED);
+    assert_string_equal(scene.log,
+                        "GET " OBJECT_PATH "\nGET " SCALERS_PATH "\nGET " OLD_SCALERS_PATH
+                        "\nPATCH " OLD_SCALERS_PATH "/app\nPATCH " OBJECT_PATH "\n");
+}
+
+static void a_rehearsal_sends_dry_runs(void **state) {
+    (void)state;
+    scene.target.rehearses = true;
+    scene.scalers = SCALERS("2");
+    look();
+    assert_string_equal(scene.log, "GET " OBJECT_PATH "\nGET " SCALERS_PATH "\nPATCH " SCALERS_PATH
+                                   "/app?dryRun=All\nPATCH " OBJECT_PATH "?dryRun=All\n");
+    assert_string_equal(scene.seen.warning, "");
+    /* A refusal leaves the numbers known. */
+    scene.status = 403;
+    scene.refusal = "{\"message\":\"frozen\"}";
+    scene.refusals_left = 1;
+    look();
+    assert_true(scene.has_seen);
+    assert_int_equal(scene.seen.copies.asked, 3);
+    assert_string_equal(scene.seen.warning, "a dry run of the raise failed: refused (403): frozen");
+    /* Another writer was faster, twice. */
+    scene.status = 409;
+    scene.refusals_left = 2;
+    look();
+    assert_int_equal(scene.refusals_left, 0);
+    assert_string_equal(scene.seen.warning, "");
 }
 
 static json_t *find_transcript(const char *name) {
@@ -409,6 +448,8 @@ int main(int count, char **arguments) {
         TEST(an_act_patches_what_is_below),
         TEST(an_act_only_marks_what_is_enough),
         TEST(a_sleeping_autoscaler_gets_its_floor_first),
+        TEST(an_old_server_is_asked_through_v1),
+        TEST(a_rehearsal_sends_dry_runs),
         TEST(refusals_say_what_to_do),
         TEST(a_raise_that_met_another_change_reads_again),
         TEST(a_refused_reading_sends_nothing),

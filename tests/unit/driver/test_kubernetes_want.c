@@ -128,9 +128,21 @@ static void each_aim_has_its_patch(void **state) {
          DRIVER_LOWERED,
          2,
          {"", ""}},
-        /* no autoscaler goes down to 0: it is put to sleep */
+        /* no autoscaler goes down to 0: it is put to sleep, and loses the floor that a move wrote
+         */
         {DEPLOYMENT(MARKED, "\"replicas\":12", ""),
          SCALER(MARKED, "\"minReplicas\":12,\"maxReplicas\":20"),
+         DRIVER_LOWERED,
+         0,
+         {"[" TEST_MARK "," ADD_MARK "," MINIMUM("12", "1") "]",
+          "[" TEST_MARK "," ADD_MARK "," REPLICAS("12", "0") "]"}},
+        {DEPLOYMENT(MARKED, "\"replicas\":0", ""),
+         SCALER(MARKED, "\"minReplicas\":1,\"maxReplicas\":20"),
+         DRIVER_LOWERED,
+         0,
+         {"", ""}},
+        {DEPLOYMENT(MARKED, "\"replicas\":12", ""),
+         SCALER(NOTED, "\"minReplicas\":12,\"maxReplicas\":20"),
          DRIVER_LOWERED,
          0,
          {"", "[" TEST_MARK "," ADD_MARK "," REPLICAS("12", "0") "]"}},
@@ -138,7 +150,7 @@ static void each_aim_has_its_patch(void **state) {
          SCALER(MARKED, "\"minReplicas\":12,\"maxReplicas\":20"),
          DRIVER_LOWERED,
          2,
-         {"", ""}},
+         {"[" TEST_MARK "," ADD_MARK "," MINIMUM("12", "2") "]", ""}},
         /* somebody else's text in the mark isn't tested, but replaced */
         {DEPLOYMENT(",\"annotations\":{\"noctua.io/capacity\":\"a\\\"b\"}", "\"replicas\":3", ""),
          NULL,
@@ -334,12 +346,103 @@ static void a_restart_is_done_when_all_are_new(void **state) {
         kubernetes_write_patch(&reading, &want, KUBERNETES_OBJECT, &patch);
         assert_string_equal(patch.data == NULL ? "" : patch.data, rows[i].patch);
         assert_int_equal(seen.holds, rows[i].holds);
-        const char *objection = kubernetes_objection(&reading, &want);
+        assert_int_equal(seen.is_undone, rows[i].patch[0] != '\0');
+        const char *objection = kubernetes_objection(&reading, &want).words;
         assert_true(rows[i].objection == NULL ? objection == NULL
                                               : strstr(objection, rows[i].objection) != NULL);
         buffer_finish(&patch);
         json_decref(object);
     }
+}
+
+#define STRATEGY(key, replicas, content) "\"replicas\":" replicas ",\"" key "\":{" content "}"
+#define ROLLING(content) "\"type\":\"RollingUpdate\",\"rollingUpdate\":{" content "}"
+
+static void a_restart_never_ends_every_pod(void **state) {
+    static const struct {
+        const char *object, *words; /* NULL: no objection */
+    } rows[] = {
+        {DEPLOYMENT("", STRATEGY("strategy", "6", "\"type\":\"Recreate\""), ""), "Recreate"},
+        {DEPLOYMENT("", STRATEGY("strategy", "6", ROLLING("\"maxUnavailable\":\"100%\"")), ""),
+         "every pod"},
+        {DEPLOYMENT("", STRATEGY("strategy", "2", ROLLING("\"maxUnavailable\":2")), ""),
+         "every pod"},
+        {DEPLOYMENT("", STRATEGY("strategy", "2", ROLLING("\"maxUnavailable\":1")), ""), NULL},
+        {DEPLOYMENT("", STRATEGY("strategy", "1", ROLLING("\"maxUnavailable\":\"99%\"")), ""),
+         NULL},
+        {DEPLOYMENT("", STRATEGY("strategy", "0", ROLLING("\"maxUnavailable\":1")), ""), NULL},
+        {STATEFULSET("", STRATEGY("updateStrategy", "1", ROLLING("")), ""), "every pod"},
+        {STATEFULSET("", STRATEGY("updateStrategy", "2", ROLLING("\"partition\":0")), ""), NULL},
+        {STATEFULSET("", STRATEGY("updateStrategy", "2", ROLLING("\"partition\":1")), ""),
+         "partition"},
+        /* It has begun already. */
+        {DEPLOYMENT("", TEMPLATE(RESTARTED("s/1.8/scale")) ",\"strategy\":{\"type\":\"Recreate\"}",
+                    ""),
+         NULL},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        json_t *object = load(rows[i].object);
+        const struct kubernetes_reading reading = {object, NULL};
+        const struct kubernetes_want want = {DRIVER_RESTARTED, 0, "s/1.8/scale"};
+        struct kubernetes_objection objection = kubernetes_objection(&reading, &want);
+        assert_int_equal(objection.words != NULL, rows[i].words != NULL);
+        assert_int_equal(objection.for_good, rows[i].words != NULL);
+        assert_true(rows[i].words == NULL || strstr(objection.words, rows[i].words) != NULL);
+        json_decref(object);
+    }
+}
+
+#define REVISIONS(update, ready)                                                                   \
+    "\"observedGeneration\":3,\"currentRevision\":\"a\",\"updateRevision\":\"" update              \
+    "\",\"readyReplicas\":" ready
+#define PARALLEL "\"replicas\":2,\"podManagementPolicy\":\"Parallel\""
+
+static void a_stuck_rollout_is_foreseen(void **state) {
+    static const struct {
+        const char *object, *words;
+    } rows[] = {
+        /* The old pods serve. */
+        {DEPLOYMENT("", "\"replicas\":2",
+                    STATUS("3", "1", "2") ",\"conditions\":[" CONDITION(
+                        "Progressing", "False", "timed\\nout", "12:00:00") "]"),
+         "its rollout is stuck, so a raise would fall short: timed out"},
+        {DEPLOYMENT("", "\"replicas\":2", STATUS("3", "1", "1")), ""},
+        {STATEFULSET("", "\"replicas\":2", REVISIONS("b", "2")), ""},
+        {STATEFULSET("", "\"replicas\":2", REVISIONS("a", "1")),
+         "the StatefulSet has 1 of 2 pods ready, so a raise would fall short"},
+        {STATEFULSET("", PARALLEL, REVISIONS("a", "1")), ""},
+        {STATEFULSET("", PARALLEL, REVISIONS("b", "1")),
+         "its rollout has 1 of 2 pods ready, so a raise would fall short"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        json_t *object = load(rows[i].object);
+        char words[256];
+        kubernetes_foresee(&(struct kubernetes_reading){object, NULL}, words, sizeof words);
+        assert_string_equal(words, rows[i].words);
+        json_decref(object);
+    }
+}
+
+/* The raise has landed, and a quota has refused a pod. */
+static void a_deployment_that_backed_off_is_woken(void **state) {
+    json_t *object = load(DEPLOYMENT(MARKED, "\"replicas\":3",
+                                     STATUS("2", "2", "2") ",\"conditions\":[" CONDITION(
+                                         "ReplicaFailure", "True", "quota", "12:00:00") "]"));
+    const struct kubernetes_reading reading = {object, NULL};
+    const struct kubernetes_want want = {DRIVER_RAISED, 3, "s/1.7/scale"};
+    struct driver_seen seen;
+    struct buffer patch;
+    (void)state;
+    assert_int_equal(kubernetes_see(&reading, &want, &seen, NULL), ERROR_OK);
+    assert_true(seen.holds && seen.needs_waking);
+    buffer_init(&patch, 0);
+    kubernetes_write_patch(&reading, &want, KUBERNETES_OBJECT, &patch);
+    assert_string_equal(patch.data, "[" TEST_MARK "," ADD(MARK, "\"s/1.7/scale\"") "," ADD(
+                                        "/metadata/annotations/noctua.io~1woken", "\"70\"") "]");
+    buffer_finish(&patch);
+    json_decref(object);
 }
 
 /* It was decided before the raise, and comes after it. */
@@ -365,8 +468,8 @@ static void a_later_raise_is_not_lowered(void **state) {
         const struct kubernetes_reading reading = {object, scaler};
         const struct kubernetes_want lowered = {DRIVER_LOWERED, 2, "s/1.8/0"};
         const struct kubernetes_want raised = {DRIVER_RAISED, 12, "s/1.8/0"};
-        assert_int_equal(kubernetes_objection(&reading, &lowered) == NULL, rows[i].may);
-        assert_null(kubernetes_objection(&reading, &raised));
+        assert_int_equal(kubernetes_objection(&reading, &lowered).words == NULL, rows[i].may);
+        assert_null(kubernetes_objection(&reading, &raised).words);
         json_decref(object);
         json_decref(scaler);
     }
@@ -421,6 +524,9 @@ int main(void) {
         cmocka_unit_test(each_aim_has_its_patch),
         cmocka_unit_test(copies_are_counted),
         cmocka_unit_test(a_restart_is_done_when_all_are_new),
+        cmocka_unit_test(a_restart_never_ends_every_pod),
+        cmocka_unit_test(a_stuck_rollout_is_foreseen),
+        cmocka_unit_test(a_deployment_that_backed_off_is_woken),
         cmocka_unit_test(a_later_raise_is_not_lowered),
         cmocka_unit_test(an_autoscaler_is_found_by_its_target),
         cmocka_unit_test(other_answers_are_refused),

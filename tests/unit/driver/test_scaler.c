@@ -291,6 +291,12 @@ static void a_restart_is_done_once(void **state) {
     look(DRIVER_RESTARTED);
     assert_false(scene.seen.holds);
     assert_string_equal(scene.seen.words, "2 asked for, 2 ready, starting again");
+    assert_false(scene.seen.is_undone);
+    /* The circuit breaker has rolled it back. */
+    play_ecs(SERVICE("2", "2", ",{\"rolloutState\":\"FAILED\",\"createdAt\":1795467784}]"),
+             NO_SCALING);
+    look(DRIVER_RESTARTED);
+    assert_true(scene.seen.is_undone && !scene.seen.holds);
 }
 
 static void refusals_are_told(void **state) {
@@ -509,7 +515,9 @@ static void a_group_is_refreshed_once(void **state) {
          0);
     look(DRIVER_RESTARTED);
     assert_false(scene.seen.holds);
-    assert_string_equal(scene.seen.words, "2 asked for, 0 ready, starting again: unhealthy");
+    assert_true(scene.seen.is_undone);
+    assert_string_equal(scene.seen.words,
+                        "2 asked for, 0 ready, the restart has failed or was undone: unhealthy");
     scene.log[0] = '\0';
     act(DRIVER_RESTARTED);
     assert_null(strstr(scene.log, "Start"));

@@ -16,6 +16,7 @@ import sys
 # What the world deliberately answers otherwise: case, reason.
 NOT_MODELLED = {
     "hpa list v2beta2": "a version that later clusters no longer have; autoscaling/v1 is in all of them",
+    "hpa list v2": "a version that later clusters have, and that the driver asks for first",
 }
 MASKED = {"uid", "creationTimestamp", "managedFields", "time"}
 

@@ -121,7 +121,8 @@ static void late_bloat(json_t **body) {
 void cluster_handle(struct cluster *cluster, const struct cluster_request *request,
                     struct cluster_reply *ret_reply) {
     struct cluster_mishap mishap = {.kind = CLUSTER_ANSWER};
-    const bool struck = late_take_mishap(cluster, request->method, &mishap);
+    const bool is_dry = request->query != NULL && strstr(request->query, "dryRun=") != NULL;
+    const bool struck = !is_dry && late_take_mishap(cluster, request->method, &mishap);
     *ret_reply = (struct cluster_reply){.outcome = CLUSTER_ANSWERED};
     cluster->requests++;
     if (struck && mishap.kind == CLUSTER_ANSWER && mishap.status == 403) {

@@ -31,7 +31,9 @@ static const struct cluster_kind *call_find_kind(const char *group, const char *
                                                  const char *plural) {
     for (size_t i = 0; i < CLUSTER_KIND_COUNT; i++) {
         const struct cluster_kind *kind = &cluster_kinds[i];
-        if (text_equal(kind->group, group) && text_equal(kind->version, version) &&
+        /* The fields that are modelled are the same in both versions of autoscaling. */
+        bool is_v2 = i == CLUSTER_AUTOSCALER && text_equal(version, "v2");
+        if (text_equal(kind->group, group) && (is_v2 || text_equal(kind->version, version)) &&
             text_equal(kind->plural, plural)) {
             return kind;
         }
@@ -472,10 +474,10 @@ static json_t *call_serve(struct call *call) {
     return text_equal(call->verb, "delete") ? call_delete(call, object) : call_update(call, object);
 }
 
-/* A change that was refused; reading leaves no trace. */
+/* A change that was refused; reading and dry runs leave no trace. */
 static void call_log_refusal(const struct call *call) {
     const struct cluster_options *options = &call->cluster->options;
-    if (options->log == NULL || text_equal(call->request->method, "GET")) {
+    if (options->log == NULL || text_equal(call->request->method, "GET") || call->dry_run) {
         return;
     }
     json_t *entry = json_pack(

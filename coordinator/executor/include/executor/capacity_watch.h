@@ -1,5 +1,6 @@
 /* The leader reads what runs in each region of each service that has `capacity`, once a minute: so
- * that it is known how much the next region needs, and how much it would have. */
+ * that it is known how much the next region needs, how much it would have, and whether a
+ * raise there would work. */
 #ifndef EXECUTOR_CAPACITY_WATCH_H
 #define EXECUTOR_CAPACITY_WATCH_H
 
@@ -24,7 +25,7 @@ struct capacity_reading {
     uint64_t read_ms; /* CLOCK_BOOTTIME; 0: not yet */
     bool failed;      /* the last reading; the numbers are of the one before */
     uint32_t asked, ready;
-    char words[REASON_SIZE]; /* why it failed, or what is in the way; "": nothing */
+    char words[REASON_SIZE]; /* why it failed, or what is in the way of a raise; "": nothing */
 };
 
 struct capacity_watch;

@@ -94,8 +94,12 @@ struct driver_copies {
 
 struct driver_seen {
     bool holds;
-    char words[256];             /* for people: who is primary, or why it doesn't hold */
-    struct driver_copies copies; /* of capacity */
+    char words[256]; /* for people: who is primary, or why it doesn't hold */
+    /* Of capacity: */
+    struct driver_copies copies;
+    bool needs_waking; /* RAISED: the target has backed off; another `act` makes it try at once */
+    bool is_undone;    /* RESTARTED: a restart that `act` began can never end; `words` say why */
+    char warning[256]; /* of a rehearsal: why a raise would fail; "": no reason is known */
 };
 
 enum driver_reply {
@@ -167,6 +171,7 @@ struct driver_target {
     char region[NAME_SIZE];
     uint32_t number;
     uint64_t asked_ms_ago; /* RESTARTED: by a person or a schedule */
+    bool rehearses; /* `look` at RAISED: also tries the raise without effect, if the API can */
 };
 
 /* error: NULL when it went well; reading: NULL otherwise. Neither outlives the call.

@@ -1,0 +1,105 @@
+"""The driver beside Kubernetes' own controllers, each test in a namespace of its own."""
+
+import json
+import uuid
+
+import control_plane
+import noctua
+import pytest
+from conftest import Driver
+
+pytestmark = pytest.mark.real
+
+RESTART = "nocturnal/1.r7/0"
+
+
+@pytest.fixture(scope="module")
+def plane(tmp_path_factory):
+    with control_plane.running(tmp_path_factory.mktemp("kubernetes")) as plane:
+        yield plane
+
+
+class App:
+    def __init__(self, plane, directory):
+        self.plane = plane
+        self.namespace = f"n{uuid.uuid4().hex[:8]}"
+        plane.add_namespace(self.namespace)
+        self.driver = Driver(plane, directory, namespace=self.namespace)
+
+    def kubectl(self, *arguments, **more):
+        return self.plane.kubectl("-n", self.namespace, *arguments, **more)
+
+    def apply(self, manifest, *options, check=True):
+        return self.kubectl("apply", "--server-side", *options, "-f", "-", input=json.dumps(manifest), check=check)
+
+    def create(self, replicas, **spec):
+        self.apply(control_plane.workload("Deployment", replicas, **spec))
+        self.wait_for(lambda look: look["ready"] == replicas, "its pods are ready")
+
+    def get(self):
+        return self.plane.do("GET", f"/apis/apps/v1/namespaces/{self.namespace}/deployments/nocturnal-app")
+
+    def wait_for(self, holds, what, aim="raised", **more):
+        noctua.wait_until(lambda: holds(self.driver.look(aim, **more)), 60, what)
+
+
+@pytest.fixture
+def app(plane, tmp_path):
+    app = App(plane, tmp_path)
+    yield app
+    app.driver.end()
+
+
+def test_a_stuck_rollout_is_foreseen(app):
+    app.create(2, progressDeadlineSeconds=2)
+    app.kubectl("set", "image", "deployment", "nocturnal-app", "app=broken")
+    app.wait_for(lambda look: "rollout is stuck" in look["warning"] and look["ready"] == 2,
+                 "the old pods serve, and it warns", number=6, rehearses=True)
+    app.kubectl("rollout", "undo", "deployment", "nocturnal-app")
+    app.wait_for(lambda look: look["warning"] == "", "the warning ends", number=6, rehearses=True)
+
+
+def test_the_replica_set_is_woken_after_a_quota(app):
+    """Its controller looks at a ReplicaSet that has changed at once, whatever its pause."""
+    def woken():
+        replica_set, = app.plane.do("GET", f"/apis/apps/v1/namespaces/{app.namespace}/replicasets")["items"]
+        return "noctua.io/woken" in replica_set["metadata"]["annotations"]
+
+    app.create(2)
+    app.kubectl("create", "quota", "pods", "--hard=pods=3")
+    assert app.driver.act("raised", 4)["reply"] == "ACCEPTED"
+    app.wait_for(lambda look: look["needs_waking"] and look["ready"] == 3, "the quota is used up", number=4)
+    assert not woken()
+    assert app.driver.act("raised", 4)["reply"] == "ACCEPTED"
+    noctua.wait_until(woken, 30, "the ReplicaSet has changed")
+    app.kubectl("patch", "quota", "pods", "-p", '{"spec": {"hard": {"pods": "20"}}}')
+    app.wait_for(lambda look: app.driver.act("raised", 4) and look["ready"] == 4, "the last pod comes", number=4)
+
+
+def test_recreate_is_not_restarted(app):
+    app.create(2, strategy={"type": "Recreate"})
+    sent = app.driver.act("restarted", eid=RESTART)
+    assert (sent["reply"], sent["for_good"]) == ("REFUSED", True)
+    assert app.driver.patches() == 0
+
+
+def test_a_restart_ends_or_is_undone(app):
+    app.create(2)
+    assert app.driver.act("restarted", eid=RESTART)["reply"] == "ACCEPTED"
+    app.wait_for(lambda look: look["holds"] and not look["is_undone"], "all pods are new", "restarted", eid=RESTART)
+    app.kubectl("rollout", "undo", "deployment", "nocturnal-app")
+    assert app.driver.look("restarted", eid=RESTART)["is_undone"]
+
+
+def test_server_side_apply_is_as_the_readme_says(app):
+    manifest = control_plane.workload("Deployment", 2)
+    app.create(2)
+    app.driver.act("raised", 6)
+    assert 'conflict with "noctua' in app.apply(manifest, check=False).stderr
+    app.apply(manifest, "--force-conflicts")
+    assert app.get()["spec"]["replicas"] == 2
+    # Without the field, the pipeline leaves Noctua's number alone.
+    app.driver.act("raised", 6, eid="nocturnal/1.9/0")
+    del manifest["spec"]["replicas"]
+    app.apply(manifest)
+    assert app.get()["spec"]["replicas"] == 6
