@@ -88,14 +88,14 @@ struct copies_line document_copies_line(const struct api_facts *facts, uint32_t 
     if (!copies.known) {
         line.value = document_format("not known in %s: %s", document_region_name(state, region),
                                      copies.words);
-    } else if (copies.ready >= wanted) {
-        line.value = document_format("%" PRIu32 " ready in %s", copies.ready,
-                                     document_region_name(state, region));
     } else if (copies.words[0] != '\0') {
         line.would_be_enough = false;
         line.value = document_format("%s would serve with %" PRIu32 " of today's %" PRIu32 ": %s",
                                      document_region_name(state, region), copies.ready, wanted,
                                      copies.words);
+    } else if (copies.ready >= wanted) {
+        line.value = document_format("%" PRIu32 " ready in %s", copies.ready,
+                                     document_region_name(state, region));
     } else {
         line.value = document_format("%s would serve with %" PRIu32 " of today's %" PRIu32
                                      "; a move raises them, and waits %s for %" PRIu32,
@@ -115,6 +115,22 @@ static uint32_t find_capacity(const struct spec_service *spec, const struct step
         }
     }
     return NONE_INDEX;
+}
+
+/* Users were sent to a cold standby that no majority of the nodes has seen alive since the move was
+ * decided. A later outage there is another matter. */
+static bool has_not_warmed_up(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    if (execution->gates[GATE_TARGET_HEALTHY].value != GATE_TARGET_IS_COLD ||
+        !execution_kind_moves(execution->kind) || s->active != execution->to) {
+        return false;
+    }
+    uint32_t witnesses = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        witnesses += s->opinions[s->active][n].last_alive_index > execution->decide_index;
+    }
+    return witnesses * 2 <= state->node_count && !votes_say_alive(state, service, s->active);
 }
 
 /* Only of the move that brought the service there: later an autoscaler may need fewer, and so may
@@ -144,6 +160,11 @@ bool document_short_of_capacity(const struct api_facts *facts, uint32_t service,
                        document_region_name(state, execution->to),
                        state->spec.services[service].capacity[capacity].name,
                        why[0] == '\0' ? "" : ": ", why, ADVICE(capacity, s->name));
+        return true;
+    }
+    if (has_not_warmed_up(state, service)) {
+        (void)snprintf(text, size, "%s took over as a cold standby, and its checks don't pass; %s",
+                       document_region_name(state, s->active), ADVICE(status, s->name));
         return true;
     }
     return false;

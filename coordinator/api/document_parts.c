@@ -281,6 +281,10 @@ void document_gate_value(enum gate gate, const struct gate_reading *reading,
         count_text(pass ? "down, votes" : "votes", reading->value, text);
         return;
     case GATE_TARGET_HEALTHY:
+        if (reading->value == GATE_TARGET_IS_COLD) {
+            word = "cold: probed when it is raised";
+            break;
+        }
         count_text(pass ? "up, votes" : "votes", reading->value, text);
         return;
     case GATE_REPLICATION_LAG:

@@ -1,4 +1,5 @@
-/* `ready`: the copies that users would find. A move goes on without them, so no row fails. */
+/* `ready`: the copies that users would find. A move goes on without them, so a row fails only for
+ * a cold standby. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -29,6 +30,16 @@ static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
               "the peak", READY_WARNING);
 }
 
+/* The standby runs nothing of this capacity, and its API has just shown that a raise would fail. */
+static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
+    const struct state *state = ready->facts->state;
+    uint32_t to = ready->rehearsal->to;
+    const struct spec_capacity *spec = &state->spec.services[ready->service].capacity[capacity];
+    struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);
+    return capacity_is_cold(state, ready->service, to) && spec->has_standby && spec->standby == 0 &&
+           copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
+}
+
 void ready_add_capacity(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
@@ -36,7 +47,9 @@ void ready_add_capacity(struct ready *ready) {
             document_copies_line(ready->facts, ready->service, c, ready->rehearsal->to);
         char what[NAME_SIZE + 16];
         (void)snprintf(what, sizeof what, "capacity %s", spec->capacity[c].name);
-        ready_add(ready, what, line.value, line.limit, ready_warn_unless(line.would_be_enough));
+        ready_add(ready, what, line.value, line.limit,
+                  would_stay_empty(ready, c) ? READY_FAIL
+                                             : ready_warn_unless(line.would_be_enough));
         (void)snprintf(what, sizeof what, "peak %s", spec->capacity[c].name);
         add_peak(ready, c, what);
     }

@@ -42,7 +42,7 @@ static const struct value_row check_rows[] = {
      .doc = "when the check fails, the region is down (`true`) or only degraded (`false`)"},
     {"standby", VALUE_WORD, AT(standby), .words = standby_words, .standard = "up",
      .doc = "`up`: standby regions must pass the check, too; `skip`: only the active region is "
-            "probed"},
+            "probed, and a cold standby while a move raises it"},
     {"keep_alive", VALUE_BOOL, AT(keep_alive), .standard = "true",
      .doc = "use one connection for many probes"},
     {"insecure", VALUE_BOOL, AT(insecure), .standard = "false",

@@ -141,11 +141,9 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
     return CORE_OK;
 }
 
+/* A cold standby is judged when it has been raised: capacity_objection. */
 static bool target_is_healthy(const struct state *state, uint32_t service, uint32_t to) {
-    struct votes votes;
-    votes_count(state, service, to, &votes);
-    enum opinion_value verdict = votes_verdict(&votes);
-    return verdict == OPINION_UP || verdict == OPINION_DEGRADED;
+    return votes_say_alive(state, service, to) || capacity_is_cold(state, service, to);
 }
 
 /* By the facts that the command carries: what no move may do, whoever asked for it (invariants 6

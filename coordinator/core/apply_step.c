@@ -462,7 +462,6 @@ enum core_error apply_outcome(struct apply *a) {
         return CORE_EVIDENCE;
     }
     if (step->kind == STEP_CAPACITY && c->outcome == STEP_DONE &&
-        execution_is_preparing(&service->execution) &&
         capacity_objection(a->state, c->service) != NULL) {
         return CORE_GATE;
     }

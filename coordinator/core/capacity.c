@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "apply.h"
+#include "core/policy.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
@@ -17,10 +18,61 @@ uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted) 
     return (uint32_t)((part + 99) / 100);
 }
 
+static bool goes_down_to_zero(const struct spec_service *spec) {
+    bool any = false;
+    for (uint32_t i = 0; i < spec->capacity_count; i++) {
+        any = any || (spec->capacity[i].has_standby && spec->capacity[i].standby == 0);
+    }
+    return any;
+}
+
+/* The region has critical checks, and all of them are for the active region only. */
+static bool is_skipped(const struct spec_service *spec, uint32_t region) {
+    uint32_t checks = 0;
+    uint32_t skipping = 0;
+    for (uint32_t i = 0; i < spec->check_count; i++) {
+        const struct spec_check *check = &spec->checks[i];
+        if (check->critical && check->url[region][0] != '\0') {
+            checks++;
+            skipping += check->standby == STANDBY_SKIP;
+        }
+    }
+    return checks > 0 && skipping == checks;
+}
+
+bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region) {
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct service *s = &state->services[service];
+    return state->feature_level >= 3 && s->adopted && region != s->active && !spec->mongo.used &&
+           goes_down_to_zero(spec) && spec_may_serve(&state->spec, service, region) &&
+           is_skipped(spec, region);
+}
+
+uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
+    const struct execution *execution = &state->services[service].execution;
+    bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
+    return moves && capacity_is_cold(state, service, execution->to) ? execution->to : NONE_INDEX;
+}
+
+bool capacity_awaits_checks(const struct state *state, uint32_t service) {
+    uint32_t region = capacity_warming_region(state, service);
+    uint32_t skip = state->services[service].execution.skipped_gates;
+    return region != NONE_INDEX && (skip & GATE_BIT(GATE_TARGET_HEALTHY)) == 0 &&
+           !votes_say_alive(state, service, region);
+}
+
 const char *capacity_objection(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     uint32_t skip = execution->skipped_gates;
+    bool prepares = execution_is_preparing(execution);
+    if (capacity_awaits_checks(state, service) &&
+        (prepares || votes_say_alive(state, service, s->active))) {
+        return "the cold standby's checks don't pass, so users stay in the active region";
+    }
+    if (!prepares) {
+        return NULL;
+    }
     if (s->suspect.open) {
         return "the active region is suspected: only a failover leaves it";
     }

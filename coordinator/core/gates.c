@@ -3,6 +3,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/capacity.h"
 #include "core/clocks.h"
 #include "mongo_judge.h"
 #include "plan_rules.h"
@@ -52,7 +53,8 @@ static enum gate target_fails(const struct state *state, const struct policy_inp
     struct votes votes;
     votes_count_without(state, service, region, input->absent_nodes, &votes);
     enum opinion_value verdict = votes_verdict(&votes);
-    if (verdict != OPINION_UP && verdict != OPINION_DEGRADED) {
+    if (verdict != OPINION_UP && verdict != OPINION_DEGRADED &&
+        !capacity_is_cold(state, service, region)) {
         return GATE_TARGET_HEALTHY;
     }
     if (under_maintenance(state, service, region)) {
@@ -73,6 +75,20 @@ static enum gate target_fails(const struct state *state, const struct policy_inp
 static bool shares_risk(const struct spec *spec, uint32_t a, uint32_t b) {
     return spec->regions[a].risk_group[0] != '\0' &&
            text_equal(spec->regions[a].risk_group, spec->regions[b].risk_group);
+}
+
+/* Nothing vouches for a cold standby, but nodes there that have all fallen silent speak against it.
+ */
+static bool has_fallen_silent(const struct state *state, uint32_t region) {
+    uint32_t nodes = 0;
+    uint32_t silent = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (text_equal(state->nodes[n].region, region_name(state, region))) {
+            nodes++;
+            silent += state->nodes[n].expired;
+        }
+    }
+    return nodes > 0 && silent == nodes;
 }
 
 uint32_t policy_choose_target(const struct state *state, const struct policy_input *input,
@@ -105,6 +121,8 @@ uint32_t policy_choose_target(const struct state *state, const struct policy_inp
             continue;
         }
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
+        risky =
+            risky || (capacity_is_cold(state, service, region) && has_fallen_silent(state, region));
         if (!risky || (suspect->approved && region == suspect->approved_to)) {
             return region;
         }
@@ -203,6 +221,9 @@ static void read_target(const struct state *state, const struct policy_input *in
         votes.up + votes.degraded + (votes.own == OPINION_UP || votes.own == OPINION_DEGRADED);
     gates[GATE_TARGET_HEALTHY] =
         reading(verdict == OPINION_UP || verdict == OPINION_DEGRADED, alive, votes.need);
+    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL && capacity_is_cold(state, service, to)) {
+        gates[GATE_TARGET_HEALTHY] = reading(true, GATE_TARGET_IS_COLD, votes.need);
+    }
     gates[GATE_TARGET_MAINTENANCE] = reading(!under_maintenance(state, service, to), 0, 0);
     uint32_t room = state->spec.regions[to].max_active;
     bool ready = target_has_values(state, service, to) && target_has_room(state, service, to);

@@ -91,6 +91,13 @@ enum opinion_value votes_verdict(const struct votes *votes) {
     return alive >= votes->need ? OPINION_DEGRADED : OPINION_UNKNOWN;
 }
 
+bool votes_say_alive(const struct state *state, uint32_t service, uint32_t region) {
+    struct votes votes;
+    votes_count(state, service, region, &votes);
+    enum opinion_value verdict = votes_verdict(&votes);
+    return verdict == OPINION_UP || verdict == OPINION_DEGRADED;
+}
+
 int votes_spare_observers(const struct state *state, const struct policy_input *input,
                           uint32_t service) {
     (void)input;

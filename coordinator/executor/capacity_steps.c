@@ -1,5 +1,6 @@
 /* Raising capacity, lowering it, and waiting for it. Nothing here holds a failover up for longer
- * than the spec says: whoever can't raise the copies says so, and users come. */
+ * than the spec says: whoever can't raise the copies says so, and users come. Only a cold standby
+ * must also pass its checks, and is waited for even when its API is silent. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 #define RAISE_MAX 3           /* ... so often in all */
 #define FAILED_AGAIN_MS 30000 /* at last: each time is an entry in the log */
 #define RAISE_FOR_MS 900000   /* beyond `ready_within`: then it is left to people */
+#define WAKE_AGAIN_MS 20000   /* a target that has backed off: somebody may have raised a quota */
 #define LOWER_SHOWS_MS 60000
 
 static const struct spec_capacity *capacity_of(const struct task *task, uint32_t service) {
@@ -72,7 +74,7 @@ static void raise_again(struct task *task, uint32_t service, const struct driver
         task_attempt(task, service);
         return;
     }
-    if (task->was_raised && step->attempts >= RAISE_MAX) {
+    if (task->was_raised && step->attempts >= RAISE_MAX + task->wakes) {
         char why[REASON_SIZE];
         (void)snprintf(why, sizeof why,
                        "%.60s sets the number back to %" PRIu32 ", and wins: raise it there",
@@ -94,6 +96,17 @@ static void raise_again(struct task *task, uint32_t service, const struct driver
     task_attempt(task, service);
 }
 
+/* Enough is asked for, and not all of it is ready. */
+static void await_copies(struct task *task, uint32_t service, const struct driver_seen *seen) {
+    task->was_raised = true;
+    if (seen->needs_waking && executor_now(task->executor) - task->acted_ms >= WAKE_AGAIN_MS) {
+        task->wakes++;
+        task_attempt(task, service);
+    } else {
+        look_again(task);
+    }
+}
+
 static void judge_raised(struct task *task, uint32_t service, const struct driver_seen *seen) {
     const struct step *step = task_step(task, service);
     char words[REASON_SIZE];
@@ -108,9 +121,8 @@ static void judge_raised(struct task *task, uint32_t service, const struct drive
     } else if (tried_ms(task) > capacity_of(task, service)->ready_within_ms + RAISE_FOR_MS) {
         give_up(task, service, task->refusals > 0 ? task->trouble : words);
     } else if (seen->holds) {
-        task->was_raised = true;
         (void)TEXT_COPY(task->trouble, words);
-        look_again(task);
+        await_copies(task, service, seen);
     } else {
         raise_again(task, service, seen);
     }
@@ -295,12 +307,12 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     }
 }
 
-/* All of it is ready: the switchover begins, or waits no longer than copies may take. */
-static void end_preparation(struct task *task, uint32_t service, bool late) {
+/* No more copies are waited for: the move goes on, or waits no longer than copies may take. */
+static void end_waiting(struct task *task, uint32_t service, bool late, const char *missing) {
     const char *objection = capacity_objection(executor_state(task->executor), service);
     if (objection == NULL) {
         task->trouble[0] = '\0';
-        task_propose_outcome(task, service, STEP_DONE, "");
+        task_propose_outcome(task, service, STEP_DONE, missing);
     } else if (late) {
         task_propose_outcome(task, service, STEP_REFUSED, objection);
     } else {
@@ -330,16 +342,19 @@ void task_await_capacity(struct task *task, uint32_t service) {
             describe_missing(task, service, i, missing, sizeof missing);
         }
     }
+    if (capacity_awaits_checks(state, service)) {
+        size_t used = strlen(missing);
+        (void)snprintf(missing + used, sizeof missing - used, "%sthe checks of %s don't pass yet",
+                       used == 0 ? "" : "; ", state->spec.regions[execution->to].name);
+        rising += !late;
+    }
     task_begin(task);
     if (prepares && hopeless > 0) {
         task_propose_outcome(task, service, STEP_REFUSED, missing);
     } else if (rising > 0) {
         (void)TEXT_COPY(task->trouble, missing);
         task_end(task, TASK_WAIT_MS);
-    } else if (prepares) {
-        end_preparation(task, service, late);
     } else {
-        task->trouble[0] = '\0';
-        task_propose_outcome(task, service, STEP_DONE, missing);
+        end_waiting(task, service, late, missing);
     }
 }

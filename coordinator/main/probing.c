@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "codec/control.h"
+#include "core/capacity.h"
 #include "node.h"
 
 static bool is_probed(const struct spec_service *service, uint32_t region) {
@@ -80,17 +81,19 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
     ret->excused = region == active ? PROBE_OK : PROBE_NO_PRIMARY;
 }
 
-/* A check that says nothing about a standby is probed where the service is active only. */
+/* A check that says nothing about a standby is probed where the service is active, and in a cold
+ * standby while a move raises it. */
 static uint32_t fill_targets(const struct noctuad *node, const struct state *state,
                              struct probe_target *targets) {
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct spec_service *service = &state->spec.services[s];
         uint32_t active = state->services[s].adopted ? state->services[s].active : service->home;
+        uint32_t warming = capacity_warming_region(state, s);
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             for (uint32_t c = 0; is_probed(service, r) && c < service->check_count; c++) {
                 const struct spec_check *check = &service->checks[c];
-                bool skipped = check->standby == STANDBY_SKIP && r != active;
+                bool skipped = check->standby == STANDBY_SKIP && r != active && r != warming;
                 if (check->url[r][0] == '\0' || skipped) {
                     continue;
                 }
@@ -115,7 +118,8 @@ static bool is_configured(const struct noctuad *node, const struct state *state)
         return false;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        if (node->probed_active[s] != state->services[s].active) {
+        if (node->probed_active[s] != state->services[s].active ||
+            node->probed_warming[s] != capacity_warming_region(state, s)) {
             return false;
         }
     }
@@ -165,5 +169,6 @@ void node_configure_checks(struct noctuad *node) {
     node->probed_spec_index = state->spec_index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         node->probed_active[s] = state->services[s].active;
+        node->probed_warming[s] = capacity_warming_region(state, s);
     }
 }

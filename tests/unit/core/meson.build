@@ -4,6 +4,7 @@ foreach name : [
   'alike',
   'capacity',
   'clocks',
+  'cold',
   'evidence',
   'forced',
   'gates',

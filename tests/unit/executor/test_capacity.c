@@ -114,10 +114,10 @@ static void test_an_old_obstacle_is_no_verdict(void **state) {
     assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
 }
 
-static void test_what_is_forbidden_is_asked_for_seldom(void **state) {
-    struct scene *scene = *state;
-    begin_failover(scene);
-    for (uint32_t ms = 0; ms < 600000; ms += 250) {
+/* For so long the capacity's API shows `seen`, and answers each change with `reply`. */
+static void play_api(struct scene *scene, uint32_t for_ms, const struct driver_seen *seen,
+                     enum driver_reply reply) {
+    for (uint32_t ms = 0; ms < for_ms; ms += 250) {
         while (scene->proposal_count > 0) {
             struct played_proposal *proposal = scene->proposals[0];
             scene_apply(scene, proposal);
@@ -125,17 +125,93 @@ static void test_what_is_forbidden_is_asked_for_seldom(void **state) {
         }
         for (uint32_t i = 0; i < scene->request_count; i++) {
             struct played_request *request = scene->requests[i];
-            if (request->target->zone[0] == '\0' && request->is_send) {
-                scene_reply(scene, request, DRIVER_REPLY_REFUSED, "forbidden");
-            } else if (request->target->zone[0] == '\0') {
-                scene_show_seen(scene, request, &stuck);
+            if (request->target->zone[0] != '\0') {
+                continue;
+            }
+            if (!request->is_send) {
+                scene_show_seen(scene, request, seen);
+            } else if (reply == DRIVER_REPLY_ACCEPTED) {
+                scene_accept(scene, request);
+            } else {
+                scene_reply(scene, request, reply, "forbidden");
             }
         }
         scene_pass_ms(scene, 250);
         scene_turn(scene);
     }
+}
+
+static void test_a_target_that_backed_off_is_woken(void **state) {
+    struct scene *scene = *state;
+    struct driver_seen raised = stuck;
+    raised.holds = true;
+    begin_failover(scene);
+    play_api(scene, 50000, &raised, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(scene_step(scene, 0, SCALE)->attempts, 1);
+    raised.needs_waking = true;
+    play_api(scene, 50000, &raised, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(scene_step(scene, 0, SCALE)->attempts, 4);
+    /* Waking doesn't use up the tries against somebody who sets the number back. */
+    play_api(scene, 25000, &stuck, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(scene_step(scene, 0, SCALE)->phase, STEP_ATTEMPTED);
+    assert_int_equal(scene_step(scene, 0, SCALE)->attempts, 5);
+}
+
+static void test_what_is_forbidden_is_asked_for_seldom(void **state) {
+    struct scene *scene = *state;
+    begin_failover(scene);
+    play_api(scene, 600000, &stuck, DRIVER_REPLY_REFUSED);
     assert_in_range(scene_step(scene, 0, SCALE)->attempts, 10, 30);
     assert_string_equal(executor_trouble(scene->executor, "nocturnal", SCALE), "forbidden");
+}
+
+/* The west runs nothing, and no check looks at it. */
+static void begin_cold_failover(struct scene *scene) {
+    static const enum opinion_value seen[REGION_MAX] = {[EAST] = OPINION_DOWN};
+    struct spec_service *spec = &scene->group.state->spec.services[0];
+    spec->capacity[0].has_standby = true;
+    spec->checks[0].standby = STANDBY_SKIP;
+    assert_true(group_run(&scene->group, WITHOUT_EAST, seen, 60, 1000, has_decided));
+    begin(scene);
+}
+
+static void survivors_see(struct scene *scene, uint32_t region, enum opinion_value value) {
+    assert_int_equal(group_opinion(&scene->group, 1, region, value), CORE_OK);
+    assert_int_equal(group_opinion(&scene->group, 2, region, value), CORE_OK);
+}
+
+static const struct driver_seen all_ready = {
+    .holds = true, .copies = {.asked = 12, .ready = 12, .floor = NONE_INDEX}};
+
+static void test_a_cold_standby_is_waited_for_until_its_checks_pass(void **state) {
+    struct scene *scene = *state;
+    begin_cold_failover(scene);
+    play_api(scene, 5000, &all_ready, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(scene_step(scene, 0, SCALE)->phase, STEP_DONE);
+    assert_string_equal(executor_trouble(scene->executor, "nocturnal", CAPACITY),
+                        "the checks of us-west-2 don't pass yet");
+    survivors_see(scene, WEST, OPINION_UP);
+    play_api(scene, 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(group_service(&scene->group)->active, WEST);
+}
+
+/* Unlike a warm one, also when its API refuses: nothing would answer users there. */
+static void test_a_cold_standby_takes_over_late_from_a_dead_region(void **state) {
+    struct scene *scene = *state;
+    begin_cold_failover(scene);
+    play_api(scene, READY_WITHIN_MS - 2000, &stuck, DRIVER_REPLY_REFUSED);
+    assert_int_equal(group_service(&scene->group)->active, EAST);
+    play_api(scene, 4000, &stuck, DRIVER_REPLY_REFUSED);
+    assert_int_equal(group_service(&scene->group)->active, WEST);
+}
+
+static void test_a_cold_standby_that_fails_takes_no_users_from_a_living_region(void **state) {
+    struct scene *scene = *state;
+    begin_cold_failover(scene);
+    survivors_see(scene, EAST, OPINION_UP);
+    play_api(scene, READY_WITHIN_MS + 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(group_execution(&scene->group)->result, RESULT_STOPPED);
+    assert_int_equal(group_service(&scene->group)->active, EAST);
 }
 
 static void on_watch_closed(void *context) {
@@ -173,7 +249,11 @@ int main(void) {
         SCALED(test_a_persons_move_begins_when_it_is_asked_for),
         SCALED(test_a_move_that_is_committed_late_waits_too),
         SCALED(test_an_old_obstacle_is_no_verdict),
+        SCALED(test_a_target_that_backed_off_is_woken),
         SCALED(test_what_is_forbidden_is_asked_for_seldom),
+        SCALED(test_a_cold_standby_is_waited_for_until_its_checks_pass),
+        SCALED(test_a_cold_standby_takes_over_late_from_a_dead_region),
+        SCALED(test_a_cold_standby_that_fails_takes_no_users_from_a_living_region),
         SCALED(test_pods_in_excess_are_no_peak),
     };
     return cmocka_run_group_tests_name("executor capacity", tests, NULL, NULL);

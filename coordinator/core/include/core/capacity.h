@@ -10,8 +10,21 @@ uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t c
 /* How many of `wanted` must be ready before a failover sends users there. */
 uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted);
 
-/* What has come in between while a switchover waited for its capacity, so that it can't begin;
- * NULL: nothing. */
+/* Whether the region is a cold standby of the service (from feature level 3 on): a capacity has
+ * `standby: 0`, there is no replica set, and every critical check skips the region. Nothing can
+ * vouch for such a region at rest, so a move raises it first and waits for its checks. */
+bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region);
+
+/* The cold standby that an open move is raising, and that nodes therefore probe with every check;
+ * NONE_INDEX: there is none. */
+uint32_t capacity_warming_region(const struct state *state, uint32_t service);
+
+/* Whether the open move raises a cold standby whose checks don't pass yet. */
+bool capacity_awaits_checks(const struct state *state, uint32_t service);
+
+/* What has come in between while the open move waited for its capacity, so that the wait can't end
+ * as done; NULL: nothing. A failover is held only from leaving a region that is well for a cold
+ * standby that isn't. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
 #endif

@@ -34,7 +34,7 @@
     X(FLAPPING, "flapping", false, \
       "fewer automatic moves than `max_moves` allows, and fewer than 5 false alarms in 30 minutes") \
     X(TARGET_HEALTHY, "target_healthy", true, \
-      "enough regions see the target up") \
+      "enough regions see the target up, or it is a cold standby, which the move raises and probes first") \
     X(TARGET_MAINTENANCE, "target_maintenance", true, \
       "the target is not in maintenance") \
     X(TARGET_READY, "target_ready", true, \
@@ -73,6 +73,9 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
 /* Value of a failing target_ready: its fences are newer than the group's history. */
 #define GATE_TARGET_IS_NEWER UINT64_MAX
+
+/* Value of a passing target_healthy: the target is a cold standby (core/capacity.h). */
+#define GATE_TARGET_IS_COLD UINT64_MAX
 
 #define GATE_BIT(gate) (UINT32_C(1) << (gate))
 

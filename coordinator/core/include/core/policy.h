@@ -123,6 +123,8 @@ void votes_count_without(const struct state *state, uint32_t service, uint32_t r
                          uint32_t absent_nodes, struct votes *ret);
 /* Down as needed for SUSPECT; up or degraded by a majority, the own vote included; else unknown. */
 enum opinion_value votes_verdict(const struct votes *votes);
+/* Whether the verdict on (service, region) is up or degraded. */
+bool votes_say_alive(const struct state *state, uint32_t service, uint32_t region);
 /* The vote of one node region about (service, region). */
 enum opinion_value votes_of_region(const struct state *state, uint32_t service, uint32_t region,
                                    const char *node_region);

@@ -22,6 +22,7 @@
  *   3  corrected rules and new entries, one a line:
  *      ROSTER: the members of replica sets
  *      reports tell of a full disk, and whom each member of a replica set doesn't hear
+ *      a cold standby passes target_healthy, and its checks hold the step `capacity`
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
