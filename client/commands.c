@@ -341,6 +341,8 @@ const struct client_command client_commands[] = {
     {"notify", "[SERVICE]", 0, 1, OPTION_TEST,
      "send a test message to everybody who is told of moves", run_notify},
     {"spec validate", "FILE|DIR", 1, 1, 0, "check a spec, offline", run_spec_validate},
+    {"spec needs", "FILE|DIR", 1, 1, 0,
+     "the rights, secrets and hosts that every node needs for a spec, offline", run_spec_needs},
     {"spec apply", "FILE|DIR", 1, 1, OPTION_EXPECTED | OPTION_REASON | OPTION_DRY_RUN,
      "check a spec and apply it to the group", run_spec_apply},
     {"spec get", "", 0, 0, OPTION_REVISION, "the group's spec, as it was applied", run_spec_get},

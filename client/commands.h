@@ -160,6 +160,7 @@ int run_spec_get(const struct options *options);
 int run_spec_history(const struct options *options);
 int run_spec_rollback(const struct options *options);
 int run_spec_schema(const struct options *options);
+int run_spec_needs(const struct options *options); /* spec_needs.c */
 /* The group's spec (or --revision of it) as it was applied, into `ret`; an exit code. */
 int spec_fetch(const struct options *options, struct buffer *ret);
 /* A file, a directory, or - for standard input; complains. */

@@ -19,6 +19,7 @@ client_command_deps = [
   proto_dep,
   codec_dep,
   pki_dep,
+  target_needs_dep,
   jansson_dep,
   yaml_dep,
 ]
@@ -40,6 +41,7 @@ client_commands = static_library(
   'run_commands.c',
   'spec_commands.c',
   'spec_diff.c',
+  'spec_needs.c',
   'spec_source.c',
   dependencies: client_command_deps,
 )

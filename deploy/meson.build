@@ -11,7 +11,9 @@ install_data('systemd/noctua.tmpfiles', rename: 'noctua.conf', install_dir: 'lib
 install_data(
   'aws/autoscaling.json',
   'aws/ecs.json',
+  'aws/eks.json',
   'aws/latch.json',
+  'aws/route53.json',
   'examples/noctuad.yaml',
   'examples/nocturnal.yaml',
   'kubernetes/rbac.yaml',

@@ -4,20 +4,26 @@
 
 #include "base/text.h"
 
-static const struct aws_partition commercial = {
-    "amazonaws.com", "https://route53.amazonaws.com", "us-east-1", {"us-west-2", "eu-west-1"}};
+static const struct aws_partition commercial = {"amazonaws.com",
+                                                "https://route53.amazonaws.com",
+                                                "us-east-1",
+                                                {"us-west-2", "eu-west-1"},
+                                                "aws"};
 static const struct aws_partition china = {"amazonaws.com.cn",
                                            "https://route53.amazonaws.com.cn",
                                            "cn-northwest-1",
-                                           {"cn-northwest-1", "cn-north-1"}};
+                                           {"cn-northwest-1", "cn-north-1"},
+                                           "aws-cn"};
 static const struct aws_partition government = {"amazonaws.com",
                                                 "https://route53.us-gov.amazonaws.com",
                                                 "us-gov-west-1",
-                                                {"us-gov-west-1", "us-gov-east-1"}};
+                                                {"us-gov-west-1", "us-gov-east-1"},
+                                                "aws-us-gov"};
 static const struct aws_partition european = {"amazonaws.eu",
                                               "https://route53.amazonaws.eu",
                                               "eusc-de-east-1",
-                                              {"eusc-de-east-1", "eusc-de-east-1"}};
+                                              {"eusc-de-east-1", "eusc-de-east-1"},
+                                              "aws-eusc"};
 
 /* What a region's name begins with; "WORD-NUMBER" follows. */
 static const struct {

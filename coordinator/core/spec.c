@@ -67,7 +67,23 @@ enum target_kind spec_target_kind(const struct spec_service *service, uint32_t p
                : TARGET_KIND_COUNT;
 }
 
+/* An older leader's driver refuses settings with a key that it doesn't know. */
+static bool has_kubernetes_role(const struct spec_service *service) {
+    bool any = false;
+    for (uint32_t c = 0; c < service->capacity_count; c++) {
+        const struct spec_capacity *capacity = &service->capacity[c];
+        any = any ||
+              (capacity->kind == KIND_KUBERNETES && strstr(capacity->settings, "\nrole ") != NULL);
+    }
+    return any;
+}
+
 const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
+    for (uint32_t i = 0; level < 3 && i < spec->service_count; i++) {
+        if (has_kubernetes_role(&spec->services[i])) {
+            return "`role` of `kubernetes`";
+        }
+    }
     for (uint32_t i = 0; level < 2 && i < spec->service_count; i++) {
         const struct spec_service *service = &spec->services[i];
         for (uint32_t c = 0; c < service->check_count; c++) {

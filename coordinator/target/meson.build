@@ -44,3 +44,20 @@ target_dep = declare_dependency(
   include_directories: include_directories('include'),
   dependencies: [base_dep, core_dep, codec_dep, mongo_dep, cloud_dep],
 )
+
+# What each kind of target needs, for `noctuactl spec needs`. Of cloud it uses the partitions alone.
+target_needs_dep = declare_dependency(
+  link_with: static_library(
+    'target_needs',
+    'needs.c',
+    'autoscaling/needs.c',
+    'ecs/needs.c',
+    'kubernetes/needs.c',
+    'latch/needs.c',
+    'mongo/needs.c',
+    'route53/needs.c',
+    include_directories: include_directories('include', 'aws'),
+    dependencies: [base_dep, core_dep, codec_dep, codec_private_dep, cloud_dep],
+  ),
+  include_directories: include_directories('include'),
+)

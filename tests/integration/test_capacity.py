@@ -19,9 +19,9 @@ SPEC = """    capacity:
 
 
 @contextlib.contextmanager
-def scaled(tmp_path, spec=SPEC, **config):
+def scaled(tmp_path, spec=SPEC, world_options=(), **config):
     """Six copies in the active region, two in the other."""
-    with running_world(tmp_path / "world", "--kubernetes") as world:
+    with running_world(tmp_path / "world", "--kubernetes", *world_options) as world:
         for region, replicas in {"us-east-1": 6, "us-west-2": 2}.items():
             world.kubernetes(region, object=APP, create={"replicas": replicas})
         with running_group(tmp_path / "group", world, inspect="200ms", **config) as group:
@@ -203,3 +203,13 @@ def test_a_restart_that_cannot_succeed_fails_at_once(tmp_path):
         before = rollouts()
         assert has_failed(group.ctl("run", "nocturnal", "second", "--yes", "--wait", "60", check=False), "Recreate")
         assert rollouts() == before
+
+
+@pytest.mark.slow
+def test_eks_is_reached_through_a_role(tmp_path):
+    role = "arn:aws:iam::444455556666:role/capacity"
+    spec = SPEC.replace("nocturnal-app}", f"nocturnal-app, role: '{role}', external_id: ID}}")
+    with scaled(tmp_path, spec.replace("ID", "right"), world_options=("--role", f"{role}:right")) as group:
+        assert list(group.directory.rglob("eks-us-east-1-nocturnal.444455556666.json"))
+        group.apply_spec(group.spec_text(extra=spec.replace("ID", "wrong")))
+        noctua.wait_until(lambda: "AccessDenied" in copies(group, "us-east-1")["trouble"], 20, "STS refuses")

@@ -20,7 +20,7 @@ PRINT_TEXT = {"help", "completion", "reference"}
 
 # Each row: the command line, the exit status, how many documents it prints (None: a series), what is typed.
 OFFLINE = [
-    ("version", 0, 1), ("spec schema", 0, 1), ("spec validate {spec}", 0, 1),
+    ("version", 0, 1), ("spec schema", 0, 1), ("spec validate {spec}", 0, 1), ("spec needs {spec}", 0, 1),
     ("spec diff {spec} --against {spec}", 0, 1),
     ("pki init other --directory {folder}/ca", 0, 1),
     ("pki issue user bob --directory {folder}/ca --out {folder}/bob", 0, 1),

@@ -23,13 +23,13 @@ static bool is_group(const char *value) {
     return length > 0;
 }
 
-static bool is_role(const char *value) {
+bool aws_is_role(const char *value) {
     return text_starts_with(value, "arn:") && strstr(value, ":role/") != NULL &&
            text_is_line(value) && strchr(value, ' ') == NULL;
 }
 
 /* STS API reference, AssumeRole. */
-static bool is_external_id(const char *value) {
+bool aws_is_external_id(const char *value) {
     return strlen(value) >= 2 && value[strspn(value, LETTERS DIGITS "_+=,.@:/-")] == '\0';
 }
 
@@ -42,10 +42,8 @@ static const struct setting rows[] = {
      "not the name of an ECS service: at most 255 letters, digits, - and _"},
     {"group", AT(name), is_group,
      "not the name of an Auto Scaling group: at most 255 characters, no blank and no colon"},
-    {"role", AT(role), is_role,
-     "not a role's ARN, as in arn:aws:iam::111122223333:role/noctua-capacity"},
-    {"external_id", AT(external_id), is_external_id,
-     "no external ID: 2 to 127 letters, digits and _ + = , . @ : / -"},
+    AWS_ROLE_SETTING(struct aws_place),
+    AWS_EXTERNAL_ID_SETTING(struct aws_place),
 };
 static const struct settings_table table = {rows, ARRAY_LENGTH(rows)};
 

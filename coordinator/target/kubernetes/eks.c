@@ -18,10 +18,11 @@
 #define DIRECTORY_SIZE 256
 #define PATH_SIZE                                                                                  \
     (DIRECTORY_SIZE + sizeof((struct eks_name *)0)->region +                                       \
-     sizeof((struct eks_name *)0)->cluster + 16)
+     sizeof((struct eks_name *)0)->cluster + 32)
 
 enum {
     CLUSTER_MAX = 1024, /* known at once */
+    ACCOUNT_DIGITS = 12,
     FILE_MAX_BYTES = 64 * 1024,
     REQUEST_TIMEOUT_MS = 10000,
     CONNECT_TIMEOUT_MS = 3000,
@@ -35,6 +36,7 @@ struct entry {
     struct entry *next;
     struct eks *owner;
     struct eks_name name;
+    char role[ARN_SIZE], external_id[128]; /* who asks; "": the node's own identity */
     struct eks_cluster cluster;
     bool have, asking, is_old;
     uint64_t ask_at_ms, doubt_at_ms; /* CLOCK_BOOTTIME, as all times here */
@@ -71,9 +73,15 @@ static uint64_t now_ms(const struct eks *eks) {
 
 /* --- the file of a cluster ------------------------------------------------------------------ */
 
+/* Clusters of two accounts may have one name, so the file of one that a role reaches names the
+ * role's account: arn:PARTITION:iam::ACCOUNT:role/NAME. */
 static void write_path(const struct entry *entry, char path[PATH_SIZE]) {
-    (void)snprintf(path, PATH_SIZE, "%s/eks-%s-%s.json", entry->owner->data, entry->name.region,
-                   entry->name.cluster);
+    const char *before = strstr(entry->role, "::");
+    const char *account = before == NULL ? "" : before + 2;
+    size_t digits = strspn(account, "0123456789");
+    (void)snprintf(path, PATH_SIZE, "%s/eks-%s-%s%s%.*s.json", entry->owner->data,
+                   entry->name.region, entry->name.cluster, entry->role[0] == '\0' ? "" : ".",
+                   digits < ACCOUNT_DIGITS ? (int)digits : ACCOUNT_DIGITS, account);
 }
 
 /* One that can't be read is as good as none. */
@@ -156,7 +164,8 @@ static void go_on(struct entry *entry, const struct error *error) {
     while (call != NULL) {
         struct call *next = call->next;
         if (error == NULL) {
-            credentials_get(entry->owner->credentials, "", "", on_keys, call);
+            credentials_get(entry->owner->credentials, entry->role, entry->external_id, on_keys,
+                            call);
         } else {
             call_end(call, error);
         }
@@ -183,7 +192,7 @@ static void on_reply(void *context, const struct http_response *response) {
         aws_error_read_json(response->status, response->body, response->body_size_bytes, &refused);
         error_set(&error, aws_error_code(refused.class), "%s", refused.message);
         if (refused.class == AWS_ERROR_CREDENTIALS) {
-            credentials_distrust(entry->owner->credentials, "", "");
+            credentials_distrust(entry->owner->credentials, entry->role, entry->external_id);
         }
     } else if (error.code == ERROR_OK &&
                eks_cluster_read(response->body, response->body_size_bytes, &entry->name, &cluster,
@@ -248,15 +257,24 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
     }
 }
 
-static struct entry *find_entry(struct eks *eks, const struct eks_name *name) {
+static bool is_entry_of(const struct entry *entry, const struct eks_name *name,
+                        const struct kubernetes_place *place) {
+    return memcmp(&entry->name, name, sizeof *name) == 0 && text_equal(entry->role, place->role) &&
+           text_equal(entry->external_id, place->external_id);
+}
+
+static struct entry *find_entry(struct eks *eks, const struct eks_name *name,
+                                const struct kubernetes_place *place) {
     struct entry *entry = eks->entries;
-    while (entry != NULL && memcmp(&entry->name, name, sizeof *name) != 0) {
+    while (entry != NULL && !is_entry_of(entry, name, place)) {
         entry = entry->next;
     }
     if (entry == NULL && eks->entry_count < CLUSTER_MAX) {
         entry = allocate_zeroed(sizeof *entry);
         entry->owner = eks;
         entry->name = *name;
+        (void)TEXT_COPY(entry->role, place->role);
+        (void)TEXT_COPY(entry->external_id, place->external_id);
         buffer_init(&entry->authorization, 0);
         entry->next = eks->entries;
         eks->entries = entry;
@@ -274,7 +292,7 @@ static void doubt(struct entry *entry) {
     if (now >= entry->doubt_at_ms) {
         entry->doubt_at_ms = now + DOUBT_AGAIN_MS;
         entry->ask_at_ms = 0;
-        credentials_distrust(eks->credentials, "", "");
+        credentials_distrust(eks->credentials, entry->role, entry->external_id);
     }
 }
 
@@ -285,7 +303,7 @@ void eks_get(struct eks *eks, const struct kubernetes_place *place, bool refused
     struct entry *entry = NULL;
     assert(!eks->closing);
     if (eks_name_read(place->cluster, place->region, &name, &error) == ERROR_OK) {
-        entry = find_entry(eks, &name);
+        entry = find_entry(eks, &name, place);
         if (entry == NULL) {
             error_set(&error, ERROR_LIMIT, "more than %d EKS clusters", CLUSTER_MAX);
         }
@@ -299,7 +317,7 @@ void eks_get(struct eks *eks, const struct kubernetes_place *place, bool refused
     }
     struct call *call = allocate_zeroed(sizeof *call);
     *call = (struct call){.entry = entry, .on_connection = on_connection, .context = context};
-    credentials_get(eks->credentials, "", "", on_keys, call);
+    credentials_get(eks->credentials, entry->role, entry->external_id, on_keys, call);
 }
 
 /* --- life ----------------------------------------------------------------------------------- */

@@ -75,7 +75,9 @@ static enum error_code read_cluster(const json_t *object, const struct eks_name 
     }
     if (name->arn[0] != '\0' && !text_equal(cluster->arn, name->arn)) {
         return error_set(error, ERROR_DENIED,
-                         "this node's AWS credentials find another cluster: %s", cluster->arn);
+                         "this node's AWS credentials find another cluster: %.120s; for another "
+                         "account, name a `role`",
+                         cluster->arn);
     }
     if (endpoint[0] == '\0') {
         return error_set(error, ERROR_UNAVAILABLE, "the EKS cluster has no address (it is %.20s)",

@@ -22,6 +22,9 @@ static const struct value_row rows[] = {
      .doc = "the Deployment that is scaled. `$region` and `$service` may stand in every value here",
      .schema = SCHEMA_STRING},
     {"statefulset", VALUE_OTHER, .doc = "or the StatefulSet", .schema = SCHEMA_STRING},
+    {"role", VALUE_OTHER, .doc = "for an EKS cluster in another account: the IAM role to assume",
+     .schema = SCHEMA_STRING},
+    {"external_id", VALUE_OTHER, .doc = "the external ID for that role", .schema = SCHEMA_STRING},
 };
 const struct value_table kubernetes_keys = {rows, ARRAY_LENGTH(rows), "a Kubernetes object"};
 extern const struct settings_table kubernetes_settings; /* settings.c */
@@ -54,6 +57,19 @@ static void check_regions(const struct service_reader *s, const struct yaml_node
     }
 }
 
+/* Other clusters don't log in with AWS's credentials. */
+static void check_role(const struct service_reader *s, const struct yaml_node *node) {
+    const struct yaml_node *role = yaml_find(node, "role");
+    const struct yaml_node *cluster = yaml_find(node, "cluster");
+    bool is_eks = cluster != NULL &&
+                  !(cluster->kind == YAML_SCALAR && text_equal(cluster->text, "in-cluster"));
+    if (role != NULL && !is_eks) {
+        find_error_at_key(s->reader->findings, role,
+                          "role: only for an EKS cluster, as in `cluster: eks/NAME`");
+    }
+    settings_need(s, node, "external_id", "role");
+}
+
 static void check_keys(const struct service_reader *s, const struct yaml_node *node) {
     check_choice(s, node, "cluster", "kubeconfig",
                  "'cluster' (eks/NAME, an EKS cluster's ARN, in-cluster) or 'kubeconfig' "
@@ -62,6 +78,7 @@ static void check_keys(const struct service_reader *s, const struct yaml_node *n
     check_choice(s, node, "deployment", "statefulset", "'deployment' or 'statefulset', by its name",
                  "there is a `deployment` already; make two capacities of them");
     settings_need(s, node, "context", "kubeconfig");
+    check_role(s, node);
 }
 
 static void read(const struct service_reader *s, const struct yaml_node *node,

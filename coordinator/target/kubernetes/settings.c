@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "codec/secret.h"
-#include "spec_settings.h"
+#include "section.h"
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS "0123456789"
@@ -90,6 +90,8 @@ static const struct setting rows[] = {
      "not the name of a Deployment: at most 253 of a-z, 0-9 and inside - ."},
     {"statefulset", AT(name), is_subdomain,
      "not the name of a StatefulSet: at most 253 of a-z, 0-9 and inside - ."},
+    AWS_ROLE_SETTING(struct kubernetes_place),
+    AWS_EXTERNAL_ID_SETTING(struct kubernetes_place),
 };
 const struct settings_table kubernetes_settings = {rows, ARRAY_LENGTH(rows)};
 

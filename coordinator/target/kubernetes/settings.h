@@ -18,6 +18,9 @@ struct kubernetes_place {
     char namespace[KUBERNETES_NAMESPACE_SIZE];
     char resource[16]; /* "deployments", "statefulsets" */
     char name[KUBERNETES_NAME_SIZE];
+    char
+        role[ARN_SIZE]; /* of an EKS cluster: the IAM role to assume; "": the node's own identity */
+    char external_id[128];
 };
 
 /* Whether the value, in which no variable stands any more, may belong to the key; else INVALID, and

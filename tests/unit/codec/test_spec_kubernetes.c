@@ -26,6 +26,9 @@ static void each_form_has_one_text(void **state) {
          "cluster eks/nocturnal\nnamespace nocturnal\ndeployment nocturnal-app\n"},
         {"{deployment: $service-app, cluster: eks/nocturnal, namespace: $service, context: null}",
          "cluster eks/nocturnal\nnamespace nocturnal\ndeployment nocturnal-app\n"},
+        {"{role: 'arn:aws:iam::1:role/a', external_id: xy, cluster: eks/a, statefulset: b}",
+         "cluster eks/a\nnamespace default\nstatefulset b\nrole arn:aws:iam::1:role/a\n"
+         "external_id xy\n"},
         {"{statefulset: a.b-$region, cluster: in-cluster}",
          "cluster in-cluster\nnamespace default\nstatefulset a.b-$region\n"},
         {"{kubeconfig: file:kube-$region, context: 'Admin of $region @ $service', deployment: a}",
@@ -66,6 +69,12 @@ static void mistakes_are_told(void **state) {
         {"{cluster: eks/a, deployment: a, context: b}", "context",
          "context: only with `kubeconfig`"},
         {"{cluster: eks/a, deploymnt: a, deployment: b}", "deploymnt", "did you mean 'deployment'"},
+        {"{cluster: eks/a, deployment: a, role: admin}", "admin", "is not a role's ARN"},
+        {"{cluster: eks/a, deployment: a, external_id: xy}", "external", "only with `role`"},
+        {"{cluster: in-cluster, deployment: a, role: 'arn:aws:iam::1:role/a'}", "role",
+         "role: only for an EKS cluster"},
+        {"{kubeconfig: file:a, deployment: a, role: 'arn:aws:iam::1:role/a'}", "role",
+         "role: only for an EKS cluster"},
         {"[a]", "[", "kubernetes: keys and values are wanted here"},
         {"{cluster: nocturnal, deployment: a}", "nocturnal",
          "cluster: 'nocturnal' is not eks/NAME, an EKS cluster's ARN or in-cluster; for any other "

@@ -445,6 +445,13 @@ static void test_headers_need_their_level(void **state) {
     group->state->feature_level = 2;
     assert_null(spec_beyond_level(spec, 2));
     assert_int_equal(group_spec(group, spec), CORE_OK);
+    struct spec_capacity *capacity = spec_add_capacity(spec, "app");
+    assert_null(spec_beyond_level(spec, 2));
+    (void)TEXT_COPY(capacity->settings, "cluster eks/a\ndeployment b\nrole arn:c\n");
+    assert_string_equal(spec_beyond_level(spec, 2), "`role` of `kubernetes`");
+    assert_null(spec_beyond_level(spec, 3));
+    capacity->kind = KIND_ECS;
+    assert_null(spec_beyond_level(spec, 2));
     free(spec);
 }
 

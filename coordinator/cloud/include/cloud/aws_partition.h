@@ -11,6 +11,7 @@ struct aws_partition {
     const char *route53_region; /* that requests to it are signed for */
     const char
         *spare_regions[2]; /* that every account has: asked when another region's STS fails */
+    const char *name;      /* in ARNs */
 };
 
 /* By a region's name. NULL: no region of AWS's has such a name, as in "hetzner-fsn-1". */

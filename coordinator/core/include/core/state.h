@@ -23,6 +23,7 @@
  *      ROSTER: the members of replica sets
  *      reports tell of a full disk, and whom each member of a replica set doesn't hear
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
+ *      `role` of a capacity in Kubernetes
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT

@@ -1,0 +1,261 @@
+/* noctuactl spec needs: the rights, secrets and outbound hosts that every node needs for a spec. It
+ * works offline. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "codec/spec_yaml.h"
+#include "commands.h"
+#include "spec_source.h"
+#include "target/needs.h"
+
+/* --- collecting: each need once, in the order of the spec --- */
+
+struct collection {
+    json_t *document;
+    bool failed; /* out of memory */
+};
+
+/* The element of the list that has all of `key`'s members; `key` itself is appended if there is
+ * none. Takes `key` over. NULL: out of memory. */
+static json_t *find_or_append(struct collection *collection, json_t *list, json_t *key) {
+    size_t i;
+    json_t *element;
+    json_array_foreach(list, i, element) {
+        const char *name;
+        json_t *value;
+        bool same = key != NULL;
+        json_object_foreach(key, name, value) {
+            same = same && json_equal(json_object_get(element, name), value);
+        }
+        if (same) {
+            json_decref(key);
+            return element;
+        }
+    }
+    bool appended = json_array_append_new(list, key) == 0;
+    collection->failed = collection->failed || !appended;
+    return appended ? key : NULL;
+}
+
+/* The object's member of that name; `empty` becomes it if there is none. Takes `empty` over. */
+static json_t *member_of(json_t *object, const char *name, json_t *empty) {
+    if (json_object_get(object, name) == NULL) {
+        (void)json_object_set(object, name, empty);
+    }
+    json_decref(empty);
+    return json_object_get(object, name);
+}
+
+/* Adds the text to the object's list of that name, unless it is there. */
+static void add_text(struct collection *collection, json_t *object, const char *name,
+                     const char *text) {
+    json_t *list = member_of(object, name, json_array());
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (text_equal(json_string_value(json_array_get(list, i)), text)) {
+            return;
+        }
+    }
+    collection->failed = json_array_append_new(list, json_string(text)) != 0 || collection->failed;
+}
+
+static json_t *words_of(const char *const words[NEED_WORD_MAX]) {
+    json_t *list = json_array();
+    for (size_t i = 0; i < NEED_WORD_MAX && words[i] != NULL; i++) {
+        if (json_array_append_new(list, json_string(words[i])) != 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return list;
+}
+
+static const char *null_if_empty(const char *text) {
+    return text == NULL || text[0] == '\0' ? NULL : text;
+}
+
+static json_t *section(const struct collection *collection, const char *name) {
+    return json_object_get(collection->document, name);
+}
+
+/* Statements with the same actions share one, with all their resources. */
+static void on_aws(void *context, const struct aws_need *need) {
+    struct collection *collection = context;
+    json_t *identity = find_or_append(collection, section(collection, "aws"),
+                                      json_pack("{ss?ss?}", "role", null_if_empty(need->role),
+                                                "external_id", null_if_empty(need->external_id)));
+    json_t *policy =
+        member_of(identity, "policy", json_pack("{sss[]}", "Version", "2012-10-17", "Statement"));
+    json_t *key =
+        need->condition_key == NULL
+            ? json_pack("{ssso}", "Effect", "Allow", "Action", words_of(need->actions))
+            : json_pack("{sssos{s{ss}}}", "Effect", "Allow", "Action", words_of(need->actions),
+                        "Condition", "StringEquals", need->condition_key, need->condition_value);
+    json_t *statement = find_or_append(collection, json_object_get(policy, "Statement"), key);
+    add_text(collection, statement, "Resource", need->resource);
+}
+
+static void on_kubernetes(void *context, const struct kubernetes_need *need) {
+    struct collection *collection = context;
+    json_t *place =
+        find_or_append(collection, section(collection, "kubernetes"),
+                       json_pack("{ssss}", "cluster", need->cluster, "namespace", need->namespace));
+    json_t *role = member_of(place, "role",
+                             json_pack("{sssss{ssss}s[]}", "apiVersion",
+                                       "rbac.authorization.k8s.io/v1", "kind", "Role", "metadata",
+                                       "name", "noctua", "namespace", need->namespace, "rules"));
+    json_t *rule = find_or_append(collection, json_object_get(role, "rules"),
+                                  json_pack("{s[s]s[s]so}", "apiGroups", need->group, "resources",
+                                            need->resource, "verbs", words_of(need->verbs)));
+    if (need->name != NULL) {
+        add_text(collection, rule, "resourceNames", need->name);
+    }
+}
+
+static void on_host(void *context, const struct host_need *need) {
+    struct collection *collection = context;
+    (void)find_or_append(collection, section(collection, "hosts"),
+                         json_pack("{ss?sossss}", "host", need->host, "port",
+                                   need->port == 0 ? json_null() : json_integer(need->port), "key",
+                                   need->key, "for", need->words));
+}
+
+static void on_secret(void *context, const char *secret, const char *key) {
+    struct collection *collection = context;
+    (void)find_or_append(collection, section(collection, "secrets"),
+                         json_pack("{ssss}", "secret", secret, "key", key));
+}
+
+/* NULL: out of memory. */
+static json_t *collect(const struct spec *spec, const struct notify *notify) {
+    struct collection collection = {
+        .document = json_pack("{s[]s[]s[]s[]}", "aws", "kubernetes", "secrets", "hosts")};
+    needs_tell(&(struct needs){spec, on_aws, on_kubernetes, on_host, on_secret, &collection},
+               notify);
+    if (collection.failed) {
+        json_decref(collection.document);
+        return NULL;
+    }
+    return collection.document;
+}
+
+/* --- for people --- */
+
+static void print_policies(const json_t *identities, FILE *out) {
+    for (size_t i = 0; i < json_array_size(identities); i++) {
+        const json_t *identity = json_array_get(identities, i);
+        if (field_is_null(identity, "role")) {
+            (void)fputs("# IAM policy of every node's own identity\n", out);
+        } else {
+            (void)fprintf(out, "# IAM policy of %s, which must trust the nodes",
+                          field_text(identity, "role"));
+            if (!field_is_null(identity, "external_id")) {
+                (void)fprintf(out, " with the external ID %s", field_text(identity, "external_id"));
+            }
+            (void)fputc('\n', out);
+        }
+        render_json(json_object_get(identity, "policy"), out);
+        (void)fputc('\n', out);
+    }
+}
+
+static void print_roles(const json_t *places, FILE *out) {
+    for (size_t i = 0; i < json_array_size(places); i++) {
+        const json_t *place = json_array_get(places, i);
+        (void)fprintf(out, "# RBAC in %s; the example rbac.yaml has the RoleBinding\n",
+                      field_text(place, "cluster"));
+        render_yaml(json_object_get(place, "role"), out);
+        (void)fputc('\n', out);
+    }
+}
+
+static void print_secrets(const json_t *secrets, FILE *out) {
+    struct table table;
+    if (json_array_size(secrets) == 0) {
+        return;
+    }
+    (void)fputs("# Secrets on every node; relative files are in its directory `secrets`\n", out);
+    table_init(&table, 2);
+    table_add(&table, (const char *const[]){"SECRET", "KEY"});
+    for (size_t i = 0; i < json_array_size(secrets); i++) {
+        const json_t *secret = json_array_get(secrets, i);
+        table_add(&table,
+                  (const char *const[]){field_text(secret, "secret"), field_text(secret, "key")});
+    }
+    table_print(&table, out);
+    table_finish(&table);
+    (void)fputc('\n', out);
+}
+
+static void print_hosts(const json_t *hosts, FILE *out) {
+    struct table table;
+    (void)fputs("# Outbound TCP from every node; ? is what the spec doesn't tell\n", out);
+    table_init(&table, 3);
+    table_add(&table, (const char *const[]){"HOST", "PORT", "FOR"});
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const json_t *host = json_array_get(hosts, i);
+        char port[CELL_SIZE];
+        table_add(&table,
+                  (const char *const[]){
+                      field_is_null(host, "host") ? "?" : field_text(host, "host"),
+                      field_is_null(host, "port") ? "?" : cell_u64(field_u64(host, "port"), port),
+                      field_text(host, "for")});
+    }
+    table_print(&table, out);
+    table_finish(&table);
+    (void)fputs("Besides: the peers, `control` and the receivers of alarms in noctuad.yaml, the "
+                "source of the node's AWS credentials, DNS and NTP.\n",
+                out);
+}
+
+static void view_needs(const json_t *document, FILE *out) {
+    print_policies(json_object_get(document, "aws"), out);
+    print_roles(json_object_get(document, "kubernetes"), out);
+    print_secrets(json_object_get(document, "secrets"), out);
+    print_hosts(json_object_get(document, "hosts"), out);
+}
+
+/* --- the command --- */
+
+/* Too large for the stack. */
+struct parsed {
+    struct spec spec;
+    struct notify notify;
+    struct spec_findings findings;
+};
+
+static int show_needs(const struct options *options, const struct spec_source *source,
+                      struct parsed *parsed) {
+    const char *text = source->text.data == NULL ? "" : source->text.data;
+    size_t size_bytes = source->text.size_bytes;
+    enum error_code code =
+        spec_parse(text, size_bytes, options->arguments[0], &parsed->spec, &parsed->findings);
+    spec_source_complain(source, &parsed->findings);
+    if (code != ERROR_OK) {
+        return EXIT_USAGE;
+    }
+    json_t *document = notify_parse(text, size_bytes, &parsed->notify) == ERROR_OK
+                           ? collect(&parsed->spec, &parsed->notify)
+                           : NULL;
+    if (document == NULL) {
+        return complain(&(const struct error){ERROR_NO_MEMORY, "out of memory"});
+    }
+    output_document(options, document, view_needs);
+    json_decref(document);
+    return EXIT_DONE;
+}
+
+int run_spec_needs(const struct options *options) {
+    struct spec_source source;
+    struct parsed *parsed = calloc(1, sizeof *parsed);
+    if (parsed == NULL) {
+        return complain(&(const struct error){ERROR_NO_MEMORY, "out of memory"});
+    }
+    int status = spec_source_read(options->arguments[0], &source);
+    if (status == EXIT_DONE) {
+        status = show_needs(options, &source, parsed);
+    }
+    spec_source_finish(&source);
+    free(parsed);
+    return status;
+}

@@ -1,0 +1,141 @@
+"""`spec needs`: what the drivers declare, held against the example policies and the manual's firewall table."""
+
+import fnmatch
+import json
+import re
+
+import noctua
+import pytest
+import yaml
+from test_cli_offline import USAGE, ctl, refuses
+
+EXAMPLE = (noctua.ROOT / "deploy" / "examples" / "nocturnal.yaml").read_text()
+POLICIES = noctua.ROOT / "deploy" / "aws"
+ROLE = "arn:aws:iam::444455556666:role/noctua"
+
+# Every kind of target and of receiver, under the names of the examples in deploy/.
+EVERYTHING = EXAMPLE.replace("    dns:\n", """\
+        ca: ca.pem
+        headers: {Authorization: "env:PROBE"}
+    dns:
+      latch: {us-west-2: nocturnal-latch-usw2}
+""") + """\
+    mongo:
+      uri: mongodb://db-e1,db-w1:27018/?replicaSet=rs0&tls=true&tlsCAFile=/etc/db.pem
+      credentials: file:mongo
+    capacity:
+      app: {kubernetes: {cluster: eks/nocturnal, namespace: nocturnal, deployment: nocturnal-app}}
+      own: {kubernetes: {kubeconfig: "file:kube-$region", statefulset: queue}}
+      api: {ecs: {cluster: nocturnal-production, service: nocturnal-api}}
+      web: {autoscaling: {group: nocturnal-web-$region}}
+    runbooks:
+      look: [{http: "http://admin.example.com/state"}]
+notify:
+  incidents: {slack: "file:slack"}
+  customers: {statuspage: "file:statuspage", page: abc}
+  managers: {email: a@example.org, from: b@example.org, server: "smtps://smtp.example.org", login: "file:smtp"}
+  tickets: {webhook: "https://tickets.example.org:8443/noctua?token=hidden"}
+"""
+WITH_ROLE = EVERYTHING.replace("nocturnal-app}", f"nocturnal-app, role: '{ROLE}', external_id: xy}}")
+
+
+def needs(spec):
+    done = ctl("spec", "needs", "-", "-o", "json", input=spec)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
+def listed(value):
+    return value if isinstance(value, list) else [value]
+
+
+def grants(policy):
+    """(action, condition, resource) of each thing that the policy allows."""
+    return {(action, json.dumps(statement.get("Condition")), resource) for statement in policy["Statement"]
+            for action in listed(statement["Action"]) for resource in listed(statement["Resource"])}
+
+
+def test_the_example_policies_are_what_the_drivers_need():
+    identity, = needs(EVERYTHING)["aws"]
+    needed = grants(identity["policy"])
+    given = {grant for path in POLICIES.glob("*.json") for grant in grants(json.loads(path.read_text()))}
+    assert {grant[:2] for grant in given} == {grant[:2] for grant in needed}
+    for action, condition, resource in needed:
+        assert any(grant[:2] == (action, condition) and fnmatch.fnmatch(resource, grant[2].replace("111122223333", "*"))
+                   for grant in given), (action, resource)
+    assert ("cloudwatch:PutMetricAlarm", "null", "*") in needed
+
+
+def test_the_first_policy_of_the_manual_is_enough():
+    page = (noctua.ROOT / "docs" / "getting-started.md").read_text()
+    policy = json.loads(re.search(r'^```json\n(\{"Version".*?)^```', page, re.M | re.S).group(1))
+    assert grants(policy) == grants(needs(EXAMPLE)["aws"][0]["policy"])
+
+
+def test_the_example_role_is_what_the_driver_needs():
+    def verbs(role):
+        return {(*rule["apiGroups"], *rule["resources"], verb) for rule in role["rules"] for verb in rule["verbs"]}
+
+    example = next(yaml.safe_load_all((noctua.ROOT / "deploy" / "kubernetes" / "rbac.yaml").read_text()))
+    roles = {place["cluster"]: place["role"] for place in needs(EVERYTHING)["kubernetes"]}
+    assert set(roles) == {"eks/nocturnal in us-east-1", "eks/nocturnal in us-west-2", "file:kube-us-east-1",
+                          "file:kube-us-west-2"}
+    role = roles["eks/nocturnal in us-west-2"]
+    assert verbs(role) == verbs(example)
+    assert (role["metadata"], role["rules"][0]) == (example["metadata"], example["rules"][0])
+    assert roles["file:kube-us-west-2"]["rules"][0]["resources"] == ["statefulsets"]
+
+
+def test_the_firewall_table_has_every_host():
+    page = (noctua.ROOT / "docs" / "planning.md").read_text()
+    table = re.search(r"^Out of a node.*?\n\n(.*?)\n\n", page, re.M | re.S).group(1)
+    named = set(re.findall(r"`([^`]+)`", table))
+    hosts = needs(WITH_ROLE)["hosts"]
+    of_aws = {re.sub(r"\w\w-\w+-\d", "REGION", host["host"]).replace("nocturnal-latch-usw2", "BUCKET")
+              for host in hosts if (host["host"] or "").endswith(".amazonaws.com")}
+    assert of_aws == {name for name in named if name.endswith(".amazonaws.com")}
+    assert {host["key"] for host in hosts} <= named
+
+
+def test_the_test_spec_has_every_kind_of_target():
+    """A new driver gets its example policy and its row of the firewall table."""
+    table = (noctua.ROOT / "coordinator/core/include/core/target_kinds.def").read_text()
+    kinds = re.findall(r"^X\(\d+, \w+, (\w+),", table, re.M)
+    assert [kind for kind in kinds if f"{kind}:" not in EVERYTHING] == ["route53"]
+
+
+def test_hosts_and_secrets():
+    found = needs(EVERYTHING)
+    hosts = [(host["host"], host["port"]) for host in found["hosts"] if host["host"]]
+    assert len(hosts) == len(set(hosts))
+    assert {("us-west-2.api.example.com", 443), ("db-e1", 27017), ("db-w1", 27018), ("admin.example.com", 80),
+            ("api.statuspage.io", 443), ("smtp.example.org", 465), ("tickets.example.org", 8443)} <= set(hosts)
+    assert "eu-west-1" not in json.dumps(found) and "hidden" not in json.dumps(found)
+    assert {secret["secret"] for secret in found["secrets"]} == {
+        "file:ca.pem", "env:PROBE", "file:mongo", "file:/etc/db.pem", "file:kube-us-east-1", "file:kube-us-west-2",
+        "file:slack", "file:statuspage", "file:smtp"}
+
+
+def test_a_role_has_its_own_policy():
+    own, role = needs(WITH_ROLE)["aws"]
+    assert (own["role"], role["role"], role["external_id"]) == (None, ROLE, "xy")
+    assert ("sts:AssumeRole", "null", ROLE) in grants(own["policy"])
+    assert "eks:" not in json.dumps(own)
+    assert grants(role["policy"]) == {("eks:DescribeCluster", "null", f"arn:aws:eks:{region}:*:cluster/nocturnal")
+                                      for region in ("us-east-1", "us-west-2")}
+
+
+def test_another_partition():
+    spec = EVERYTHING.replace("us-east-1", "cn-north-1").replace("us-west-2", "cn-northwest-1")
+    found = json.dumps(needs(spec.replace("elb.amazonaws.com", "elb.amazonaws.com.cn")))
+    assert "arn:aws-cn:ecs:cn-north-1:" in found and '"route53.amazonaws.com.cn"' in found
+    assert "arn:aws:" not in found and '.amazonaws.com"' not in found
+
+
+@pytest.mark.sanitizers
+def test_for_people():
+    shown = ctl("spec", "needs", "-", input=WITH_ROLE).stdout
+    assert f"# IAM policy of {ROLE}, which must trust the nodes with the external ID xy\n" in shown
+    assert "kind: Role" in shown and re.search(r"^file:mongo +mongo$", shown, re.M)
+    assert re.search(r"^\? +443 +the API server of eks/nocturnal in us-west-2$", shown, re.M)
+    assert not refuses(USAGE, "hme", "spec", "needs", "-", input=EXAMPLE.replace("home:", "hme:")).stdout
