@@ -21,7 +21,8 @@ static void apply(json_t *json, const struct buffer *patch, uint32_t number) {
         json_t *value = json_object_get(operation, "value");
         if (text_equal(json_string_value(json_object_get(operation, "op")), "add") &&
             text_starts_with(path, SPEC_PATH)) {
-            assert(json_integer_value(value) == number);
+            bool is_floor = text_equal(path, SPEC_PATH "minReplicas");
+            assert(json_integer_value(value) == (is_floor && number == 0 ? 1 : number));
             json_object_set(json_object_get(json, "spec"), path + strlen(SPEC_PATH), value);
         }
     }
@@ -42,13 +43,15 @@ static void run_reading(const uint8_t *data, size_t size, enum driver_aim aim, u
     }
     assert(text_is_line(seen.words) && text_is_line(seen.copies.against));
     (void)kubernetes_objection(&reading, &want);
+    kubernetes_foresee(&reading, seen.warning, sizeof seen.warning);
+    assert(text_is_line(seen.warning));
     bool is_done = true;
     for (unsigned part = 0; part < KUBERNETES_PART_COUNT; part++) {
         struct buffer patch;
         buffer_init(&patch, 0);
         kubernetes_write_patch(&reading, &want, part, &patch);
         if (patch.size_bytes > 0 && aim != DRIVER_RESTARTED) {
-            is_done = false;
+            is_done = is_done && strstr(patch.data, SPEC_PATH) == NULL; /* else marks alone */
             apply(part == KUBERNETES_OBJECT ? object : (json_t *)(uintptr_t)scaler, &patch, number);
         }
         buffer_finish(&patch);
