@@ -81,7 +81,7 @@ def complete(*words):
 def test_bash_completion():
     assert {"status", "failover", "spec", "pki", "nodes"} <= complete("")
     assert complete("fail") == {"failover"}
-    assert complete("spec", "") == {"validate", "apply", "get", "diff", "history",
+    assert complete("spec", "") == {"validate", "needs", "apply", "get", "diff", "history",
                                      "rollback", "schema"}
     assert complete("nodes", "") == {"add", "remove", "replace"}
     assert complete("nodes", "add", "n4", "--re") == {"--reason"}
