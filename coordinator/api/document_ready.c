@@ -154,6 +154,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     ready_add_targets(&ready);
     ready_add_set(&ready);
     ready_add_capacity(&ready);
+    ready_add_reach(&ready);
     add_checks(&ready);
     add_certificates(&ready);
     add_secrets(&ready);

@@ -33,6 +33,7 @@ static inline enum ready_result ready_warn_unless(bool good) {
 
 void ready_add_rehearsal(struct ready *ready, const struct move_preview *today);
 void ready_add_targets(struct ready *ready);
+void ready_add_reach(struct ready *ready);
 void ready_add_latch(struct ready *ready);
 void ready_add_records(struct ready *ready);
 void ready_add_set(struct ready *ready);

@@ -68,8 +68,8 @@ const char *reach_member_trouble(const struct api_facts *facts, uint32_t node, u
     return own->member_total == 0 ? of_seed : NULL;
 }
 
-bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t service, uint32_t to,
-                     const struct mongo_view *view) {
+bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t service, uint32_t lost,
+                     uint32_t to, const struct mongo_view *view) {
     struct {
         uint32_t voters, electable;
     } by_any = {0, 0}, by_node = {0, 0};
@@ -77,7 +77,7 @@ bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t serv
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
         voters += member->votes;
-        if (!member->answers || member->region == facts->state->services[service].active) {
+        if (!member->answers || (lost != NONE_INDEX && member->region == lost)) {
             continue;
         }
         bool is_electable = member->region == to && member->priority_milli > 0;
@@ -104,12 +104,13 @@ static bool lacks_zone(const struct report *report, uint32_t service, uint32_t t
 uint32_t reach_unable_nodes(const struct api_facts *facts, uint32_t service, uint32_t to) {
     struct policy_input nothing;
     struct mongo_view view;
+    uint32_t lost = facts->state->services[service].active;
     uint32_t unable = 0;
     policy_view_set(facts->state, document_policy(facts, &nothing), service, &view);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = reach_report(facts, n);
-        if (report != NULL &&
-            (lacks_zone(report, service, to) || reach_lacks_set(facts, n, service, to, &view))) {
+        if (report != NULL && (lacks_zone(report, service, to) ||
+                               reach_lacks_set(facts, n, service, lost, to, &view))) {
             unable |= 1U << n;
         }
     }

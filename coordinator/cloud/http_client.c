@@ -43,6 +43,7 @@ struct call {
     bool started;    /* in the multi handle */
     uint64_t end_ms; /* of the loop's clock: by then libcurl has ended it */
     bool sent, too_late, too_large;
+    bool connect_only, connected;
     uint64_t deadline_boottime_ms;
     struct http_response response;
     http_response_cb on_response;
@@ -147,6 +148,10 @@ static int on_before_request(void *context, char *remote_ip, char *local_ip, int
     (void)remote_port;
     (void)local_port;
     struct call *call = context;
+    call->connected = true;
+    if (call->connect_only) {
+        return CURL_PREREQFUNC_ABORT;
+    }
     if (call->deadline_boottime_ms != 0 &&
         clock_boottime_ms(call->http->clock) >= call->deadline_boottime_ms) {
         call->too_late = true;
@@ -185,7 +190,9 @@ static enum error_code translate(CURLcode code) {
 
 static void call_conclude(struct call *call, CURLcode result) {
     struct error *error = &call->response.error;
-    if (call->too_late) {
+    if (call->connect_only && call->connected) {
+        call->response.status = 0;
+    } else if (call->too_late) {
         error_set(error, ERROR_TIMEOUT, "the deadline passed before the request could leave");
     } else if (call->body.out_of_memory) {
         error_set(error, ERROR_NO_MEMORY, "no memory for the reply");
@@ -457,6 +464,7 @@ void http_client_send(struct http_client *http, const struct http_request *reque
                       http_response_cb on_response, void *context) {
     struct call *call = add_call(http, on_response, context);
     call->deadline_boottime_ms = request->deadline_boottime_ms;
+    call->connect_only = request->connect_only;
     call_start(call, request);
     end_if_stillborn(call);
 }

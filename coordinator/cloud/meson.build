@@ -23,6 +23,7 @@ cloud_dep = declare_dependency(
     'messenger.c',
     'messenger_body.c',
     'pager.c',
+    'receiver_test.c',
     'sts.c',
     'xml_document.c',
     include_directories: include_directories('include'),

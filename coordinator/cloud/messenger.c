@@ -19,8 +19,7 @@
                                */
 #define TEST_TIMEOUT_MS 15000 /* somebody waits */
 #define SETTLE_MS 10000       /* a new incident isn't listed at once */
-#define SECRET_SIZE 1024
-#define URL_TEXT_SIZE (SECRET_SIZE + 128)
+#define URL_TEXT_SIZE (MESSENGER_SECRET_SIZE + 128)
 #define PACE_MAX (2 * RECEIVER_MAX)
 
 /* One message on its way to one receiver. */
@@ -186,7 +185,7 @@ static void on_incidents(void *context, const struct http_response *response) {
 static bool send_to_statuspage(struct letter *letter, const char *key) {
     const struct notify_receiver *receiver = &letter->receiver;
     struct http_client *http = letter->messenger->http;
-    char authorization[SECRET_SIZE + 32];
+    char authorization[MESSENGER_SECRET_SIZE + 32];
     char url[URL_TEXT_SIZE];
     (void)snprintf(authorization, sizeof authorization, "Authorization: OAuth %s", key);
     bool is_new = letter->incident[0] == '\0';
@@ -250,20 +249,17 @@ static bool send_mail(struct letter *letter, char *login) {
 
 /* --- sending --- */
 
-/* What the receiver's secret holds, or the URL that stands there itself; "": it has none. */
-static enum error_code read_secret(const struct letter *letter, char secret[SECRET_SIZE],
-                                   struct error *error) {
-    const struct notify_receiver *receiver = &letter->receiver;
+enum error_code messenger_read_secret(const struct notify_receiver *receiver, const char *secrets,
+                                      char secret[MESSENGER_SECRET_SIZE], struct error *error) {
     const char *const texts[RECEIVER_KIND_COUNT] = {receiver->slack, receiver->statuspage,
                                                     receiver->login, receiver->webhook};
     const char *text = texts[receiver->kind];
     secret[0] = '\0';
     if (text[0] == '\0' || config_is_url(text)) {
-        (void)text_copy(secret, SECRET_SIZE, text);
+        (void)text_copy(secret, MESSENGER_SECRET_SIZE, text);
         return ERROR_OK;
     }
-    enum error_code code =
-        secret_read(text, letter->messenger->secrets, secret, SECRET_SIZE, error);
+    enum error_code code = secret_read(text, secrets, secret, MESSENGER_SECRET_SIZE, error);
     bool is_url = receiver->kind == RECEIVER_SLACK || receiver->kind == RECEIVER_WEBHOOK;
     if (code == ERROR_OK && is_url &&
         !config_is_private_url(secret)) { /* which the message doesn't tell */
@@ -295,9 +291,10 @@ static bool send_by_kind(struct letter *letter, char *secret) {
 
 static void try_letter(struct letter *letter) {
     struct messenger *messenger = letter->messenger;
-    char secret[SECRET_SIZE];
+    char secret[MESSENGER_SECRET_SIZE];
     struct error error = {ERROR_OK, ""};
-    enum error_code code = read_secret(letter, secret, &error);
+    enum error_code code =
+        messenger_read_secret(&letter->receiver, messenger->secrets, secret, &error);
     if (code != ERROR_OK) {
         const struct http_response nothing = {.status = 0};
         fail(letter, DELIVERY_AGAIN, &nothing, error.message); /* a person may mend it */

@@ -65,7 +65,7 @@ static const struct value_row config_rows[] = {
     {"inspect.every", VALUE_DURATION, AT(inspect.every_ms), .low = 100, .high = 3600000,
      .standard = "60s",
      .doc = "how often the leader reads the records and fences of services that aren't moving, to "
-            "find foreign changes and what can't be read"},
+            "find foreign changes, and how often each node tests what it can reach"},
     {"control", VALUE_OTHER, .standard = "none",
      .doc = "`[host:port, ...]` in regions where no service runs, best in two. A node that reaches "
             "fewer than half of them considers itself cut off and votes unknown"},

@@ -1,19 +1,10 @@
-/* Clocks that are wrong: people are told whose, and a leader whose own it is hands leadership over.
- */
+/* Clocks that are wrong: people are told whose. */
 #include "api/documents.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "node.h"
 
 #define STEADY_MS 2000     /* a report that comes late makes a clock look wrong, for a second */
 #define TELL_AFTER_MS 5000 /* of leading: every node that lives has reported by then */
-
-static void on_handed_over(void *context, enum error_code error) {
-    (void)context;
-    if (error != ERROR_OK) {
-        LOG_EVENT(LEADERSHIP_KEPT, LOG_TEXT("why", error_text(error)));
-    }
-}
 
 /* Only the leader hears all clocks. Nobody knows what an earlier one has told. */
 static void tell(struct noctuad *node, const struct api_facts *facts, enum clock_trouble trouble,
@@ -38,13 +29,6 @@ static void tell(struct noctuad *node, const struct api_facts *facts, enum clock
 void node_look_at_clocks(struct noctuad *node, const struct api_facts *facts) {
     char line[256];
     enum clock_trouble trouble = document_clock_line(facts, line, sizeof line);
-    uint32_t heir =
-        node->transferred != NULL ? NONE_INDEX : heir_by_clock(facts, &node->heir_memory);
-    if (heir != NONE_INDEX) {
-        LOG_EVENT(LEADERSHIP_TRANSFER, LOG_TEXT("to", facts->state->nodes[heir].name),
-                  LOG_TEXT("actor", "auto"), LOG_TEXT("reason", line));
-        (void)node_transfer(node, facts->state->nodes[heir].id, on_handed_over, node);
-    }
     if (trouble == CLOCKS_FINE) {
         node->clocks_since_ms = 0;
     } else if (node->clocks_since_ms == 0) {

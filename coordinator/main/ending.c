@@ -45,6 +45,7 @@ static void stop(struct noctuad *node) {
     node->open_parts = 1; /* this function: whatever closes at once, not all has */
     pager_close(node->pager, on_part_closed, one_more(node));
     messenger_close(node->messenger, on_part_closed, one_more(node));
+    node_close_receivers(node, on_part_closed, one_more(node));
     executor_close(node->executor, on_part_closed, one_more(node));
     inspector_close(node->inspector, on_part_closed, one_more(node));
     capacity_watch_close(node->capacity_watch, on_part_closed, one_more(node));

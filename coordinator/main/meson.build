@@ -5,6 +5,7 @@ noctuad_simulated_sources = files(
   'drivers.c',
   'ending.c',
   'facts.c',
+  'handing_over.c',
   'latching.c',
   'leasing.c',
   'node.c',
@@ -25,6 +26,7 @@ noctuad_process_sources = files(
   'bound.c',
   'main.c',
   'messages.c',
+  'receiver_routes.c',
   'reload.c',
 )
 noctuad_dependencies = [

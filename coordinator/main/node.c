@@ -199,6 +199,7 @@ static void on_report(void *context, const struct report *report) {
     struct noctuad *node = context;
     if (!node->stopping) {
         leader_on_report(node->leader, report);
+        route_watch_hear(node->route_watch, report, false);
         node_answer_lease(node, report);
     }
 }
@@ -291,7 +292,10 @@ static void on_control(void *context, bool reaches) {
 
 static void on_report_timer(uv_timer_t *timer) {
     node_share_rosters(timer->data);
+    node_test_routes(timer->data);
     node_send_report(timer->data);
+    node_spread_failures(timer->data);
+    node_look_for_heir(timer->data);
 }
 
 static void on_publish_timer(uv_timer_t *timer) {
@@ -327,7 +331,7 @@ static enum error_code start_replica(struct noctuad *node, struct error *error) 
         .version = NOCTUA_VERSION,
         .feature_level = node->feature_level,
         .callbacks = {node, on_applied, on_leadership, on_report, on_lease, on_passed, on_link_lost,
-                      on_restored, on_failed},
+                      on_restored, on_failed, node_on_leader_report},
     };
     for (uint32_t i = 0; i < config->peer_count; i++) {
         struct replica_peer *peer = &options.peers[i];
@@ -406,10 +410,12 @@ static enum error_code start_work(struct noctuad *node, struct error *error) {
         .tell = node_tell_for_run,
         .context = node,
     };
-    memcpy(runs.drivers, node->drivers, sizeof runs.drivers);
-    memcpy(capacity_watch.drivers, node->drivers, sizeof capacity_watch.drivers);
-    memcpy(executor.drivers, node->drivers, sizeof executor.drivers);
-    memcpy(inspector.drivers, node->drivers, sizeof inspector.drivers);
+    if (node_watch_routes(node, runs.drivers, error) != ERROR_OK) {
+        return error->code;
+    }
+    memcpy(capacity_watch.drivers, runs.drivers, sizeof capacity_watch.drivers);
+    memcpy(executor.drivers, runs.drivers, sizeof executor.drivers);
+    memcpy(inspector.drivers, runs.drivers, sizeof inspector.drivers);
     node->leader = leader_create(&leader);
     node->inspector = inspector_create(&inspector);
     node->capacity_watch = capacity_watch_create(&capacity_watch);
@@ -575,6 +581,8 @@ static void finish(struct noctuad *node) {
     metrics_destroy(node->metrics);
     free(node->probe_facts);
     free(node->notify);
+    free(node->receiver_routes);
+    route_watch_destroy(node->route_watch);
     tls_identity_unref(node->identity);
 }
 

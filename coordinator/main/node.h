@@ -22,6 +22,7 @@
 #include "executor/inspector.h"
 #include "executor/leader.h"
 #include "executor/leases.h"
+#include "executor/route_watch.h"
 #include "executor/runs.h"
 #include "mongo/client.h"
 #include "net/tls.h"
@@ -45,6 +46,7 @@ struct waiting_step {
 
 struct messenger; /* cloud/messenger.h */
 struct errand;
+struct receiver_routes;
 struct notify;
 struct restart;
 
@@ -65,6 +67,8 @@ struct noctuad {
     struct inspector *inspector;
     struct capacity_watch *capacity_watch;
     struct latch_watch *latch_watch;
+    struct route_watch *route_watch;
+    struct receiver_routes *receiver_routes;
     struct runs *runs;
     struct api_server *server;
     struct http_endpoints *endpoints;
@@ -82,7 +86,7 @@ struct noctuad {
     uint64_t notify_spec_index;
     struct receiver_trouble troubles[RECEIVER_MAX];
     uint32_t trouble_count;
-    struct heir_memory heir_memory;
+    struct heir_memory heir_memory, reach_memory;
     /* By place in config.peers: CLOCK_BOOTTIME since when the link is down; 0: it is up. */
     uint64_t link_lost_ms[NODE_MAX];
     uint64_t clocks_since_ms; /* CLOCK_BOOTTIME since when clocks differ; 0: they don't */
@@ -244,7 +248,28 @@ void node_publish_soon(struct noctuad *node);
 /* A report out of turn, coalesced. */
 void node_report_soon(struct noctuad *node);
 
+/* handing_over.c: each second */
+void node_look_for_heir(struct noctuad *node);
+
+/* receiver_routes.c */
+enum error_code node_watch_receivers(struct noctuad *node, struct error *error);
+/* Starts the tests that are due. */
+void node_test_receivers(struct noctuad *node);
+void node_report_receivers(struct noctuad *node, struct report *report);
+/* node->receiver_routes is to be freed afterwards. */
+void node_close_receivers(struct noctuad *node, void (*on_closed)(void *context), void *context);
+
 /* reaching.c */
+/* ret_drivers: those through which the leader's work goes, so that its failures are noticed. */
+enum error_code node_watch_routes(struct noctuad *node,
+                                  struct driver *ret_drivers[TARGET_KIND_COUNT],
+                                  struct error *error);
+/* Each second: starts the tests that are due. */
+void node_test_routes(struct noctuad *node);
+/* Each second: the followers test the routes that fail on the leader. */
+void node_spread_failures(struct noctuad *node);
+/* replica_callbacks.on_leader_report */
+void node_on_leader_report(void *context, const struct report *report);
 void node_report_reach(struct noctuad *node, const struct replica_status *status,
                        struct report *report);
 

@@ -112,7 +112,14 @@ static void receive_note(struct replica *replica, struct peer *peer, const uint8
 static void receive_report(struct replica *replica, struct peer *peer, const uint8_t *payload,
                            size_t size_bytes) {
     struct error error;
-    if (replica->leadership.phase != LEADERSHIP_ANNOUNCED || replica->callbacks.on_report == NULL) {
+    raft_id leader = 0;
+    const char *address = NULL;
+    raft_leader(&replica->raft, &leader, &address);
+    void (*on_report)(void *, const struct report *) =
+        replica->leadership.phase == LEADERSHIP_ANNOUNCED ? replica->callbacks.on_report
+        : leader == peer->config.id                       ? replica->callbacks.on_leader_report
+                                                          : NULL;
+    if (on_report == NULL) {
         return;
     }
     if (replica->received_report == NULL) {
@@ -126,7 +133,7 @@ static void receive_report(struct replica *replica, struct peer *peer, const uin
     } else if (replica->received_report->node_id != peer->config.id) {
         complain(replica, peer, "reports for another node");
     } else {
-        replica->callbacks.on_report(replica->callbacks.context, replica->received_report);
+        on_report(replica->callbacks.context, replica->received_report);
     }
 }
 
@@ -178,10 +185,23 @@ void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *pay
     replica_observe(replica);
 }
 
+static void send_report(struct replica *replica, uint64_t id, const struct report *report) {
+    struct error error;
+    struct buffer bytes;
+    buffer_init(&bytes, CODEC_REPORT_SIZE_MAX);
+    if (codec_encode_report(report, &bytes, &error) == ERROR_OK) {
+        uv_buf_t part = uv_buf_init(bytes.data, (unsigned)bytes.size_bytes);
+        replica->transport->send(replica->transport, id, PEERS_MESSAGE_REPORT, &part, 1, NULL,
+                                 NULL);
+    } else {
+        LOG_EVENT(REPORT_NOT_SENT, LOG_TEXT("why", error.message));
+    }
+    buffer_finish(&bytes);
+}
+
 void replica_send_report(struct replica *replica, const struct report *report) {
     raft_id leader = 0;
     const char *address = NULL;
-    struct error error;
     if (replica_is_mute(replica) || !replica->started) {
         return;
     }
@@ -197,19 +217,18 @@ void replica_send_report(struct replica *replica, const struct report *report) {
         }
         return;
     }
-    if (leader == 0) {
-        return;
+    if (leader != 0) {
+        send_report(replica, leader, report);
     }
-    struct buffer bytes;
-    buffer_init(&bytes, CODEC_REPORT_SIZE_MAX);
-    if (codec_encode_report(report, &bytes, &error) == ERROR_OK) {
-        uv_buf_t part = uv_buf_init(bytes.data, (unsigned)bytes.size_bytes);
-        replica->transport->send(replica->transport, leader, PEERS_MESSAGE_REPORT, &part, 1, NULL,
-                                 NULL);
-    } else {
-        LOG_EVENT(REPORT_NOT_SENT, LOG_TEXT("why", error.message));
+}
+
+void replica_spread_report(struct replica *replica, const struct report *report) {
+    for (uint32_t i = 0; i < replica->peer_count && !replica_is_mute(replica); i++) {
+        const struct peer *peer = &replica->peers[i];
+        if (peer->up && peer->config.id != replica->id) {
+            send_report(replica, peer->config.id, report);
+        }
     }
-    buffer_finish(&bytes);
 }
 
 void replica_send_lease(struct replica *replica, uint64_t id, const struct lease_answer *answer) {

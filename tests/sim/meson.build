@@ -41,6 +41,7 @@ sim_sources = files(
   'programs.c',
   'queue.c',
   'ready.c',
+  'receiver_routes.c',
   'recovery.c',
   'regions.c',
   'rerun.c',

@@ -71,6 +71,7 @@ foreach name : [
   'lost',
   'metrics',
   'quorum',
+  'reach',
   'ready',
   'rehearsal',
   'routes',

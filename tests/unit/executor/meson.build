@@ -17,6 +17,7 @@ foreach name : [
   'many',
   'move',
   'proof',
+  'route_watch',
   'runs',
   'send',
 ]

@@ -215,7 +215,7 @@ enum error_code group_start_node(struct group *group, uint32_t place, struct err
         .feature_level =
             group->options.feature_level != 0 ? group->options.feature_level : FEATURE_LEVEL_NEWEST,
         .callbacks = {node, on_applied, on_leadership, on_report, NULL, NULL, NULL, on_restored,
-                      on_failed},
+                      on_failed, NULL},
     };
     fill_peers(group, options.peers);
     node->leads = node->failed = false;

@@ -1,5 +1,6 @@
 /* Who can take leadership over, and when a leader hands it over by itself: nothing moves under one
- * whose clock is wrong (the gate `clock`). Pure: facts in, a place in state->nodes out. */
+ * whose clock is wrong (the gate `clock`), or that can't reach a voter or a target. Pure: facts in,
+ * a place in state->nodes out. */
 #ifndef API_HEIR_H
 #define API_HEIR_H
 
@@ -21,15 +22,25 @@ uint32_t heir_choose(const struct api_facts *facts);
 #define HEIR_FIRST_WAIT_MS 5000     /* from one try to the next; doubled each time, ... */
 #define HEIR_LONGEST_WAIT_MS 600000 /* ... until this node has led with a right clock */
 
-/* What a node remembers of its clock, zero at first. Times are CLOCK_BOOTTIME. */
+/* What a node remembers of its clock, or of its reach; zero at first. Times are CLOCK_BOOTTIME. */
 struct heir_memory {
-    uint64_t since_ms; /* it leads, and its clock is wrong; 0: not now */
+    uint64_t since_ms; /* it leads, and has a reason to hand over; 0: not now */
     uint64_t again_ms; /* no other try before */
     uint64_t wait_ms;
 };
 
-/* To be asked some times a second: whom a leader whose clock is wrong hands leadership over to now.
+/* To be asked each second: whom a leader whose clock is wrong hands leadership over to now.
  * Who is named counts as tried. NONE_INDEX: nobody, or not now. */
 uint32_t heir_by_clock(const struct api_facts *facts, struct heir_memory *memory);
+
+/* A node that dies or starts changes its links to the others at different moments: within
+ * PEERS_SILENCE_MAX_MS, and a report. Members of replica sets do likewise. */
+#define HEIR_LINKS_STEADY_MS 7000
+#define HEIR_ROUTE_STEADY_MS 8000 /* a route that fails for a moment is worth no new leader */
+
+/* Likewise: the node with a right clock that reaches strictly more than this leader. The wait
+ * between tries is forgotten after HEIR_LONGEST_WAIT_MS without one. */
+uint32_t heir_by_reach(const struct api_facts *facts, struct heir_memory *memory,
+                       char ret_reason[REASON_SIZE]);
 
 #endif

@@ -30,9 +30,9 @@ const char *reach_member_trouble(const struct api_facts *facts, uint32_t node, u
                                  const struct mongo_member *member);
 
 /* Whether the node lacks members that other nodes reach, and without which it can't promote a
- * member in region `to` once the active region is gone. view: of policy_view_set. */
-bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t service, uint32_t to,
-                     const struct mongo_view *view);
+ * member in region `to` without region `lost` (NONE_INDEX: none is). view: of policy_view_set. */
+bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t service, uint32_t lost,
+                     uint32_t to, const struct mongo_view *view);
 
 /* The nodes (bits) under whose lead a failover of the service to region `to` could not end: they
  * lack one of its zones, or its replica set. */

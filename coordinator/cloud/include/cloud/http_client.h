@@ -42,7 +42,8 @@ struct http_request {
     bool effect;
     uint64_t deadline_boottime_ms; /* no byte of the request leaves after it; 0: none */
     bool direct;                   /* never through a proxy (link-local services) */
-    const struct http_tls *tls;    /* NULL: as the client */
+    bool connect_only; /* ends when the connection stands, without an error and with status 0 */
+    const struct http_tls *tls; /* NULL: as the client */
 };
 
 struct http_response {

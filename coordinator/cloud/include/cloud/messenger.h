@@ -21,6 +21,7 @@
 #define MESSENGER_TEXT_SIZE 4096
 #define MESSENGER_TITLE_SIZE 256
 #define MESSENGER_ID_SIZE 256
+#define MESSENGER_SECRET_SIZE 1024
 
 struct message {
     enum message_kind kind;
@@ -54,6 +55,9 @@ enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, con
 bool messenger_send(struct messenger *messenger, const struct notify_receiver *receiver,
                     const struct message *message, uint64_t within_ms, message_cb on_outcome,
                     void *context);
+/* What the receiver's secret holds, or the URL that stands there itself; "": it has none. */
+enum error_code messenger_read_secret(const struct notify_receiver *receiver, const char *secrets,
+                                      char secret[MESSENGER_SECRET_SIZE], struct error *error);
 /* Gives up what isn't on its way, but for tests. */
 void messenger_drop(struct messenger *messenger);
 /* Drops everything; then `on_closed`. */

@@ -22,6 +22,10 @@ enum route_kind {
     ROUTE_KIND_COUNT
 };
 
+static inline bool route_is_of_target(enum route_kind kind) {
+    return kind <= ROUTE_CAPACITY;
+}
+
 #define ROUTES_OF_KIND_MAX 8 /* in one report */
 #define REPORT_ROUTE_MAX (ROUTE_KIND_COUNT * ROUTES_OF_KIND_MAX)
 #define ROUTE_OTHERS 0 /* the id that stands for the failing routes of a kind beyond that limit */

@@ -24,6 +24,7 @@
  *      reports tell of a full disk, and whom each member of a replica set doesn't hear
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
  *      `role` of a capacity in Kubernetes
+ *      reports tell of lost links and failing routes (core/reach.h)
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT

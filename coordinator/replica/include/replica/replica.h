@@ -75,6 +75,8 @@ struct replica_callbacks {
     void (*on_restored)(void *context);
     /* Once; see the top. */
     void (*on_failed)(void *context, const struct error *error);
+    /* The report of the node that this one follows. May be NULL. Valid during the call. */
+    void (*on_leader_report)(void *context, const struct report *report);
 };
 
 struct replica_options {
@@ -159,6 +161,9 @@ bool replica_remove(struct replica *replica, uint64_t id, replica_change_cb call
 /* To the leader as this node knows it (itself included: on_report from the loop, later). Best
  * effort: an unsent older one is replaced. */
 void replica_send_report(struct replica *replica, const struct report *report);
+
+/* On the leader: to every other node (on_leader_report). Best effort. */
+void replica_spread_report(struct replica *replica, const struct report *report);
 
 /* To the node that asked, another one than this. Best effort. */
 void replica_send_lease(struct replica *replica, uint64_t id, const struct lease_answer *answer);

@@ -1,0 +1,154 @@
+#include "route_list.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "target.h"
+
+static const char *const kind_words[TARGET_KIND_COUNT] = {
+#define X(number, NAME, word, ...) [number] = #word,
+#include "core/target_kinds.def"
+};
+
+/* Settings of capacity that name the scaled object. All others tell how it is reached. */
+static const char *const object_keys[] = {"deployment ", "statefulset ", "service ", "group "};
+
+static uint64_t add_settings(uint64_t id, const char *settings) {
+    char text[CAPACITY_SETTINGS_SIZE];
+    char *rest = text;
+    (void)TEXT_COPY(text, settings);
+    for (const char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
+        bool names_object = false;
+        for (size_t i = 0; i < ARRAY_LENGTH(object_keys); i++) {
+            names_object = names_object || text_starts_with(line, object_keys[i]);
+        }
+        id = names_object ? id : route_id_add(id, line);
+    }
+    return id;
+}
+
+uint64_t route_id_of(enum target_kind kind, const struct driver_target *target) {
+    uint64_t id = route_id_add(ROUTE_ID_START, kind_words[kind]);
+    if (kind == KIND_ROUTE53 || kind == KIND_LATCH) {
+        id = route_id_add(route_id_add(id, target->zone), target->role_arn);
+        return route_id_add(id, target->external_id);
+    }
+    return add_settings(route_id_add(id, target->region), target->settings);
+}
+
+void route_target(const struct state *state, const struct target_route *route,
+                  struct driver_target *ret) {
+    if (route->kind == KIND_ROUTE53) {
+        target_of_zone(state, route->service, route->place, ret);
+        ret->record_count = 0; /* the fence alone: one request */
+    } else if (route->kind == KIND_LATCH) {
+        target_of_latch(state, route->service, state->spec.services[route->service].home, ret);
+    } else {
+        target_of_capacity(state, route->service, route->place, route->route.region, 0, ret);
+    }
+}
+
+struct target_route *route_list_find(const struct route_list *list, uint64_t id) {
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (list->routes[i].route.id == id) {
+            return &list->routes[i];
+        }
+    }
+    return NULL;
+}
+
+static void describe(struct route *route, enum target_kind kind,
+                     const struct driver_target *target) {
+    if (kind == KIND_ROUTE53) {
+        route->kind = ROUTE_ZONE;
+        (void)snprintf(route->name, sizeof route->name, "zone %s", target->zone);
+    } else if (kind == KIND_LATCH) {
+        route->kind = ROUTE_LATCH;
+        (void)snprintf(route->name, sizeof route->name, "the latch's bucket %s", target->zone);
+    } else {
+        route->kind = ROUTE_CAPACITY;
+        (void)snprintf(route->name, sizeof route->name, "%s in %s", kind_words[kind],
+                       target->region);
+    }
+}
+
+struct listing {
+    const struct state *state;
+    const struct route_list *before;
+    struct route_list now;
+    uint32_t room;
+    bool lacks_memory;
+};
+
+static struct target_route *append(struct listing *listing) {
+    if (listing->now.count == listing->room) {
+        uint32_t room = 2 * listing->room + 4;
+        struct target_route *grown = realloc(listing->now.routes, room * sizeof *grown);
+        if (grown == NULL) {
+            listing->lacks_memory = true;
+            return NULL;
+        }
+        listing->now.routes = grown;
+        listing->room = room;
+    }
+    return &listing->now.routes[listing->now.count++];
+}
+
+static void add(struct listing *listing, enum target_kind kind, uint32_t service, uint32_t place,
+                uint32_t region) {
+    struct target_route first = {
+        .route.region = region, .kind = kind, .service = service, .place = place};
+    struct driver_target target;
+    route_target(listing->state, &first, &target);
+    uint64_t id = route_id_of(kind, &target);
+    struct target_route *listed = route_list_find(&listing->now, id);
+    if (listed != NULL) {
+        listed->route.services |= UINT64_C(1) << service;
+        return;
+    }
+    listed = append(listing);
+    if (listed == NULL) {
+        return;
+    }
+    const struct target_route *known = route_list_find(listing->before, id);
+    *listed = known != NULL ? *known : first;
+    listed->service = service;
+    listed->place = place;
+    listed->route.id = id;
+    listed->route.services = UINT64_C(1) << service;
+    listed->route.region = region;
+    if (listed->route.failures > 0) {
+        listed->route.due_ms = 0; /* the new spec may have mended it */
+    }
+    describe(&listed->route, kind, &target);
+}
+
+bool route_list_update(struct route_list *list, const struct state *state) {
+    const struct spec *spec = &state->spec;
+    struct listing listing = {.state = state, .before = list};
+    for (uint32_t s = 0; s < spec->service_count; s++) {
+        const struct spec_service *service = &spec->services[s];
+        for (uint32_t z = 0; z < service->zone_count; z++) {
+            add(&listing, KIND_ROUTE53, s, z, NONE_INDEX);
+        }
+        if (spec_has_latch(service)) {
+            add(&listing, KIND_LATCH, s, 0, NONE_INDEX);
+        }
+        for (uint32_t c = 0; c < service->capacity_count; c++) {
+            for (uint32_t r = 0; r < spec->region_count; r++) {
+                if (spec_may_serve(spec, s, r)) {
+                    add(&listing, service->capacity[c].kind, s, c, r);
+                }
+            }
+        }
+    }
+    if (listing.lacks_memory) {
+        free(listing.now.routes);
+        return false;
+    }
+    free(list->routes);
+    *list = listing.now;
+    return true;
+}

@@ -1,0 +1,370 @@
+#include "executor/route_watch.h"
+
+#include <stdlib.h>
+
+#include "cloud/allocate.h"
+#include "route_list.h"
+
+#define OTHER_TESTS_AT_ONCE 4 /* of routes that are no zones, in one run */
+#define MOVING_SLOWER 4       /* the gap between zones, while a move needs Route 53's budget */
+#define DOUBT_AGAIN_MS 2000   /* requests that keep failing start no test sooner after the last */
+#define TIMER_SLACK_MS 50     /* a run may come so much earlier than a second after the last */
+
+struct watched_driver {
+    struct driver driver;
+    struct route_watch *watch;
+    enum target_kind kind;
+};
+
+struct route_watch {
+    struct route_watch_options options;
+    struct watched_driver watched[TARGET_KIND_COUNT];
+    struct route_list list;
+    uint64_t spec_index;       /* of the list */
+    uint64_t zone_tested_ms;   /* when the last test of a zone began */
+    uint64_t zone_answered_ms; /* when Route 53 last answered any request */
+};
+
+/* A test, or somebody else's request. The route is found by its id: the spec may change. */
+struct request {
+    struct route_watch *watch;
+    uint64_t route_id;
+    driver_read_cb on_read;
+    driver_look_cb on_look;
+    driver_send_cb on_sent;
+    void *context;
+};
+
+static uint64_t now_of(const struct route_watch *watch) {
+    return clock_boottime_ms(watch->options.clock);
+}
+
+static struct request *copy_request(const struct request *request) {
+    struct request *copy = allocate_zeroed(sizeof *copy);
+    *copy = *request;
+    return copy;
+}
+
+static struct request take_request(void *context) {
+    struct request request = *(struct request *)context;
+    free(context);
+    return request;
+}
+
+/* --- the requests of others --- */
+
+static struct request *begin_request(struct driver *driver, const struct driver_target *target,
+                                     struct request request) {
+    const struct watched_driver *watched = (const struct watched_driver *)driver;
+    request.watch = watched->watch;
+    request.route_id = route_id_of(watched->kind, target);
+    struct target_route *found = route_list_find(&request.watch->list, request.route_id);
+    if (found != NULL && found->request_ms == 0) {
+        found->request_ms = now_of(request.watch);
+    }
+    return copy_request(&request);
+}
+
+/* A failure may be the object's and not the route's, so a test decides. Only of a zone does one
+ * answer prove all that the test would. */
+static void end_request(const struct request *request, bool is_answered) {
+    struct route_watch *watch = request->watch;
+    struct target_route *found = route_list_find(&watch->list, request->route_id);
+    uint64_t now_ms = now_of(watch);
+    if (found == NULL) {
+        return;
+    }
+    found->request_ms = 0;
+    if (is_answered && found->kind == KIND_ROUTE53) {
+        watch->zone_answered_ms = now_ms;
+        found->is_doubted = false;
+        route_note_working(&found->route, now_ms, watch->options.every_ms);
+    } else if (is_answered == (found->route.failures > 0)) {
+        found->is_doubted = true;
+    }
+}
+
+static void on_passed_read(void *context, const struct error *error,
+                           const struct driver_reading *reading) {
+    struct request request = take_request(context);
+    end_request(&request, error == NULL);
+    request.on_read(request.context, error, reading);
+}
+
+static void on_passed_look(void *context, const struct error *error,
+                           const struct driver_seen *seen) {
+    struct request request = take_request(context);
+    end_request(&request, error == NULL);
+    request.on_look(request.context, error, seen);
+}
+
+static void on_passed_send(void *context, const struct driver_sent *sent) {
+    struct request request = take_request(context);
+    end_request(&request, sent->reply == DRIVER_REPLY_ACCEPTED);
+    request.on_sent(request.context, sent);
+}
+
+static struct driver *real_driver(const struct driver *driver) {
+    const struct watched_driver *watched = (const struct watched_driver *)driver;
+    return watched->watch->options.drivers[watched->kind];
+}
+
+static void pass_read(struct driver *driver, const struct driver_target *target,
+                      const char *change_id, driver_read_cb on_read, void *context) {
+    const struct request request = {.on_read = on_read, .context = context};
+    driver_read(real_driver(driver), target, change_id, on_passed_read,
+                begin_request(driver, target, request));
+}
+
+static void pass_send(struct driver *driver, const struct driver_target *target,
+                      const struct driver_change *change, driver_send_cb on_sent, void *context) {
+    const struct request request = {.on_sent = on_sent, .context = context};
+    driver_send(real_driver(driver), target, change, on_passed_send,
+                begin_request(driver, target, request));
+}
+
+static void pass_look(struct driver *driver, const struct driver_target *target,
+                      enum driver_aim aim, const char *eid, driver_look_cb on_look, void *context) {
+    const struct request request = {.on_look = on_look, .context = context};
+    driver_look(real_driver(driver), target, aim, eid, on_passed_look,
+                begin_request(driver, target, request));
+}
+
+static void pass_act(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
+                     const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
+                     void *context) {
+    const struct request request = {.on_sent = on_sent, .context = context};
+    driver_act(real_driver(driver), target, aim, eid, deadline_boottime_ms, on_passed_send,
+               begin_request(driver, target, request));
+}
+
+static const struct driver_ops passing_ops = {
+    .read = pass_read, .send = pass_send, .look = pass_look, .act = pass_act};
+
+void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
+    for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
+        struct driver *real = watch->options.drivers[kind];
+        watch->watched[kind] = (struct watched_driver){{&passing_ops}, watch, kind};
+        /* Each node watches the members of replica sets anyway (probe/mongo.h). */
+        ret[kind] = real == NULL || kind == KIND_MONGO ? real : &watch->watched[kind].driver;
+    }
+}
+
+/* --- tests --- */
+
+static void end_test(const struct request *request, const struct error *error) {
+    struct route_watch *watch = request->watch;
+    struct target_route *found = route_list_find(&watch->list, request->route_id);
+    uint64_t now_ms = now_of(watch);
+    if (found == NULL || (error != NULL && error->code == ERROR_CANCELLED)) {
+        return;
+    }
+    found->lacks_object =
+        error != NULL && error->code == ERROR_NOT_FOUND && found->route.kind == ROUTE_CAPACITY;
+    if (error != NULL) {
+        found->proved_ms = 0;
+    } else if (found->proved_ms == 0 && found->route.began_ms >= found->asked_ms) {
+        found->proved_ms = now_ms;
+    }
+    if (error == NULL && found->kind == KIND_ROUTE53) {
+        watch->zone_answered_ms = now_ms;
+    }
+    route_end_test(&found->route, error == NULL ? NULL : error->message, now_ms,
+                   watch->options.every_ms);
+}
+
+static void on_test_read(void *context, const struct error *error,
+                         const struct driver_reading *reading) {
+    struct request request = take_request(context);
+    (void)reading;
+    end_test(&request, error);
+}
+
+static void on_test_look(void *context, const struct error *error, const struct driver_seen *seen) {
+    struct request request = take_request(context);
+    (void)seen;
+    end_test(&request, error);
+}
+
+static void on_test_write(void *context, const struct error *error,
+                          const struct driver_seen *seen) {
+    struct request request = take_request(context);
+    struct error refusal;
+    if (error == NULL && !seen->holds) {
+        (void)error_set(&refusal, ERROR_DENIED, "%s", seen->words);
+        error = &refusal;
+    }
+    end_test(&request, error);
+}
+
+static void begin_test(struct route_watch *watch, const struct state *state,
+                       struct target_route *tested) {
+    struct driver *driver = watch->options.drivers[tested->kind];
+    struct request *request = copy_request(&(struct request){watch, .route_id = tested->route.id});
+    struct driver_target target;
+    route_target(state, tested, &target);
+    tested->is_doubted = false;
+    route_begin_test(&tested->route, now_of(watch));
+    if (tested->kind == KIND_ROUTE53) {
+        watch->zone_tested_ms = tested->route.began_ms;
+        driver_read(driver, &target, "", on_test_read, request);
+    } else if (tested->kind == KIND_LATCH) {
+        driver_look(driver, &target, DRIVER_WRITABLE, "", on_test_write, request);
+    } else {
+        driver_look(driver, &target, DRIVER_RAISED, "", on_test_look, request);
+    }
+}
+
+/* A latch's bucket is made after the service is adopted. */
+static bool is_in_use(const struct state *state, const struct target_route *listed) {
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if ((listed->route.services >> s & 1) != 0 &&
+            (listed->kind != KIND_LATCH || service_is_managed(&state->services[s]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Of the zones, or of all other routes: a doubted one, else the one that is due the longest. */
+static struct target_route *choose(const struct route_watch *watch, const struct state *state,
+                                   bool zones) {
+    uint64_t now_ms = now_of(watch);
+    struct target_route *chosen = NULL;
+    for (uint32_t i = 0; i < watch->list.count; i++) {
+        struct target_route *listed = &watch->list.routes[i];
+        const struct route *route = &listed->route;
+        if ((listed->kind == KIND_ROUTE53) != zones || route->is_busy ||
+            watch->options.drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
+            continue;
+        }
+        if (listed->is_doubted && now_ms + TIMER_SLACK_MS >= route->began_ms + DOUBT_AGAIN_MS) {
+            return listed;
+        }
+        if (route_is_due(route, now_ms + TIMER_SLACK_MS) &&
+            (chosen == NULL || route->due_ms < chosen->route.due_ms)) {
+            chosen = listed;
+        }
+    }
+    return chosen;
+}
+
+static bool is_turn_of_zone(const struct route_watch *watch, const struct state *state,
+                            const struct target_route *zone) {
+    uint64_t gap_ms = (uint64_t)ROUTE_ZONE_GAP_MS * state->node_count;
+    bool moves = false;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        moves = moves || execution_is_moving(&state->services[s].execution);
+    }
+    gap_ms *= moves && !zone->is_doubted ? MOVING_SLOWER : 1;
+    return watch->zone_tested_ms == 0 ||
+           now_of(watch) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
+}
+
+/* While Route 53 answers other requests, one without an answer only waits for its turn. */
+static void note_silence(struct route_watch *watch, struct target_route *listed) {
+    uint64_t now_ms = now_of(watch);
+    uint64_t quiet_ms = now_ms - (listed->kind == KIND_ROUTE53 ? watch->zone_answered_ms : 0);
+    if (quiet_ms >= ROUTE_SILENT_MS) {
+        route_note_silence(&listed->route, now_ms);
+    }
+    if (listed->request_ms != 0 && now_ms - listed->request_ms >= ROUTE_OVERDUE_MS &&
+        quiet_ms >= ROUTE_OVERDUE_MS) {
+        listed->request_ms = 0;
+        listed->is_doubted = true;
+    }
+}
+
+/* False: the list is of another spec. */
+static bool update_list(struct route_watch *watch, const struct state *state) {
+    if (watch->spec_index != state->spec_index && route_list_update(&watch->list, state)) {
+        watch->spec_index = state->spec_index;
+    }
+    return watch->spec_index == state->spec_index;
+}
+
+void route_watch_run(struct route_watch *watch) {
+    const struct state *state = watch->options.state(watch->options.context);
+    if (!update_list(watch, state)) {
+        return;
+    }
+    for (uint32_t i = 0; i < watch->list.count; i++) {
+        note_silence(watch, &watch->list.routes[i]);
+    }
+    struct target_route *next = choose(watch, state, true);
+    if (next != NULL && is_turn_of_zone(watch, state, next)) {
+        begin_test(watch, state, next);
+    }
+    for (uint32_t i = 0; i < OTHER_TESTS_AT_ONCE; i++) {
+        next = choose(watch, state, false);
+        if (next == NULL) {
+            break;
+        }
+        begin_test(watch, state, next);
+    }
+}
+
+/* --- reports --- */
+
+static bool is_asked(const struct target_route *listed, uint64_t now_ms) {
+    return listed->heard_ms != 0 && now_ms - listed->heard_ms <= REPORT_EXPIRE_MS;
+}
+
+void route_watch_hear(struct route_watch *watch, const struct report *report, bool of_leader) {
+    uint64_t now_ms = now_of(watch);
+    for (uint32_t i = 0; i < report->route_count; i++) {
+        const struct report_route *heard = &report->routes[i];
+        struct target_route *own = route_list_find(&watch->list, heard->id);
+        if (own == NULL) {
+            continue;
+        }
+        if (of_leader && !heard->works) {
+            if (!is_asked(own, now_ms) || now_ms - own->asked_ms > heard->since_ms) {
+                own->asked_ms = now_ms;
+                own->proved_ms = 0;
+                own->is_doubted = true;
+            }
+            own->heard_ms = now_ms;
+        } else if (heard->works == (own->route.failing_since_ms != 0) &&
+                   now_ms - own->route.began_ms > heard->since_ms) {
+            own->is_doubted = true; /* the other node's result is the newer one */
+        }
+    }
+}
+
+void route_watch_report(struct route_watch *watch, struct report *report) {
+    uint64_t now_ms = now_of(watch);
+    if (!update_list(watch, watch->options.state(watch->options.context))) {
+        return;
+    }
+    for (uint32_t i = 0; i < watch->list.count; i++) {
+        const struct target_route *listed = &watch->list.routes[i];
+        struct route route = listed->route;
+        route.services = listed->lacks_object ? UINT64_C(1) << listed->service : route.services;
+        route_report_failure(&route, now_ms, report);
+    }
+    for (uint32_t i = 0; i < watch->list.count; i++) {
+        const struct target_route *listed = &watch->list.routes[i];
+        if (is_asked(listed, now_ms) && listed->proved_ms != 0 &&
+            listed->route.failing_since_ms == 0) {
+            route_report_success(&listed->route, listed->proved_ms, now_ms, report);
+        }
+    }
+}
+
+/* --- life --- */
+
+struct route_watch *route_watch_create(const struct route_watch_options *options) {
+    struct route_watch *watch = calloc(1, sizeof *watch);
+    if (watch != NULL) {
+        watch->options = *options;
+    }
+    return watch;
+}
+
+void route_watch_destroy(struct route_watch *watch) {
+    if (watch != NULL) {
+        free(watch->list.routes);
+        free(watch);
+    }
+}

@@ -1,0 +1,356 @@
+/* A node's tests of its routes: how many there are, when they come, and what its report says. */
+#include "executor/route.h"
+#include "executor/route_watch.h"
+
+#include "executor_test.h"
+
+#define EVERY_MS 60000
+#define ASKED_MAX 8
+
+/* One node, with a driver that answers as the test has set it. */
+static struct {
+    struct group group;
+    struct clock clock;
+    struct driver driver;
+    struct route_watch *watch;
+    struct driver *watched[TARGET_KIND_COUNT];
+    struct report report;
+
+    struct error failure; /* of every request; OK: none */
+    bool hangs, may_not_write;
+    uint32_t reads, looks, passed;
+    struct asked {
+        driver_read_cb on_read;
+        driver_look_cb on_look;
+        void *context;
+    } asked[ASKED_MAX];
+    uint32_t asked_count;
+} node;
+
+static void ask(struct asked asked) {
+    assert_true(node.asked_count < ASKED_MAX);
+    node.asked[node.asked_count++] = asked;
+}
+
+static void played_read(struct driver *driver, const struct driver_target *target,
+                        const char *change_id, driver_read_cb on_read, void *context) {
+    (void)driver, (void)target, (void)change_id;
+    node.reads++;
+    ask((struct asked){.on_read = on_read, .context = context});
+}
+
+static void played_look(struct driver *driver, const struct driver_target *target,
+                        enum driver_aim aim, const char *eid, driver_look_cb on_look,
+                        void *context) {
+    (void)driver, (void)target, (void)aim, (void)eid;
+    node.looks++;
+    ask((struct asked){.on_look = on_look, .context = context});
+}
+
+/* Without `send` and `act`: a test that changed something would crash. */
+static const struct driver_ops played_ops = {.read = played_read, .look = played_look};
+
+static void answer_last(void) {
+    static const struct driver_reading reading;
+    const struct driver_seen seen = {.holds = !node.may_not_write, .words = "AccessDenied"};
+    const struct error *error = node.failure.code == ERROR_OK ? NULL : &node.failure;
+    struct asked asked = node.asked[--node.asked_count];
+    if (asked.on_read != NULL) {
+        asked.on_read(asked.context, error, error == NULL ? &reading : NULL);
+    } else {
+        asked.on_look(asked.context, error, error == NULL ? &seen : NULL);
+    }
+}
+
+static void pass_s(uint32_t seconds) {
+    for (uint32_t i = 0; i < seconds; i++) {
+        node.group.now_ms += 1000;
+        route_watch_run(node.watch);
+        while (!node.hangs && node.asked_count > 0) {
+            answer_last();
+        }
+    }
+    node.report.route_count = 0;
+    route_watch_report(node.watch, &node.report);
+}
+
+static uint64_t boottime_ms(void *context) {
+    (void)context;
+    return node.group.now_ms;
+}
+
+static const struct state *state_of(void *context) {
+    (void)context;
+    return node.group.state;
+}
+
+/* Takes the spec over. */
+static void begin(struct spec *spec) {
+    static const char *const regions[] = {"us-east-1", "us-west-2", "eu-west-1", NULL};
+    memset(&node, 0, sizeof node);
+    group_open_with(&node.group, spec, regions);
+    group_adopt_all(&node.group);
+    free(spec);
+    node.clock = (struct clock){.boottime_ms = boottime_ms};
+    node.driver.ops = &played_ops;
+    const struct route_watch_options options = {.clock = &node.clock,
+                                                .drivers = SCENE_DRIVERS(&node),
+                                                .state = state_of,
+                                                .every_ms = EVERY_MS};
+    node.watch = route_watch_create(&options);
+    assert_non_null(node.watch);
+    route_watch_drivers(node.watch, node.watched);
+}
+
+static int end(void **state) {
+    (void)state;
+    while (node.asked_count > 0) {
+        answer_last();
+    }
+    route_watch_destroy(node.watch);
+    group_close(&node.group);
+    return 0;
+}
+
+static struct spec *spec_of_services(uint32_t count, bool share_zone) {
+    struct spec *spec = spec_example();
+    for (uint32_t s = 1; s < count; s++) {
+        char name[NAME_SIZE];
+        (void)snprintf(name, sizeof name, "s%02u", (unsigned)s);
+        struct spec_zone *zone = &spec->services[spec_add_service(spec, name)].zones[0];
+        (void)snprintf(zone->id, sizeof zone->id, "Z%u", share_zone ? 1 : (unsigned)s + 1);
+    }
+    return spec;
+}
+
+static void fail_with(enum error_code code, const char *words) {
+    (void)error_set(&node.failure, code, "%s", words);
+}
+
+static void on_passed(void *context, const struct error *error,
+                      const struct driver_reading *reading) {
+    (void)context, (void)error, (void)reading;
+    node.passed++;
+}
+
+/* As the leader's executor does. */
+static void read_zone(const char *zone) {
+    static struct driver_target target;
+    (void)TEXT_COPY(target.zone, zone);
+    driver_read(node.watched[KIND_ROUTE53], &target, "", on_passed, NULL);
+}
+
+static void test_services_share_a_test(void **state) {
+    (void)state;
+    begin(spec_of_services(SERVICE_MAX, true));
+    pass_s(600);
+    assert_int_equal(node.reads, 10);
+    assert_int_equal(node.report.route_count, 0);
+    fail_with(ERROR_DENIED, "AccessDenied");
+    pass_s(60);
+    assert_int_equal(node.report.route_count, 1);
+    assert_string_equal(node.report.routes[0].name, "zone Z1");
+    assert_string_equal(node.report.routes[0].cause, "AccessDenied");
+    assert_int_equal(__builtin_popcountll(node.report.routes[0].services), SERVICE_MAX);
+}
+
+static void test_objects_of_a_namespace_share_a_test(void **state) {
+    static const char *const settings[] = {"cluster eks/a\nnamespace shop\ndeployment web\n",
+                                           "cluster eks/a\nnamespace shop\nstatefulset db\n",
+                                           "cluster eks/b\nnamespace shop\ndeployment web\n"};
+    static const char *const names[] = {"a", "b", "c"};
+    struct spec *spec = spec_of_services(2, true);
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(settings); i++) {
+        (void)TEXT_COPY(spec_add_capacity(spec, names[i])->settings, settings[i]);
+    }
+    spec->services[1].capacity[0] = spec->services[0].capacity[0];
+    (void)TEXT_COPY(spec->services[1].capacity[0].settings,
+                    "cluster eks/a\nnamespace shop\ndeployment api\n");
+    spec->services[1].capacity_count = 1;
+    begin(spec);
+    pass_s(30);
+    assert_int_equal(node.looks, 4); /* two clusters in two regions */
+    fail_with(ERROR_UNAVAILABLE, "no route");
+    pass_s(60);
+    assert_string_equal(node.report.routes[2].name, "kubernetes in us-west-2");
+    assert_int_equal(node.report.routes[2].region, WEST);
+    assert_int_equal(node.report.routes[2].services, 3);
+    /* One object that is missing says nothing of another service's. */
+    fail_with(ERROR_NOT_FOUND, "no such Deployment");
+    pass_s(60);
+    assert_int_equal(node.report.routes[2].services, 1);
+}
+
+static void test_a_latch_that_may_not_be_written(void **state) {
+    struct spec *spec = spec_example();
+    (void)state;
+    spec_add_latch(spec);
+    begin(spec);
+    node.may_not_write = true;
+    pass_s(3);
+    assert_int_equal(node.report.route_count, 1);
+    assert_int_equal(node.report.routes[0].kind, ROUTE_LATCH);
+    assert_string_equal(node.report.routes[0].cause, "AccessDenied");
+}
+
+/* Every service learns of its failure, also beyond the room in a report. */
+static void test_many_zones_keep_to_the_budget(void **state) {
+    (void)state;
+    begin(spec_of_services(SERVICE_MAX, false));
+    node.group.state->node_count = NODE_MAX;
+    fail_with(ERROR_UNAVAILABLE, "no route");
+    pass_s(600);
+    assert_true(node.reads * NODE_MAX <= 600 * 4);
+    uint64_t services = 0;
+    for (uint32_t i = 0; i < node.report.route_count; i++) {
+        services |= node.report.routes[i].services;
+    }
+    assert_true(node.report.route_count <= ROUTES_OF_KIND_MAX);
+    assert_int_equal(__builtin_popcountll(services), SERVICE_MAX);
+}
+
+static void test_one_failure_warns_nobody(void **state) {
+    (void)state;
+    begin(spec_example());
+    fail_with(ERROR_UNAVAILABLE, "reset");
+    pass_s(1);
+    assert_int_equal(node.report.route_count, 0);
+    pass_s(1);
+    assert_int_equal(node.report.route_count, 1);
+    pass_s(600);
+    assert_in_range(node.reads, 10, 20); /* retries slow down to the usual interval */
+    node.failure.code = ERROR_OK;
+    pass_s(60);
+    assert_int_equal(node.report.route_count, 0);
+}
+
+static void test_a_failed_request_starts_a_test(void **state) {
+    (void)state;
+    begin(spec_example());
+    pass_s(10);
+    fail_with(ERROR_UNAVAILABLE, "no route");
+    read_zone("Z1");
+    answer_last();
+    assert_int_equal(node.passed, 1);
+    pass_s(2);
+    assert_int_equal(node.report.route_count, 1);
+    /* ... and one that succeeds ends the failure. */
+    node.failure.code = ERROR_OK;
+    read_zone("Z1");
+    answer_last();
+    pass_s(0);
+    assert_int_equal(node.report.route_count, 0);
+}
+
+static void test_a_hanging_request_starts_a_test(void **state) {
+    (void)state;
+    begin(spec_example());
+    pass_s(10);
+    node.hangs = true;
+    read_zone("Z1");
+    pass_s((ROUTE_OVERDUE_MS + ROUTE_SILENT_MS) / 1000);
+    assert_int_equal(node.report.route_count, 1);
+    assert_string_equal(node.report.routes[0].cause, "no answer within 8s");
+    pass_s(30);
+    assert_int_equal(node.report.routes[0].last_ms, 0);
+    assert_int_equal(node.asked_count, 2); /* tests don't pile up */
+}
+
+/* In a move of many services, requests wait for Route 53's budget. */
+static void test_waiting_in_line_is_no_failure(void **state) {
+    (void)state;
+    begin(spec_of_services(2, false));
+    node.hangs = true;
+    for (uint32_t second = 0; second < 30; second++) {
+        pass_s(1);
+        assert_int_equal(node.report.route_count, 0);
+        read_zone("Z2");
+        answer_last();
+    }
+    assert_int_equal(node.asked_count, 1);
+}
+
+/* What another node would report on which the zone has failed for so long. */
+static const struct report *failure_elsewhere(uint64_t since_ms) {
+    static struct report other;
+    begin(spec_example());
+    fail_with(ERROR_UNAVAILABLE, "no route");
+    pass_s(2);
+    other = node.report;
+    other.routes[0].since_ms = since_ms;
+    (void)end(NULL);
+    return &other;
+}
+
+static void test_a_follower_answers_the_leader(void **state) {
+    const struct report *leaders = failure_elsewhere(30000);
+    (void)state;
+    begin(spec_example());
+    pass_s(10);
+    route_watch_hear(node.watch, leaders, true);
+    pass_s(0);
+    assert_int_equal(node.report.route_count, 0); /* the test before proves nothing */
+    for (uint32_t second = 0; second < 10; second++) {
+        pass_s(1);
+        route_watch_hear(node.watch, leaders, true);
+    }
+    assert_int_equal(node.reads, 2);
+    assert_int_equal(node.report.route_count, 1);
+    assert_true(node.report.routes[0].works);
+    assert_int_equal(node.report.routes[0].since_ms, 9000);
+    pass_s(10); /* the leader asks no more */
+    assert_int_equal(node.report.route_count, 0);
+}
+
+static void test_a_leader_tests_again_after_the_answer(void **state) {
+    static struct report followers;
+    (void)state;
+    begin(spec_example());
+    fail_with(ERROR_UNAVAILABLE, "no route");
+    pass_s(100);
+    assert_true(node.report.routes[0].last_ms > 10000);
+    followers = node.report;
+    followers.routes[0].works = true;
+    followers.routes[0].since_ms = 0;
+    route_watch_hear(node.watch, &followers, false);
+    pass_s(1);
+    assert_int_equal(node.report.routes[0].last_ms, 0);
+}
+
+static void test_another_spec(void **state) {
+    (void)state;
+    begin(spec_of_services(2, false));
+    fail_with(ERROR_UNAVAILABLE, "no route");
+    pass_s(10);
+    node.hangs = true;
+    pass_s(20);
+    (void)TEXT_COPY(node.group.state->spec.services[0].zones[0].id, "Z9");
+    node.group.state->spec_index++;
+    pass_s(0);
+    assert_int_equal(node.report.route_count, 1);
+    assert_string_equal(node.report.routes[0].name, "zone Z2");
+    node.hangs = false;
+    node.failure.code = ERROR_OK;
+    pass_s(5);
+    assert_int_equal(node.report.route_count, 0);
+}
+
+#define WATCHED(test) cmocka_unit_test_teardown(test, end)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        WATCHED(test_services_share_a_test),
+        WATCHED(test_objects_of_a_namespace_share_a_test),
+        WATCHED(test_a_latch_that_may_not_be_written),
+        WATCHED(test_many_zones_keep_to_the_budget),
+        WATCHED(test_one_failure_warns_nobody),
+        WATCHED(test_a_failed_request_starts_a_test),
+        WATCHED(test_a_hanging_request_starts_a_test),
+        WATCHED(test_waiting_in_line_is_no_failure),
+        WATCHED(test_a_follower_answers_the_leader),
+        WATCHED(test_a_leader_tests_again_after_the_answer),
+        WATCHED(test_another_spec),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
