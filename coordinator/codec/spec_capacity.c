@@ -23,7 +23,7 @@ static const struct value_row capacity_rows[] = {
 #include "core/target_kinds.def"
     {"replicas", VALUE_OTHER, .standard = "match",
      .doc = "how many copies the region gets before it takes over. `match`: as many as the active "
-            "region had at its peak of the last 24 hours",
+            "region had ready at its peak of the last 24 hours, and a tenth more",
      .schema = "{\"anyOf\": [{\"const\": \"match\"}, {\"type\": \"integer\", \"minimum\": 1}]}"},
     {"minimum", VALUE_NUMBER, AT(minimum), .low = 1, .high = COPIES_MAX, .standard = "1",
      .doc = "but at least so many"},

@@ -17,6 +17,16 @@ static bool nothing_to_delete(const struct step *step) {
     return step->kind == STEP_UNMARK && step->fence_before[0] == '\0' && nothing_sent(step);
 }
 
+static bool is_lease(const struct step *step) {
+    return step->kind == STEP_LEASE;
+}
+
+static bool is_capacity(const struct step *step) {
+    return step->kind == STEP_CAPACITY;
+}
+
+static const struct step_guard of_lease = {"lease", is_lease};
+static const struct step_guard of_capacity = {"capacity", is_capacity};
 static const struct step_guard unsent = {"nothing sent", nothing_sent};
 static const struct step_guard unmarked = {"unmark, no fence", nothing_to_delete};
 
@@ -28,8 +38,10 @@ static const struct step_guard unmarked = {"unmark, no fence", nothing_to_delete
 const struct step_transition step_transitions[] = {
     {STEP_WAITING, ON_INTENT, STEP_INTENDED, NOT(CLASS_BURN | CLASS_ENTRY | CLASS_WAIT), NULL,
      "the log records what the step will change"},
-    {STEP_WAITING, ON_INTENT, STEP_INTENDED, CLASS_WAIT, NULL,
+    {STEP_WAITING, ON_INTENT, STEP_INTENDED, CLASS_WAIT, &of_lease,
      "the old region gets no new lease; its last lease runs out"},
+    {STEP_WAITING, ON_INTENT, STEP_INTENDED, CLASS_WAIT, &of_capacity,
+     "the wait for ready copies in the new region begins"},
     {STEP_WAITING, ON_SWITCH, STEP_DONE, CLASS_ENTRY, NULL, "the log entry itself is the change"},
     {STEP_WAITING, ON_CLOSING, STEP_CLOSING, CLASS_BURN, NULL,
      "an older epoch's fence is burnt: replaced, so that its requests fail"},
@@ -37,12 +49,15 @@ const struct step_transition step_transitions[] = {
     {STEP_WAITING, ON_CANCEL, STEP_REFUSED, ANY, NULL, "cancelled; nothing was sent"},
     {STEP_WAITING, ON_RELEASE, STEP_RELEASED, NOT(CLASS_ENTRY), NULL, "released; nothing was sent"},
     {STEP_INTENDED, ON_ATTEMPT, STEP_ATTEMPTED, NOT(CLASS_WAIT), NULL, "one request is sent"},
-    {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, NULL,
+    {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, &of_lease,
      "no region can hold an old lease any more"},
+    {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, &of_capacity,
+     "enough copies are ready, or a failover gains nothing by waiting longer"},
     {STEP_INTENDED, ON_DONE, STEP_DONE, ANY, &unmarked, "there is no fence to delete"},
     {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_REPEATABLE, NULL,
      "a read shows that the change is there already"},
-    {STEP_INTENDED, ON_REFUSED, STEP_REFUSED, ANY, &unsent, "the request can't be sent"},
+    {STEP_INTENDED, ON_REFUSED, STEP_REFUSED, ANY, &unsent,
+     "the step can't go on; nothing was sent"},
     {STEP_INTENDED, ON_CANCEL, STEP_REFUSED, ANY, &unsent, "cancelled; nothing was sent"},
     {STEP_INTENDED, ON_RELEASE, STEP_RELEASED, ANY, &unsent, "released; nothing was sent"},
     {STEP_ATTEMPTED, ON_ATTEMPT, STEP_ATTEMPTED, NOT(CLASS_ONCE), NULL,
@@ -52,6 +67,8 @@ const struct step_transition step_transitions[] = {
     {STEP_ATTEMPTED, ON_CLOSING, STEP_CLOSING, NOT(CLASS_REPEATABLE | CLASS_ONCE), NULL,
      "no further attempt: the step's fence is burnt"},
     {STEP_ATTEMPTED, ON_DONE, STEP_DONE, CLASS_REPEATABLE, NULL, "a read shows the change"},
+    {STEP_ATTEMPTED, ON_DONE, STEP_DONE, CLASS_ONCE, NULL,
+     "a read shows that the one request took effect"},
     {STEP_ATTEMPTED, ON_DONE, STEP_DONE, ANY, NULL,
      "the step's fence is there and in sync (unmark: gone)"},
     {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, CLASS_REPEATABLE, NULL,
@@ -61,6 +78,8 @@ const struct step_transition step_transitions[] = {
      "is never sent again"},
     {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,
      "the fence is gone, or somebody else's: a person must look"},
+    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, CLASS_REPEATABLE, NULL,
+     "an operator released the step: its request may still take effect, and leaves no debt"},
     {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, NOT(CLASS_ONCE), NULL,
      "an operator released the step: a debt"},
     {STEP_ACCEPTED, ON_ACCEPTED, STEP_ACCEPTED, ANY, NULL,

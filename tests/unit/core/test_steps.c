@@ -89,6 +89,7 @@ static bool phase_is_possible(enum step_kind kind, enum step_phase phase) {
     case STEP_SWITCH:
         return phase == STEP_WAITING || phase == STEP_DONE || phase == STEP_REFUSED;
     case STEP_LEASE:
+    case STEP_CAPACITY:
         return phase == STEP_WAITING || phase == STEP_INTENDED || step_is_ended(phase);
     case STEP_SETTLE:
         return phase == STEP_WAITING || phase == STEP_CLOSING || step_is_ended(phase);
@@ -155,6 +156,17 @@ static void prepare(struct bench *bench, struct group *group, enum execution_kin
     *bench->at_start = *bench->service;
 }
 
+/* The other step that only waits, in the lease's place. */
+static void try_cells_of_capacity(struct bench *bench, bool *reached) {
+    uint32_t at = place_step(bench->at_start, STEP_LEASE, STEP_WAITING);
+    bench->at_start->execution.steps[at].kind = STEP_CAPACITY;
+    for (unsigned phase = 0; phase < STEP_PHASE_COUNT; phase++) {
+        for (unsigned event = 0; event < STEP_EVENT_COUNT; event++) {
+            try_cell(bench, STEP_CAPACITY, phase, event, reached);
+        }
+    }
+}
+
 static void test_every_cell(void **state) {
     bool reached[64] = {false};
     assert_true(step_transition_count <= ARRAY_LENGTH(reached));
@@ -183,6 +195,9 @@ static void test_every_cell(void **state) {
                     try_cell(&bench, STEP_WRITE, phase, event, reached);
                 }
             }
+        }
+        if (kinds[k].leaves) {
+            try_cells_of_capacity(&bench, reached);
         }
         free(bench.at_start);
         group_close(&group);
