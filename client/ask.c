@@ -195,6 +195,7 @@ struct watching {
     const struct options *options;
     uint64_t last_index;
     int status; /* of the last reply: a node may refuse, or end it */
+    bool is_of_move;
 };
 
 static bool on_events(void *context, const Noctua__Reply *reply) {
@@ -220,7 +221,7 @@ static bool on_events(void *context, const Noctua__Reply *reply) {
     }
     (void)fflush(stdout);
     json_decref(events);
-    return true;
+    return watching->is_of_move || ferror(stdout) == 0; /* else the output is all that it is for */
 }
 
 static void resume_events(void *context, Noctua__Request *request) {
@@ -236,7 +237,7 @@ static enum error_code watch(const struct options *options, struct connection *c
                              int *ret_status, struct error *error) {
     Noctua__WatchRequest wanted = NOCTUA__WATCH_REQUEST__INIT;
     Noctua__Request request = NOCTUA__REQUEST__INIT;
-    struct watching watching = {options, from_index, EXIT_DONE};
+    struct watching watching = {options, from_index, EXIT_DONE, epoch != 0};
     wanted.from_index = from_index;
     wanted.service = (char *)service;
     wanted.epoch = epoch;

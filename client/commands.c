@@ -37,7 +37,7 @@ static int watch_status(const struct options *options) {
         int status = show_status(options);
         (void)fflush(stdout);
         uint64_t passed_ms = clock_boottime_ms(&clock_system) - begun_ms;
-        if (status == EXIT_USAGE ||
+        if (status == EXIT_USAGE || ferror(stdout) != 0 ||
             (options->wait_ms > 0 && passed_ms + WATCH_EVERY_S * 1000 > options->wait_ms)) {
             return status;
         }
@@ -295,8 +295,8 @@ const struct client_command client_commands[] = {
      "move every service out of a region, then set its maintenance", run_evacuate},
     {"capacity", "SERVICE", 1, 1, OPTION_STANDBY | MOVE_OPTIONS,
      "what runs in each region, and what a move needs", run_capacity},
-    {"run", "SERVICE RUNBOOK", 2, 2, OPTION_REASON | OPTION_YES | OPTION_WAIT | OPTION_DRY_RUN,
-     "start a runbook", run_run},
+    {"run", "SERVICE [RUNBOOK]", 1, 2, OPTION_REASON | OPTION_YES | OPTION_WAIT | OPTION_DRY_RUN,
+     "start a runbook, or list the service's runbooks", run_run},
     {"runs", "[NUMBER]", 0, 1, 0, "runs of runbooks: the open ones and the last", run_runs},
     {"runs approve", "NUMBER", 1, 1, OPTION_REASON | OPTION_STEP, "approve what a run asks",
      run_runs_approve},
@@ -359,8 +359,8 @@ const struct client_command client_commands[] = {
      "revoke a certificate, and write crl.pem", run_pki_revoke},
     {"pki crl", "", 0, 0, OPTION_DIRECTORY | OPTION_DAYS | OPTION_FORCE,
      "write crl.pem again, with a new expiry date", run_pki_crl},
-    {"completion", "bash|zsh", 1, 1, 0,
-     "a script for the shell: source <(noctuactl completion bash)", run_completion},
+    {"completion", "bash|zsh", 1, 3, 0, "for the shell: source <(noctuactl completion bash)",
+     run_completion},
     {"reference", "man|markdown|configuration", 1, 1, 0,
      "the manual, from the same tables as this help", run_reference},
     {"version", "", 0, 0, 0, "the version of this program and of the group", run_version},

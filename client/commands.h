@@ -105,8 +105,7 @@ const char *client_unknown_command(const char *words, char text[GUESS_SIZE]);
 /* arguments.c: makes the arguments such that getopt reads them as they are meant. False: there is
  * no such option; said which was meant. */
 bool arguments_prepare(int *argc, char **argv);
-/* help.c: of a command, or of a group of them ("spec"). False: there is neither. */
-bool help_print(const char *words);
+/* help.c */
 int run_help(const struct options *options);
 
 /* output.c: the stream for sentences, questions and progress. */
@@ -194,8 +193,10 @@ int spec_compare(const char *old_name, const struct buffer *from, const char *ne
                  const struct buffer *to, json_t **ret_document);
 void spec_view_differences(const json_t *document, FILE *out);
 
-/* reference.c */
+/* completion.c */
 int run_completion(const struct options *options);
+
+/* reference.c */
 int run_reference(const struct options *options);
 int run_pki_init(const struct options *options);
 int run_pki_issue(const struct options *options);

@@ -1,323 +1,272 @@
+/* One node that answers is enough, whatever the others do. So no node is waited for alone: while
+ * one is silent, the next is tried beside it, and the first answer counts. */
 #include "connection.h"
 
-#include <assert.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <uv.h>
 
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/entropy.h"
 #include "base/text.h"
-#include "net/frame.h"
-#include "net/stream.h"
+#include "lines.h"
 #include "net/tls.h"
+#include "streams.h"
 
-#define BLANK " \t\r\n"
+#define LOOK_EVERY_MS 25
 #define RETRY_MS 100
-#define OUTPUT_MAX_BYTES (4 * 1024 * 1024)
-#define REPLY_QUEUE_MAX 1024
-#define REPLY_DEADLINE_MS 10000 /* one node's answer; then another is asked */
+#define LOOKUP_RETRY_MS 1000
+#define NEXT_LINE_MS 250        /* without an answer, the next line is opened (as in RFC 8305) */
+#define QUESTION_ALONE_MS 500   /* a question waits at one node, before another gets it too */
+#define COMMAND_ALONE_MS 3000   /* likewise a command */
+#define SILENT_MS 2000          /* a node that is silent so long doesn't hold up an old answer */
+#define REPLY_DEADLINE_MS 10000 /* one node's answer; then its line is closed */
 #define REPLY_LEAST_MS 1000     /* what was asked may be done: hear what became of it */
-
-struct endpoint {
-    char host[256];
-    char port[8]; /* 1 to 65535 */
-};
+#define WATCH_SILENT_MS 12000   /* a node says something to a watch every 5 s */
 
 struct connection {
     uv_loop_t loop;
     uv_timer_t timer;
-    struct tls_identity *identity;
-    struct endpoint endpoints[CONNECTION_ENDPOINT_MAX];
-    uint32_t endpoint_count, at;
+    struct lines lines;
+    uint32_t first; /* the line that answered last */
     uint64_t timeout_ms;
-    uint64_t end_ms; /* of the call under way, by CLOCK_BOOTTIME */
     uint8_t client_id[16];
     uint64_t sequence; /* of the command */
     uint64_t known_index;
     uint64_t newest_index; /* that an answer rested on */
     bool knows_index;
     char id[CONNECTION_ID_SIZE];
-
-    struct tls_stream *stream;
-    struct frame_parser parser;
-    bool ready, closed, timed_out;
-    struct error closed_error;
-    Noctua__Reply *queue[REPLY_QUEUE_MAX]; /* came in, not looked at yet */
-    uint32_t queue_count;
     Noctua__Reply *reply; /* the one being looked at */
-    char node[64];        /* that is connected, by its certificate */
+};
+
+/* One request, until somebody answers. Times are CLOCK_BOOTTIME. */
+struct call {
+    Noctua__Request *request;
+    bool allow_stale;
+    uint64_t alone_ms, end_ms;
+    uint32_t width;      /* lines that take part, from the first on */
+    uint64_t widened_ms; /* when the last of them began to */
+    struct error told;   /* by a node that doesn't lead */
 };
 
 static uint64_t now_ms(void) {
     return clock_boottime_ms(&clock_system);
 }
 
-/* How much of wait_ms the call under way has left. */
-static uint64_t left_of_call_ms(const struct connection *c, uint64_t wait_ms) {
-    uint64_t at_ms = now_ms();
-    uint64_t left_ms = c->end_ms > at_ms ? c->end_ms - at_ms : 0;
-    return left_ms < wait_ms ? left_ms : wait_ms;
-}
-
-/* --- one stream --- */
-
-static void on_ready(struct tls_stream *stream, const struct tls_peer *peer, void *context) {
-    struct connection *c = context;
-    (void)stream;
-    if (peer->kind != TLS_KIND_NODE) {
-        tls_stream_close(stream);
-        return;
-    }
-    c->ready = true;
-    (void)TEXT_COPY(c->node, peer->name);
-    uv_stop(&c->loop);
-}
-
-static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_bytes,
-                     void *context) {
-    struct connection *c = context;
-    if (type != FRAME_RESPONSE || c->queue_count == REPLY_QUEUE_MAX) {
-        return false;
-    }
-    Noctua__Reply *reply = noctua__reply__unpack(NULL, size_bytes, payload);
-    if (reply == NULL) {
-        return false;
-    }
-    c->queue[c->queue_count++] = reply;
-    uv_stop(&c->loop);
-    return true;
-}
-
-static void drop_reply(struct connection *c) {
-    if (c->reply != NULL) {
-        noctua__reply__free_unpacked(c->reply, NULL);
-        c->reply = NULL;
-    }
-}
-
-static void drop_queue(struct connection *c) {
-    for (uint32_t i = 0; i < c->queue_count; i++) {
-        noctua__reply__free_unpacked(c->queue[i], NULL);
-    }
-    c->queue_count = 0;
-}
-
-static void on_data(struct tls_stream *stream, const void *bytes, size_t size_bytes,
-                    void *context) {
-    struct connection *c = context;
-    struct error error;
-    if (frame_parser_feed(&c->parser, bytes, size_bytes, on_frame, c, &error) != ERROR_OK ||
-        c->queue_count == REPLY_QUEUE_MAX) {
-        tls_stream_close(stream);
-    }
-}
-
-static void on_closed(struct tls_stream *stream, const struct error *error, void *context) {
-    struct connection *c = context;
-    (void)stream;
-    c->closed = true;
-    c->closed_error = *error;
-    c->stream = NULL;
-    uv_stop(&c->loop);
-}
-
 static void on_timer(uv_timer_t *timer) {
-    struct connection *c = timer->data;
-    c->timed_out = true;
-    uv_stop(&c->loop);
+    uv_stop(timer->loop);
 }
 
-/* Runs the loop until a callback stops it or the time is over. */
+/* Runs the loop until something happens on a line, or the time is over. */
 static void run_for(struct connection *c, uint64_t wait_ms) {
-    c->timed_out = false;
-    (void)uv_timer_start(&c->timer, on_timer, wait_ms, 0);
+    uv_update_time(&c->loop); /* a person may have typed since its last turn */
+    (void)uv_timer_start(&c->timer, on_timer, wait_ms, wait_ms);
     (void)uv_run(&c->loop, UV_RUN_DEFAULT);
     (void)uv_timer_stop(&c->timer);
 }
 
-static void disconnect(struct connection *c) {
-    if (c->stream != NULL) {
-        tls_stream_close(c->stream);
-        while (c->stream != NULL) {
-            run_for(c, REPLY_DEADLINE_MS);
-        }
+static void keep_reply(struct connection *c, Noctua__Reply *reply) {
+    if (c->reply != NULL) {
+        noctua__reply__free_unpacked(c->reply, NULL);
     }
-    drop_queue(c);
-    frame_parser_finish(&c->parser);
-    frame_parser_init(&c->parser, FRAME_SET(FRAME_RESPONSE), 0);
-    c->ready = false;
-}
-
-static enum error_code connect_to_address(struct connection *c, const struct endpoint *endpoint,
-                                          const struct sockaddr *address, struct error *error) {
-    static const struct tls_stream_callbacks callbacks = {on_ready, on_data, on_closed};
-    c->closed = false;
-    enum error_code code = tls_stream_connect(&c->loop, c->identity, address, OUTPUT_MAX_BYTES,
-                                              &callbacks, c, &c->stream, error);
-    if (code != ERROR_OK) {
-        return error_prefix(error, "%s:%s", endpoint->host, endpoint->port);
-    }
-    while (!c->ready && !c->closed && left_of_call_ms(c, REPLY_DEADLINE_MS) > 0) {
-        run_for(c, left_of_call_ms(c, REPLY_DEADLINE_MS));
-    }
-    if (c->ready && !c->closed) {
-        return ERROR_OK;
-    }
-    const char *why = c->closed ? c->closed_error.message : "no answer";
-    bool denied = c->closed && c->closed_error.code == ERROR_DENIED;
-    code = error_set(error, denied ? ERROR_DENIED : ERROR_UNAVAILABLE, "%s:%s: %.200s",
-                     endpoint->host, endpoint->port, why);
-    disconnect(c);
-    return code;
-}
-
-/* A name may have several addresses, of which only one is listened on. */
-static enum error_code connect_to(struct connection *c, const struct endpoint *endpoint,
-                                  struct error *error) {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    int rv = getaddrinfo(endpoint->host, endpoint->port, &hints, &found);
-    if (rv != 0) {
-        return error_set(error, ERROR_UNAVAILABLE, "%s: %s", endpoint->host, gai_strerror(rv));
-    }
-    enum error_code code = ERROR_UNAVAILABLE;
-    for (const struct addrinfo *at = found; at != NULL && code != ERROR_OK; at = at->ai_next) {
-        code = connect_to_address(c, endpoint, at->ai_addr, error);
-    }
-    freeaddrinfo(found);
-    return code;
-}
-
-static enum error_code send_request(struct connection *c, const Noctua__Request *request,
-                                    struct error *error) {
-    size_t size = noctua__request__get_packed_size(request);
-    uint8_t *bytes = malloc(size == 0 ? 1 : size);
-    uint8_t header[FRAME_HEADER_BYTES];
-    if (bytes == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
-    (void)noctua__request__pack(request, bytes);
-    enum error_code code = ERROR_OK;
-    if (size > frame_max_bytes(FRAME_REQUEST)) {
-        code = error_set(error, ERROR_LIMIT, "the request is too large");
-    } else {
-        frame_encode_header(FRAME_REQUEST, size, header);
-        uv_buf_t buffers[] = {uv_buf_init((char *)header, sizeof header),
-                              uv_buf_init((char *)bytes, (unsigned)size)};
-        code = tls_stream_write(c->stream, buffers, 2, NULL, NULL);
-        if (code != ERROR_OK) {
-            (void)error_set(error, code, "can't send: %s", error_text(code));
-        }
-    }
-    free(bytes);
-    return code;
-}
-
-/* The next reply on the standing stream. */
-static enum error_code receive(struct connection *c, uint64_t wait_ms, struct error *error) {
-    drop_reply(c);
-    uint64_t end_ms = now_ms() + wait_ms;
-    while (c->queue_count == 0 && !c->closed) {
-        uint64_t at_ms = now_ms();
-        if (at_ms >= end_ms) {
-            return error_set(error, ERROR_TIMEOUT, "no answer");
-        }
-        run_for(c, end_ms - at_ms);
-    }
-    if (c->queue_count == 0) {
-        bool denied = c->closed_error.code == ERROR_DENIED;
-        return error_set(error, denied ? ERROR_DENIED : ERROR_UNAVAILABLE, "%.200s",
-                         c->closed_error.message);
-    }
-    c->reply = c->queue[0];
-    c->queue_count--;
-    memmove(c->queue, c->queue + 1, c->queue_count * sizeof c->queue[0]);
-    return ERROR_OK;
+    c->reply = reply;
 }
 
 /* --- finding somebody who answers --- */
 
-static enum error_code ask_once(struct connection *c, Noctua__Request *request,
-                                struct error *error) {
-    if (c->stream == NULL) {
-        enum error_code code = connect_to(c, &c->endpoints[c->at], error);
-        if (code != ERROR_OK) {
-            return code;
-        }
-    }
-    enum error_code code = send_request(c, request, error);
-    if (code == ERROR_OK) {
-        uint64_t wait_ms = left_of_call_ms(c, REPLY_DEADLINE_MS);
-        code = receive(c, wait_ms > REPLY_LEAST_MS ? wait_ms : REPLY_LEAST_MS, error);
-    }
-    if (code != ERROR_OK) {
-        const struct endpoint *endpoint = &c->endpoints[c->at];
-        (void)error_prefix(error, "%s (%s:%s)", c->node, endpoint->host, endpoint->port);
-        disconnect(c);
-    }
-    return code;
+static struct line *nth_line(struct connection *c, uint32_t n) {
+    return &c->lines.at[(c->first + n) % c->lines.count];
+}
+
+static void miss(struct line *line) {
+    line->is_asked = false;
+    line->misses++;
+    line->retry_ms = now_ms() + (line->has_address ? RETRY_MS : LOOKUP_RETRY_MS);
 }
 
 /* The answer of a node that doesn't lead and can't pass the request on (an old version can't). It
  * says more than a last attempt that ran out of time. */
-static void tell_of_leader(const struct connection *c, struct error *ret) {
-    const char *leader = c->reply->leader_name;
-    bool another = leader[0] != '\0' && !text_equal(leader, c->node);
-    (void)error_set(ret, ERROR_NOT_LEADER, "no leader answers: %.160s%s%.32s%s", c->reply->message,
+static void tell_of_leader(const struct line *line, const Noctua__Reply *reply, struct error *ret) {
+    const char *leader = reply->leader_name;
+    bool another = leader[0] != '\0' && !text_equal(leader, line->node);
+    (void)error_set(ret, ERROR_NOT_LEADER, "no leader answers: %.160s%s%.32s%s", reply->message,
                     another ? ". Add the address of " : "", another ? leader : "",
                     another ? " to --endpoints" : "");
 }
 
-static bool is_not_leader(const Noctua__Reply *reply) {
-    return text_equal(reply->error_code, "NOT_LEADER");
+/* Takes what has happened on the line. True: it has answered, and c->reply is the answer. */
+static bool look_at(struct connection *c, struct call *call, struct line *line) {
+    Noctua__Reply *reply = line->is_asked ? line_take_reply(line) : NULL;
+    if (reply != NULL) {
+        keep_reply(c, reply);
+        line->tried_ms = 0;
+        line->is_asked = false;
+        if (!text_equal(reply->error_code, "NOT_LEADER")) {
+            return true;
+        }
+        tell_of_leader(line, reply, &call->told);
+        miss(line);
+    } else if (line->failure.code != ERROR_OK) {
+        if (line->endpoint->error.code != ERROR_DENIED) {
+            line->endpoint->error = line->failure;
+        }
+        line->failure.code = ERROR_OK;
+        miss(line);
+    } else if (line->is_asked && now_ms() - line->asked_ms >= REPLY_DEADLINE_MS) {
+        line_close(line);
+        miss(line);
+    }
+    return false;
 }
 
-static void next_endpoint(struct connection *c) {
-    disconnect(c);
-    c->at = (c->at + 1) % c->endpoint_count;
+/* Every line has had its chance to find a leader. */
+static bool has_tried_all(const struct connection *c) {
+    uint64_t silent_ms = c->timeout_ms / 2 < SILENT_MS ? c->timeout_ms / 2 : SILENT_MS;
+    for (uint32_t i = 0; i < c->lines.count; i++) {
+        const struct line *line = &c->lines.at[i];
+        bool is_silent = line->tried_ms != 0 && now_ms() - line->tried_ms >= silent_ms;
+        if (line->misses < 2 && !is_silent) {
+            return false;
+        }
+    }
+    return true;
 }
 
-static void pause_a_moment(struct connection *c) {
-    run_for(c, RETRY_MS);
+static bool is_denied_by_all(const struct connection *c) {
+    for (uint32_t i = 0; i < c->lines.count; i++) {
+        const struct line *line = &c->lines.at[i];
+        if (line->misses == 0 || line->endpoint->error.code != ERROR_DENIED) {
+            return false;
+        }
+    }
+    return true;
 }
 
-/* Asks one node after the other until one gives an answer that isn't "not the leader", or all have
- * refused our certificate. */
-static enum error_code ask(struct connection *c, Noctua__Request *request, bool allow_stale,
-                           struct error *error) {
-    uint32_t misses = 0, denials = 0;
-    struct error told = {ERROR_OK, ""};
-    c->end_ms = now_ms() + c->timeout_ms;
-    for (;;) {
-        request->allow_stale = allow_stale && misses >= 2 * c->endpoint_count;
-        request->wall_ms = clock_wall_ms(&clock_system);
-        enum error_code code = ask_once(c, request, error);
-        assert(code != ERROR_OK || c->reply != NULL);
-        if (code == ERROR_OK && !is_not_leader(c->reply)) {
-            return ERROR_OK;
+/* Whether a request that is younger than that waits for its reply. */
+static bool has_just_asked(const struct connection *c, uint64_t within_ms) {
+    for (uint32_t i = 0; i < c->lines.count; i++) {
+        const struct line *line = &c->lines.at[i];
+        if (line->is_asked && now_ms() - line->asked_ms < within_ms) {
+            return true;
         }
-        if (code == ERROR_OK) {
-            tell_of_leader(c, &told);
-            *error = told;
-        }
-        misses++;
-        denials = code == ERROR_DENIED ? denials + 1 : 0;
-        next_endpoint(c);
-        if (now_ms() >= c->end_ms || denials == c->endpoint_count) {
-            if (told.code != ERROR_OK) {
-                *error = told;
-            }
-            return error->code;
-        }
-        if (misses % c->endpoint_count == 0) {
-            pause_a_moment(c);
+    }
+    return false;
+}
+
+static void note_try(struct line *line) {
+    line->tried_ms = line->tried_ms == 0 ? now_ms() : line->tried_ms;
+}
+
+static void open_lines(struct connection *c, struct call *call) {
+    /* All lines begin within a quarter of the time. */
+    uint64_t share_ms = c->timeout_ms / 4 / c->lines.count;
+    uint64_t next_ms = share_ms < NEXT_LINE_MS ? share_ms : NEXT_LINE_MS;
+    while (call->width < c->lines.count &&
+           (nth_line(c, call->width - 1)->misses > 0 || now_ms() - call->widened_ms >= next_ms)) {
+        call->width++;
+        call->widened_ms = now_ms();
+    }
+    for (uint32_t n = 0; n < call->width; n++) {
+        struct line *line = nth_line(c, n);
+        if (line->phase == LINE_CLOSED && line->failure.code == ERROR_OK &&
+            now_ms() >= line->retry_ms) {
+            note_try(line);
+            line_open(line);
         }
     }
 }
+
+/* To the open line that was asked longest ago. */
+static enum error_code send_next(struct connection *c, const struct call *call,
+                                 struct error *error) {
+    struct line *next = NULL;
+    for (uint32_t n = 0; n < call->width; n++) {
+        struct line *line = nth_line(c, n);
+        if (line->phase == LINE_OPEN && !line->is_asked && now_ms() >= line->retry_ms &&
+            (next == NULL || line->asked_ms < next->asked_ms)) {
+            next = line;
+        }
+    }
+    if (next == NULL || has_just_asked(c, call->alone_ms)) {
+        return ERROR_OK;
+    }
+    call->request->allow_stale = call->allow_stale && has_tried_all(c);
+    call->request->wall_ms = clock_wall_ms(&clock_system);
+    note_try(next);
+    next->is_asked = true;
+    next->asked_ms = now_ms();
+    return line_send(next, call->request, error);
+}
+
+/* What each endpoint did, as far as the message has room. Refusals of certificates come first. */
+static enum error_code tell_of_endpoints(const struct connection *c, struct error *error) {
+    size_t used = 0;
+    error->code = is_denied_by_all(c) ? ERROR_DENIED : ERROR_UNAVAILABLE;
+    for (uint32_t i = 0; i < 2 * c->lines.endpoint_count && used < sizeof error->message; i++) {
+        const struct endpoint *endpoint = &c->lines.endpoints[i % c->lines.endpoint_count];
+        if ((endpoint->error.code == ERROR_DENIED) == (i < c->lines.endpoint_count)) {
+            used += (size_t)snprintf(error->message + used, sizeof error->message - used,
+                                     "%s%s:%u: %s", used == 0 ? "" : "; ", endpoint->host,
+                                     endpoint->port, endpoint->error.message);
+        }
+    }
+    return error->code;
+}
+
+static enum error_code wait_for_answer(struct connection *c, struct call *call,
+                                       struct error *error) {
+    open_lines(c, call);
+    enum error_code code = send_next(c, call, error);
+    while (code == ERROR_OK) {
+        run_for(c, LOOK_EVERY_MS);
+        for (uint32_t i = 0; i < c->lines.count; i++) {
+            if (look_at(c, call, &c->lines.at[i])) {
+                c->first = i;
+                return ERROR_OK;
+            }
+        }
+        bool is_over = now_ms() >= call->end_ms;
+        if (is_denied_by_all(c) || (is_over && !has_just_asked(c, REPLY_LEAST_MS))) {
+            *error = call->told;
+            return error->code != ERROR_OK ? error->code : tell_of_endpoints(c, error);
+        }
+        if (!is_over) {
+            open_lines(c, call);
+            code = send_next(c, call, error);
+        }
+    }
+    return code;
+}
+
+/* Asks until a node gives an answer that isn't "not the leader", or all have refused our
+ * certificate. alone_ms: how long a node has the request before another one gets it too. */
+static enum error_code ask(struct connection *c, Noctua__Request *request, uint64_t alone_ms,
+                           bool allow_stale, struct error *error) {
+    struct call call = {.request = request,
+                        .allow_stale = allow_stale,
+                        .alone_ms = alone_ms,
+                        .end_ms = now_ms() + c->timeout_ms,
+                        .width = 1,
+                        .widened_ms = now_ms()};
+    for (uint32_t i = 0; i < c->lines.count; i++) {
+        struct line *line = &c->lines.at[i];
+        line->misses = 0;
+        (void)error_set(&line->endpoint->error, ERROR_TIMEOUT, "no answer");
+    }
+    enum error_code code = wait_for_answer(c, &call, error);
+    /* A late reply must not pass for the answer to the next request. */
+    for (uint32_t i = 0; i < c->lines.count; i++) {
+        struct line *line = &c->lines.at[i];
+        if (line->is_asked) {
+            line_close(line);
+            line->is_asked = false;
+        }
+    }
+    return code;
+}
+
+/* --- calls --- */
 
 static enum error_code say_hello(struct connection *c, struct error *error) {
     Noctua__HelloRequest hello = NOCTUA__HELLO_REQUEST__INIT;
@@ -326,7 +275,7 @@ static enum error_code say_hello(struct connection *c, struct error *error) {
     request.version = 1;
     request.body_case = NOCTUA__REQUEST__BODY_HELLO;
     request.hello = &hello;
-    enum error_code code = ask(c, &request, true, error);
+    enum error_code code = ask(c, &request, QUESTION_ALONE_MS, true, error);
     if (code == ERROR_OK && c->reply->exit_code != 0) {
         code = error_set(error, ERROR_DENIED, "%.250s", c->reply->message);
     }
@@ -348,6 +297,29 @@ static void fill_envelope(struct connection *c, Noctua__Request *request, bool c
     request->known_index = c->known_index;
 }
 
+static bool is_dry_run(const Noctua__Request *request) {
+    return request->body_case == NOCTUA__REQUEST__BODY_SPEC_APPLY && request->spec_apply->dry_run;
+}
+
+/* The log takes a command once, however often it comes. But these requests aren't entries of the
+ * log, or not only, and take their time. */
+static uint64_t alone_ms(const Noctua__Request *request, bool command) {
+    switch (request->body_case) {
+    case NOCTUA__REQUEST__BODY_MEMBER:
+    case NOCTUA__REQUEST__BODY_NOTIFY:
+    case NOCTUA__REQUEST__BODY_TRANSFER_LEADER:
+        return REPLY_DEADLINE_MS;
+    case NOCTUA__REQUEST__BODY_MOVE:
+        if (request->move->kind == NOCTUA__MOVE_REQUEST__KIND__PREPARE) {
+            return REPLY_DEADLINE_MS;
+        }
+        break;
+    default:
+        break;
+    }
+    return command ? COMMAND_ALONE_MS : QUESTION_ALONE_MS;
+}
+
 enum error_code connection_call(struct connection *c, Noctua__Request *request, bool command,
                                 bool allow_stale, Noctua__Reply **ret_reply, struct error *error) {
     if (!c->knows_index) {
@@ -357,9 +329,12 @@ enum error_code connection_call(struct connection *c, Noctua__Request *request, 
         }
     }
     fill_envelope(c, request, command);
-    enum error_code code = ask(c, request, allow_stale, error);
+    enum error_code code = ask(c, request, alone_ms(request, command), allow_stale, error);
     if (code == ERROR_OK) {
         c->newest_index = c->reply->index > c->newest_index ? c->reply->index : c->newest_index;
+        if (command && c->reply->exit_code == 0 && !is_dry_run(request)) {
+            streams_note_effect();
+        }
         *ret_reply = c->reply;
         c->reply = NULL;
     }
@@ -373,47 +348,45 @@ void connection_next_command(struct connection *c) {
     }
 }
 
+/* The next reply of a series, into c->reply. False: the line has ended, or was silent until then.
+ */
+static bool receive(struct connection *c, struct line *line, uint64_t end_ms) {
+    uint64_t silent_ms = now_ms() + WATCH_SILENT_MS;
+    end_ms = silent_ms < end_ms ? silent_ms : end_ms;
+    while (line->queue_count == 0 && line->phase == LINE_OPEN && now_ms() < end_ms) {
+        run_for(c, RETRY_MS);
+    }
+    keep_reply(c, line_take_reply(line));
+    return c->reply != NULL;
+}
+
 enum error_code connection_watch(struct connection *c, Noctua__Request *request,
                                  uint64_t timeout_ms,
                                  bool (*on_reply)(void *context, const Noctua__Reply *reply),
                                  void (*resume)(void *context, Noctua__Request *request),
                                  void *context, struct error *error) {
     uint64_t end_ms = timeout_ms == 0 ? UINT64_MAX : now_ms() + timeout_ms;
-    bool began = false;
-    for (;;) {
+    for (bool began = false;; began = true) {
         fill_envelope(c, request, false);
-        enum error_code code = ask(c, request, true, error);
-        if (code != ERROR_OK && !began) {
-            disconnect(c);
-            return code; /* there is nothing to go on with */
+        enum error_code code = ask(c, request, QUESTION_ALONE_MS, true, error);
+        struct line *line = nth_line(c, 0);
+        bool goes_on = true;
+        for (bool has_reply = code == ERROR_OK; has_reply;) {
+            goes_on = on_reply(context, c->reply) && c->reply->more;
+            has_reply = goes_on && now_ms() < end_ms && receive(c, line, end_ms);
         }
-        while (code == ERROR_OK) {
-            assert(c->reply != NULL);
-            began = true;
-            if (!on_reply(context, c->reply) || !c->reply->more) {
-                disconnect(c);
-                return ERROR_OK;
-            }
-            uint64_t at_ms = now_ms();
-            if (at_ms >= end_ms) {
-                disconnect(c);
-                return error_set(error, ERROR_TIMEOUT, "the wait is over; the work goes on");
-            }
-            uint64_t left_ms = end_ms - at_ms;
-            code = receive(c, left_ms < RETRY_MS * 10 ? left_ms : RETRY_MS * 10, error);
-            while (code == ERROR_TIMEOUT && now_ms() < end_ms && !c->closed) {
-                code = receive(c, RETRY_MS * 10, error);
-            }
+        line_close(line);
+        if (!goes_on || (code != ERROR_OK && !began)) {
+            return code;
         }
-        disconnect(c);
         if (now_ms() >= end_ms) {
             return error_set(error, ERROR_TIMEOUT, "the wait is over; the work goes on");
         }
-        if (code != ERROR_UNAVAILABLE && code != ERROR_TIMEOUT) {
+        if (code != ERROR_OK && code != ERROR_UNAVAILABLE) {
             return code;
         }
         resume(context, request);
-        pause_a_moment(c);
+        line->retry_ms = now_ms() + RETRY_MS;
     }
 }
 
@@ -422,53 +395,6 @@ const char *connection_id(const struct connection *c) {
 }
 
 /* --- making one --- */
-
-/* "host:port" or "[address]:port". */
-static bool parse_endpoint(const char *text, size_t length, struct endpoint *ret) {
-    const char *colon = memrchr(text, ':', length);
-    size_t host = colon == NULL ? 0 : (size_t)(colon - text);
-    size_t port = colon == NULL ? 0 : length - host - 1;
-    uint64_t number;
-    bool bracketed = host > 2 && text[0] == '[' && text[host - 1] == ']';
-    if (bracketed) {
-        text++;
-        host -= 2;
-    }
-    if (host == 0 || host >= sizeof ret->host || port == 0 || port >= sizeof ret->port ||
-        (!bracketed && memchr(text, ':', host) != NULL)) {
-        return false;
-    }
-    memcpy(ret->host, text, host);
-    ret->host[host] = '\0';
-    memcpy(ret->port, colon + 1, port);
-    ret->port[port] = '\0';
-    return text_to_u64(ret->port, 1, 65535, &number);
-}
-
-/* White space around endpoints is ignored. */
-static enum error_code parse_endpoints(struct connection *c, const char *text,
-                                       struct error *error) {
-    text += strspn(text, BLANK);
-    while (*text != '\0') {
-        size_t length = strcspn(text, ",");
-        size_t bare = length;
-        while (bare > 0 && strchr(BLANK, text[bare - 1]) != NULL) {
-            bare--;
-        }
-        if (c->endpoint_count == CONNECTION_ENDPOINT_MAX ||
-            !parse_endpoint(text, bare, &c->endpoints[c->endpoint_count])) {
-            return error_set(error, ERROR_INVALID,
-                             "endpoints are host:port,host:port (at most %d), not '%.*s'",
-                             CONNECTION_ENDPOINT_MAX, (int)bare, text);
-        }
-        c->endpoint_count++;
-        text += length + (text[length] == ',');
-        text += strspn(text, BLANK);
-    }
-    return c->endpoint_count > 0
-               ? ERROR_OK
-               : error_set(error, ERROR_INVALID, "no endpoints: --endpoints or NOCTUA_ENDPOINTS");
-}
 
 /* "<known index>-<hex>", as an interrupted command printed it. */
 static enum error_code parse_id(struct connection *c, const char *id, struct error *error) {
@@ -498,31 +424,32 @@ enum error_code connection_create(const char *endpoints, const char *tls, const 
     if (c == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "out of memory");
     }
-    enum error_code code = parse_endpoints(c, endpoints, error);
+    enum error_code code = lines_parse(&c->lines, endpoints, error);
     entropy_system.fill(entropy_system.context, c->client_id, sizeof c->client_id);
     if (code == ERROR_OK && id != NULL) {
         code = parse_id(c, id, error);
     }
     if (code == ERROR_OK) {
-        code = tls_identity_load(tls, TLS_KIND_USER, NULL, &c->identity, error);
+        code = tls_identity_load(tls, TLS_KIND_USER, NULL, &c->lines.identity, error);
         if (code == ERROR_NOT_FOUND) {
             struct error missing = *error;
             (void)error_set(error, code, "%.170s (--tls names its directory; %s makes one)",
                             missing.message, ADVICE(pki_issue_user));
         }
     }
+    int rv = code == ERROR_OK ? uv_loop_init(&c->loop) : 0;
+    if (rv != 0) {
+        tls_identity_unref(c->lines.identity);
+        code = error_set(error, ERROR_IO, "can't use the network: %s", uv_strerror(rv));
+    }
     if (code != ERROR_OK) {
         free(c);
         return code;
     }
-    int rv = uv_loop_init(&c->loop);
-    assert(rv == 0);
-    (void)rv;
     (void)uv_timer_init(&c->loop, &c->timer);
-    c->timer.data = c;
+    c->lines.loop = &c->loop;
     c->timeout_ms = timeout_ms;
     c->sequence = 1;
-    frame_parser_init(&c->parser, FRAME_SET(FRAME_RESPONSE), 0);
     *ret_connection = c;
     return ERROR_OK;
 }
@@ -531,12 +458,13 @@ void connection_destroy(struct connection *c) {
     if (c == NULL) {
         return;
     }
-    disconnect(c);
-    frame_parser_finish(&c->parser);
+    lines_close(&c->lines);
     uv_close((uv_handle_t *)&c->timer, NULL);
-    (void)uv_run(&c->loop, UV_RUN_DEFAULT);
+    while (uv_run(&c->loop, UV_RUN_DEFAULT) != 0) {
+        /* the end of each line stops the loop */
+    }
     (void)uv_loop_close(&c->loop);
-    drop_reply(c);
-    tls_identity_unref(c->identity);
+    keep_reply(c, NULL);
+    tls_identity_unref(c->lines.identity);
     free(c);
 }

@@ -1,4 +1,4 @@
-/* What a command does and takes, from the tables that parse it. */
+/* `--help`: the commands by task, and what one command takes. No line is wider than 80 columns. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,56 +6,213 @@
 #include "commands.h"
 #include "option_table.h"
 
-static void print_usage(const struct client_command *command) {
-    char usage[64];
-    (void)snprintf(usage, sizeof usage, "%s %s", command->words, command->arguments);
-    (void)printf("  %-28s %s\n", usage, command->summary);
+#define WIDTH 80
+#define TEXT_COLUMN 28 /* where the words about a command or an option begin */
+#define USAGE_SIZE 96
+#define TASK_COMMAND_MAX 12
+
+/* "spec " stands for every command that begins so. A command of no task comes under the last. */
+static const struct task {
+    const char *heading;
+    const char *commands[TASK_COMMAND_MAX];
+} tasks[] = {
+    {"See how things stand",
+     {"status", "explain", "watch", "history", "nodes", "ready", "plan", "capacity"}},
+    {"Move a service", {"failover", "switchover", "evacuate", "approve", "reject"}},
+    {"Hold moves back",
+     {"veto", "unveto", "pause", "resume", "maintenance", "unmaintenance", "cancel"}},
+    {"Put things right", {"repair", "release", "mongo ", "resume-automation"}},
+    {"Carry out runbooks", {"run", "runs", "runs ", "report"}},
+    {"Set services up", {"spec ", "adopt", "dns ", "notify"}},
+    {"Look after the group", {"nodes ", "transfer-leader", "pki "}},
+    {"Other commands", {NULL}},
+};
+
+/* Where an option means something of its own to a command, or to all that begin so. */
+static const struct {
+    const char *command;
+    int key;
+    const char *text;
+} meanings[] = {
+    {"status", KEY_WATCH_LETTER, "refresh every 2 s"},
+    {"status", KEY_WAIT, "with --watch: end after this time"},
+    {"watch", KEY_WAIT, "end after this time"},
+    {"nodes replace", KEY_WAIT, "how long to wait for NEW's vote"},
+    {"plan", KEY_SKIP, "plan as if this gate passed (repeatable)"},
+    {"approve", KEY_TO, "approve only a move to this region"},
+    {"adopt", KEY_TO, "the region that serves it now"},
+    {"release", KEY_STEP, "the step to give up"},
+    {"runs ", KEY_STEP, "only if the run is at the step with this number"},
+};
+
+static bool stands_for(const char *pattern, const struct client_command *command) {
+    bool is_beginning = pattern[strlen(pattern) - 1] == ' ';
+    return is_beginning ? text_starts_with(command->words, pattern)
+                        : text_equal(command->words, pattern);
 }
 
-static void print_command(const struct client_command *command) {
-    bool any = false;
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        any = any || client_is_own(command, &client_options[o]);
+/* --- lines --- */
+
+/* Goes on at `column`, and there again in each further line. */
+static void print_wrapped(const char *text, size_t column) {
+    size_t room = WIDTH - column;
+    while (strlen(text) > room) {
+        const char *blank = memrchr(text, ' ', room + 1);
+        size_t length = blank == NULL ? room : (size_t)(blank - text);
+        (void)printf("%.*s\n%*s", (int)length, text, (int)column, "");
+        text += length + (blank != NULL);
     }
-    (void)printf("Usage: noctuactl %s%s%s%s\n  %s\n", command->words,
-                 command->arguments[0] == '\0' ? "" : " ", command->arguments,
-                 any ? " [OPTION...]" : "", command->summary);
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
-        if (!client_is_own(command, option)) {
-            continue;
+    (void)printf("%s\n", text);
+}
+
+static void print_row(const char *usage, const char *text) {
+    if (2 + strlen(usage) + 2 > TEXT_COLUMN) {
+        (void)printf("  %s\n%*s", usage, TEXT_COLUMN, "");
+    } else {
+        (void)printf("  %-*s", TEXT_COLUMN - 2, usage);
+    }
+    print_wrapped(text, TEXT_COLUMN);
+}
+
+static const char *usage_of(const struct client_command *command, char usage[USAGE_SIZE]) {
+    (void)snprintf(usage, USAGE_SIZE, "%s%s%s", command->words,
+                   command->arguments[0] == '\0' ? "" : " ", command->arguments);
+    return usage;
+}
+
+static void print_commands(const char *pattern) {
+    char usage[USAGE_SIZE];
+    for (uint32_t i = 0; i < client_command_count; i++) {
+        if (stands_for(pattern, &client_commands[i])) {
+            print_row(usage_of(&client_commands[i], usage), client_commands[i].summary);
         }
-        char usage[48];
-        bool may_lack = (option->flags & OPTION_ARG_OPTIONAL) != 0;
-        (void)snprintf(usage, sizeof usage, "--%s%s%s%s", option->name,
-                       option->arg == NULL ? ""
-                       : may_lack          ? "[="
-                                           : "=",
-                       option->arg == NULL ? "" : option->arg, may_lack ? "]" : "");
-        (void)printf("%s  %-28s %s\n", any ? "\n" : "", usage,
-                     option->doc == NULL ? "same as the option above" : option->doc);
-        any = false;
+    }
+}
+
+/* The table's text may begin with the commands that it is for ("history: at most N rows"). */
+static const char *meaning_of(const struct argp_option *option,
+                              const struct client_command *command) {
+    if (option->doc == NULL) {
+        return "same as the option above";
+    }
+    for (size_t i = 0; command != NULL && i < ARRAY_LENGTH(meanings); i++) {
+        if (meanings[i].key == option->key && stands_for(meanings[i].command, command)) {
+            return meanings[i].text;
+        }
+    }
+    size_t length = strcspn(option->doc, ":");
+    bool names_it = command != NULL && option->doc[length] == ':' &&
+                    strncmp(option->doc, command->words, length) == 0;
+    return names_it ? option->doc + length + strlen(": ") : option->doc;
+}
+
+static void print_option(const struct argp_option *option, const struct client_command *command) {
+    char usage[USAGE_SIZE];
+    char letter[8] = "";
+    bool is_optional = (option->flags & OPTION_ARG_OPTIONAL) != 0;
+    if (option->key < KEY_ENDPOINTS) {
+        (void)snprintf(letter, sizeof letter, "-%c, ", option->key);
+    }
+    (void)snprintf(usage, sizeof usage, "%s--%s%s%s%s%s", letter, option->name,
+                   is_optional ? "[" : "", option->arg == NULL ? "" : "=",
+                   option->arg == NULL ? "" : option->arg, is_optional ? "]" : "");
+    print_row(usage, meaning_of(option, command));
+}
+
+/* --- all commands --- */
+
+static bool has_task(const struct client_command *command) {
+    for (size_t t = 0; t < ARRAY_LENGTH(tasks); t++) {
+        for (const char *const *pattern = tasks[t].commands; *pattern != NULL; pattern++) {
+            if (stands_for(*pattern, command)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* In two columns. */
+static void print_exit_statuses(void) {
+    const char *status = client_exit_statuses;
+    (void)printf("\nExit status:");
+    for (unsigned i = 0; *status != '\0'; i++) {
+        int length = (int)strcspn(status, ",.");
+        int width = i % 2 == 0 && status[length] == ',' ? WIDTH / 2 : 0;
+        (void)printf("%s%-*.*s", i % 2 == 0 ? "\n  " : "", width, length, status);
+        status += length + (int)strspn(status + length, ",. ");
+    }
+    (void)putchar('\n');
+}
+
+static void print_all(void) {
+    (void)printf("Usage: noctuactl COMMAND [ARGUMENTS] [OPTION...]\n"
+                 "Query and control a group of Noctua, the distributed failover coordinator.\n");
+    for (size_t t = 0; t < ARRAY_LENGTH(tasks); t++) {
+        (void)printf("\n%s:\n", tasks[t].heading);
+        for (const char *const *pattern = tasks[t].commands; *pattern != NULL; pattern++) {
+            print_commands(*pattern);
+        }
+    }
+    for (uint32_t i = 0; i < client_command_count; i++) {
+        if (!has_task(&client_commands[i])) {
+            print_commands(client_commands[i].words);
+        }
+    }
+    (void)printf("\nOptions of every command:\n");
+    for (uint32_t o = 0; o < client_option_count; o++) {
+        if (client_options[o].name != NULL && client_option_bit(client_options[o].key) == 0) {
+            print_option(&client_options[o], NULL);
+        }
+    }
+    print_exit_statuses();
+    (void)printf("\nA command's own options: noctuactl help COMMAND\n"
+                 "In an outage, begin with: noctuactl status\n");
+}
+
+/* --- one command, or those that begin with a word --- */
+
+static void print_command(const struct client_command *command) {
+    char usage[USAGE_SIZE];
+    (void)printf("Usage: noctuactl %s%s\n  ", usage_of(command, usage),
+                 command->options != 0 ? " [OPTION...]" : "");
+    print_wrapped(command->summary, 2);
+    (void)fputs(command->options != 0 ? "\n" : "", stdout);
+    for (uint32_t o = 0; o < client_option_count; o++) {
+        if (client_is_own(command, &client_options[o])) {
+            print_option(&client_options[o], command);
+        }
     }
     (void)printf("\nOptions of every command, and exit statuses: noctuactl --help\n");
 }
 
-bool help_print(const char *words) {
+int run_help(const struct options *options) {
+    char words[USAGE_SIZE];
+    char beginning[USAGE_SIZE + 1];
+    char unknown[GUESS_SIZE];
+    uint32_t count = options->argument_count;
+    if (count == 0 || options->arguments[0][0] == '\0') {
+        print_all();
+        return EXIT_DONE;
+    }
+    (void)snprintf(words, sizeof words, "%s%s%s", options->arguments[0], count > 1 ? " " : "",
+                   count > 1 ? options->arguments[1] : "");
+    (void)snprintf(beginning, sizeof beginning, "%s ", words);
     const struct client_command *command = client_find_command(words);
-    size_t length = strlen(words);
-    bool any = command != NULL;
+    bool is_group = false; /* "nodes" is a command and a group, "spec" only a group */
+    for (uint32_t i = 0; i < client_command_count; i++) {
+        is_group = is_group || stands_for(beginning, &client_commands[i]);
+    }
+    if (command == NULL && !is_group) {
+        (void)fprintf(stderr, "noctuactl: %s\n", client_unknown_command(words, unknown));
+        return EXIT_USAGE;
+    }
     if (command != NULL) {
         print_command(command);
     }
-    /* The others of its group: "nodes" is a command, "spec" is none. */
-    for (uint32_t i = 0; i < client_command_count; i++) {
-        const struct client_command *other = &client_commands[i];
-        if (text_starts_with(other->words, words) && other->words[length] == ' ') {
-            (void)printf("%s",
-                         command != NULL || !any ? any ? "\nCommands:\n" : "Commands:\n" : "");
-            command = NULL;
-            any = true;
-            print_usage(other);
-        }
+    if (is_group) {
+        (void)printf("%sCommands:\n", command != NULL ? "\n" : "");
+        print_commands(beginning);
     }
-    return any;
+    return EXIT_DONE;
 }

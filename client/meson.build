@@ -28,6 +28,7 @@ client_commands = static_library(
   'arguments.c',
   'ask.c',
   'commands.c',
+  'completion.c',
   'evacuate_commands.c',
   'evacuation.c',
   'help.c',
@@ -43,12 +44,14 @@ client_commands = static_library(
   'spec_diff.c',
   'spec_needs.c',
   'spec_source.c',
+  'streams.c',
   dependencies: client_command_deps,
 )
 
 noctuactl = executable(
   'noctuactl',
   'connection.c',
+  'lines.c',
   'noctuactl.c',
   link_with: [client_commands, client_render],
   dependencies: [client_command_deps, net_dep, uv_dep],

@@ -1,14 +1,13 @@
 /* noctuactl: one command, one answer. */
-#include <signal.h>
-
 #include "net/pem.h"
 #include "parse.h"
+#include "streams.h"
 
 int main(int argc, char **argv) {
     static struct options options;
     const struct client_command *command;
+    streams_prepare();
     pem_never_ask();
-    (void)signal(SIGPIPE, SIG_IGN);
     enum exit_code status = client_parse(argc, argv, &options, &command);
-    return status != EXIT_DONE ? (int)status : command->run(&options);
+    return streams_finish(status != EXIT_DONE ? (int)status : command->run(&options));
 }

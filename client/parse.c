@@ -318,32 +318,6 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
     }
 }
 
-/* "Commands:" and a line each, from the table. */
-static char *help_filter(int key, const char *text, void *input) {
-    (void)input;
-    if (key != ARGP_KEY_HELP_POST_DOC) {
-        return (char *)text;
-    }
-    struct buffer {
-        char *text;
-        size_t size;
-    } out = {NULL, 0};
-    FILE *stream = open_memstream(&out.text, &out.size);
-    if (stream == NULL) {
-        return (char *)text;
-    }
-    (void)fputs("Commands:\n", stream);
-    for (uint32_t i = 0; i < client_command_count; i++) {
-        char usage[64];
-        (void)snprintf(usage, sizeof usage, "%s %s", client_commands[i].words,
-                       client_commands[i].arguments);
-        (void)fprintf(stream, "  %-24s %s\n", usage, client_commands[i].summary);
-    }
-    (void)fprintf(stream, "\nExit status: %s", client_exit_statuses);
-    (void)fclose(stream);
-    return out.text;
-}
-
 /* History keeps overrides with their reason, so they need one. */
 static bool reason_is_missing(const struct parsed *parsed) {
     static const char *const need[] = {"veto",    "pause",  "maintenance",
@@ -378,31 +352,7 @@ static enum exit_code check_options(const struct parsed *parsed) {
     return EXIT_DONE;
 }
 
-static const struct argp parser = {
-    client_options,
-    parse_option,
-    "COMMAND [ARGUMENTS]",
-    "Query and control a group of Noctua, the distributed failover coordinator.\v ",
-    NULL,
-    help_filter,
-    NULL};
-
-int run_help(const struct options *options) {
-    char words[64] = "";
-    for (uint32_t i = 0; i < options->argument_count; i++) {
-        size_t used = strlen(words);
-        (void)snprintf(words + used, sizeof words - used, "%s%s", i == 0 ? "" : " ",
-                       options->arguments[i]);
-    }
-    if (words[0] == '\0') {
-        argp_help(&parser, stdout, ARGP_HELP_STD_HELP & ~ARGP_HELP_EXIT_OK, (char *)"noctuactl");
-    } else if (!help_print(words)) {
-        char unknown[GUESS_SIZE];
-        (void)fprintf(stderr, "noctuactl: %s\n", client_unknown_command(words, unknown));
-        return EXIT_USAGE;
-    }
-    return EXIT_DONE;
-}
+static const struct argp parser = {.options = client_options, .parser = parse_option};
 
 enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
                             const struct client_command **ret_command) {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "commands.h"
 #include "pki/pki.h"
+#include "streams.h"
 
 #define DAYS_CA 3650
 #define DAYS_CERTIFICATE 365
@@ -23,6 +24,7 @@ int run_pki_init(const struct options *options) {
     if (pki_init(&pki, options->days == 0 ? DAYS_CA : options->days, &error) != ERROR_OK) {
         return complain(&error);
     }
+    streams_note_effect();
     (void)fprintf(output_for_words(options),
                   "%s/ca.pem  the group's certificate authority for %s; keep %s/ca.key offline\n",
                   pki.directory, pki.cluster, pki.directory);
@@ -53,6 +55,7 @@ int run_pki_issue(const struct options *options) {
     if (code != ERROR_OK) {
         return complain(&error);
     }
+    streams_note_effect();
     (void)fprintf(output_for_words(options), "%s/%s.pem  serial %s, %u days\n", out, kind, serial,
                   days);
     output_result(options, json_pack("{ss+++sssI}", "file", out, "/", kind, ".pem", "serial",
@@ -64,6 +67,7 @@ int run_pki_issue(const struct options *options) {
 static void tell_of_list(const struct options *options, const struct pki *pki,
                          const struct pki_list *list) {
     char end[CLOCK_TEXT_SIZE];
+    streams_note_effect();
     clock_format_utc((uint64_t)list->end_s * 1000, end);
     (void)fprintf(output_for_words(options),
                   "%s/crl.pem  %u revoked, valid until %s\n"

@@ -108,7 +108,20 @@ static int show_runbook(const struct options *options, struct connection *connec
     return status;
 }
 
+static int list_runbooks(const struct options *options) {
+    /* A script whose variable is empty must not believe that it has started something. */
+    if (options->yes || options->wait || options->dry_run || options->reason != NULL) {
+        (void)fprintf(stderr, "noctuactl: run needs SERVICE RUNBOOK; %s lists the runbooks\n",
+                      ADVICE(runbooks, options->arguments[0]));
+        return EXIT_USAGE;
+    }
+    return ask_query(options, "report", options->arguments[0], true, view_runbooks);
+}
+
 int run_run(const struct options *options) {
+    if (options->argument_count == 1) {
+        return list_runbooks(options);
+    }
     int status = EXIT_INTERNAL;
     struct connection *connection = ask_connect(options, &status);
     if (connection == NULL) {

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/advice.h"
 #include "base/text.h"
 #include "render.h"
 #include "views.h"
@@ -91,6 +92,27 @@ void view_runs(const json_t *document, FILE *out) {
     }
     table_print(&table, out);
     table_finish(&table);
+}
+
+void view_runbooks(const json_t *document, FILE *out) {
+    const json_t *rows = json_object_get(document, "runbooks");
+    struct table table;
+    if (json_array_size(rows) == 0) {
+        (void)fputs("The service has no `runbooks` in its spec.\n", out);
+        return;
+    }
+    table_init(&table, 3);
+    table_add(&table, (const char *const[]){"RUNBOOK", "SCHEDULE", "STEPS"});
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        table_add(&table,
+                  (const char *const[]){field_text(row, "runbook"), field_text(row, "schedule"),
+                                        field_text(row, "outline")});
+    }
+    table_print(&table, out);
+    table_finish(&table);
+    (void)fprintf(out, "To see a runbook's steps and start it: %s\n",
+                  ADVICE(run, field_text(json_array_get(rows, 0), "service")));
 }
 
 void view_report(const json_t *document, FILE *out) {

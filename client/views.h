@@ -22,6 +22,7 @@ void view_runs(const json_t *document, FILE *out);
 /* One run, or a runbook before it is run, with its steps. */
 void view_run(const json_t *run, FILE *out);
 /* What became of each runbook. */
+void view_runbooks(const json_t *document, FILE *out);
 void view_report(const json_t *document, FILE *out);
 /* "2/4  restart  app  done  12s (usually 14s)" */
 void view_run_step(const json_t *run, size_t index, FILE *out);

@@ -146,6 +146,19 @@ json_t *document_runs(const struct api_facts *facts, const char *service, uint64
     return document;
 }
 
+/* "approve, scale, restart" */
+static json_t *outline(const struct spec_runbook *runbook) {
+    struct buffer text;
+    buffer_init(&text, 0);
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        buffer_append_format(&text, "%s%s", i == 0 ? "" : ", ",
+                             run_step_kind_text(runbook->steps[i].kind));
+    }
+    json_t *line = document_line(&text);
+    buffer_finish(&text);
+    return line;
+}
+
 static json_t *report_row(const struct api_facts *facts, uint32_t service, uint32_t runbook) {
     static const char *const purposes[RUN_PURPOSE_COUNT] = {"run", "backup", "drill"};
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -156,6 +169,7 @@ static json_t *report_row(const struct api_facts *facts, uint32_t service, uint3
     json_t *row = json_object();
     document_set(row, "service", document_text(spec->name));
     document_set(row, "runbook", document_text(wanted->name));
+    document_set(row, "outline", outline(wanted));
     document_set(row, "counts_as", document_text(purposes[wanted->counts_as]));
     document_set(row, "schedule", document_text(schedule_format(&wanted->schedule, schedule)));
     document_set(row, "next_at",

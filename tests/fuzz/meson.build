@@ -57,6 +57,7 @@ fuzz_targets = {
     'sources': [
       '../../client/ask.c',
       '../../client/evacuation.c',
+      '../../client/output.c',
       '../../client/spec_commands.c',
       '../../client/spec_diff.c',
       '../../client/spec_source.c',

@@ -1,4 +1,4 @@
-"""What comes from the tables: completion, the manual, the pages of docs/, the schema; and spec diff."""
+"""What comes from the tables: the manual, the pages of docs/, the schema; and spec diff."""
 
 import json
 import re
@@ -56,48 +56,12 @@ def ctl(*arguments):
                           text=True, timeout=30, check=False)
 
 
-def table():
-    """The commands and options, as --help has them."""
-    text = ctl("--help").stdout
-    commands = re.findall(r"^  ([a-z][a-z -]*?)(?: [A-Z\[|a-z]*)*  +\S", text.split("Commands:")[1], re.M)
-    options = re.findall(r"--([a-z-]+)", text.split("Commands:")[0])
-    assert len(commands) > 20 and len(options) > 20
-    return commands, set(options) - {"usage"}
-
-
-def complete(*words):
-    """What bash offers for the last of the words."""
-    script = ctl("completion", "bash").stdout
-    quoted = " ".join(f"'{w}'" for w in ["noctuactl", *words])
-    done = subprocess.run(
-        ["bash", "-c", f"{script}\nCOMP_WORDS=({quoted}); COMP_CWORD={len(words)}; _noctuactl\n"
-         'printf "%s\\n" "${COMPREPLY[@]}"'],
-        capture_output=True, text=True, check=True, timeout=30,
-    )
-    assert done.stderr == ""
-    return set(done.stdout.split())
-
-
-def test_bash_completion():
-    assert {"status", "failover", "spec", "pki", "nodes"} <= complete("")
-    assert complete("fail") == {"failover"}
-    assert complete("spec", "") == {"validate", "needs", "apply", "get", "diff", "history",
-                                     "rollback", "schema"}
-    assert complete("nodes", "") == {"add", "remove", "replace"}
-    assert complete("nodes", "add", "n4", "--re") == {"--reason"}
-    assert "--to" in complete("failover", "--")
-    assert "--to" not in complete("veto", "--")
-    assert complete("completion", "") == {"bash", "zsh"}
-    for command in {c.split()[0] for c in table()[0]}:
-        assert command in complete(command[:3])
-
-
-def test_zsh_completion(tmp_path):
-    script = tmp_path / "_noctuactl"
-    script.write_text(ctl("completion", "zsh").stdout)
-    done = subprocess.run(["zsh", "-n", str(script)], capture_output=True, text=True, check=False)
-    assert done.returncode == 0 and done.stderr == ""
-    assert "'spec apply:" in script.read_text()
+def commands_and_options():
+    """Each command with its own options, as the reference has them."""
+    rows = re.findall(r"^\| `([a-z][a-z-]*(?: [a-z]+(?=[ `]))?).*\|([^|]*)\|$",
+                      ctl("reference", "markdown").stdout.partition("| option |")[0], re.M)
+    assert len(rows) > 40
+    return {command: set(re.findall(r"--[a-z-]+", options)) for command, options in rows}
 
 
 def test_manual(tmp_path):
@@ -106,11 +70,11 @@ def test_manual(tmp_path):
     done = subprocess.run(["man", "-l", "--warnings", str(page)], capture_output=True, text=True,
                           check=True, env={"MANWIDTH": "200", "PATH": "/usr/bin:/bin", "LC_ALL": "C"})
     assert done.stderr == ""
-    commands, options = table()
+    commands = commands_and_options()
     for word in commands:
         assert re.search(rf"^ +{re.escape(word)}\b", done.stdout, re.M), word
-    for option in options - {"help", "version"}:
-        assert f"--{option}" in done.stdout, option
+    for option in set.union({"--endpoints", "--tls", "--output", "--timeout", "--id"}, *commands.values()):
+        assert option in done.stdout, option
 
 
 def test_manual_of_the_daemon(tmp_path):

@@ -80,7 +80,7 @@ def test_core_touches_nothing_outside():
 def test_messages_take_their_commands_from_the_table():
     """A command that a message names is a row of base/advice.def, which a test types. Between
     backticks it is documentation; usage and completion are made from the commands themselves."""
-    itself = {"advice.c", "reference.c", "parse.c"}
+    itself = {"advice.c", "completion.c", "help.c", "reference.c", "parse.c"}
     files = [p for part in ("coordinator", "client") for p in (noctua.ROOT / part).rglob("*.c")]
     assert len(files) > 100
     for path in files:

@@ -1,0 +1,109 @@
+"""noctuactl in a bad environment: streams that can't be written, and endpoints that are of no use."""
+
+import contextlib
+import json
+import os
+import socket
+import ssl
+import subprocess
+import threading
+
+import noctua
+import pytest
+
+DONE, INTERNAL, UNREACHABLE = 0, 1, 4
+BAD_OUTPUTS = [">/dev/full", ">&-", "<&- >&- 2>&-", ">/dev/full 2>&1", "pipe"]
+
+
+def with_streams(streams, *words):
+    """Runs noctuactl with a shell's redirections, or into a pipe that nobody reads."""
+    command = [str(noctua.NOCTUACTL), *map(str, words)]
+    reader, writer = os.pipe()
+    os.close(reader)
+    if streams != "pipe":
+        command = ["sh", "-c", f'exec "$@" {streams}', "sh", *command]
+    try:
+        return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=writer, stderr=subprocess.PIPE, text=True,
+                              timeout=60 * noctua.PATIENCE, check=False)
+    finally:
+        os.close(writer)
+
+
+@pytest.mark.parametrize("streams", BAD_OUTPUTS)
+def test_offline_commands(tmp_path, streams):
+    for words in (["spec", "schema"], ["--help"], ["--version"], ["completion", "bash"]):
+        done = with_streams(streams, *words)
+        assert done.returncode == INTERNAL, done
+        assert ("can't write to standard output" in done.stderr) == (streams in (">/dev/full", ">&-")), done
+    assert with_streams(streams, "pki", "init", "prod", "--directory", tmp_path).returncode == DONE
+    assert (tmp_path / "ca.pem").read_text().endswith("-----END CERTIFICATE-----\n")
+
+
+@pytest.mark.slow
+def test_reading_fails_and_changing_succeeds(group):
+    to_group = ["--endpoints", ",".join(n.api for n in group.nodes.values()), "--tls", group.user("alice")]
+    for streams in BAD_OUTPUTS:
+        for words in (["spec", "get"], ["status", "-o", "json"], ["status", "-w"], ["plan", "nocturnal"],
+                      ["spec", "apply", group.directory / "spec.yaml", "--dry-run"]):
+            done = with_streams(streams, *to_group, *words)
+            assert done.returncode == INTERNAL, done
+        done = with_streams(streams, *to_group, "veto", "nocturnal", "--reason", "bad streams")
+        assert done.returncode == DONE and group.service()["state"] == "vetoed", done
+        group.ctl("unveto", "nocturnal")
+    done = with_streams("<&- >&- 2>&-", *to_group, "switchover", "nocturnal", "--yes", "--wait", "60")
+    assert done.returncode == DONE and group.service()["active"] == "us-west-2", done
+
+
+@contextlib.contextmanager
+def mute_node(tls):
+    """Shakes hands with a node's certificate, and then never answers."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tls / "node.pem", tls / "node.key")
+    held = []
+
+    def serve():
+        with contextlib.suppress(OSError):
+            while True:
+                accepted = server.accept()[0]
+                accepted.settimeout(5)
+                with contextlib.suppress(OSError):
+                    held.append(context.wrap_socket(accepted, server_side=True))
+
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        thread = threading.Thread(target=serve)
+        thread.start()
+        try:
+            yield f"127.0.0.1:{server.getsockname()[1]}"
+        finally:
+            server.shutdown(socket.SHUT_RDWR)
+            thread.join()
+            for connection in held:
+                connection.close()
+
+
+@pytest.mark.slow
+@pytest.mark.sanitizers
+def test_one_node_that_answers_is_enough(group, tmp_path):
+    other = tmp_path / "other"
+    group.ctl("pki", "init", "other", "--directory", other)
+    group.ctl("pki", "issue", "node", "n1", "--name", "127.0.0.1", "--directory", other, "--out", other / "n1")
+    last, *hung = group.nodes.values()
+    with mute_node(hung[0].directory / "tls") as mute, mute_node(other / "n1") as stranger, \
+            socket.create_server(("127.0.0.1", 0)) as silent:
+        # A name with an empty label is refused without asking a name server.
+        useless = [mute, *[f"127.0.0.1:{silent.getsockname()[1]}"] * 4, stranger, "127.0.0.1:1", "no..name:1"]
+
+        def ask(endpoints, *words):
+            return group.ctl("--endpoints", ",".join(endpoints), *words, check=False)
+
+        done = ask([*useless, last.api], "veto", "nocturnal", "--reason", "only one answers")
+        assert done.returncode == DONE, done
+        done = ask([stranger, "127.0.0.1:1"], "status", "--timeout", f"{int(noctua.PATIENCE)}s")
+        assert done.returncode == UNREACHABLE and "not signed by our CA" in done.stderr, done
+        assert "127.0.0.1:1: " in done.stderr, done
+
+        for node in hung:
+            node.stop()
+        noctua.wait_until(lambda: (last.status() or {"leader": "?"})["leader"] is None, 30, "it knows no leader")
+        done = ask([*(node.api for node in hung), *useless, last.api], "status", "-o", "json")
+        assert done.returncode == UNREACHABLE and json.loads(done.stdout)["services"][0]["active"] == "us-east-1"
