@@ -93,6 +93,11 @@ int ask_for(const struct options *options, Noctua__Request *request, bool stale,
 
 int ask_query(const struct options *options, const char *what, const char *service, bool stale,
               view_function view) {
+    return ask_query_kept(options, what, service, stale, view, NULL);
+}
+
+int ask_query_kept(const struct options *options, const char *what, const char *service, bool stale,
+                   view_function view, json_t **ret_document) {
     Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
     Noctua__Request request = NOCTUA__REQUEST__INIT;
     Noctua__Reply *reply = NULL;
@@ -106,6 +111,9 @@ int ask_query(const struct options *options, const char *what, const char *servi
     int status = ask_for(options, &request, stale, &reply);
     if (reply != NULL) {
         show(options, reply, view);
+        if (ret_document != NULL) {
+            *ret_document = json_loads(reply->document, 0, NULL);
+        }
         noctua__reply__free_unpacked(reply, NULL);
     }
     return status;

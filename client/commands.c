@@ -22,8 +22,14 @@ static const char *reason_of(const struct options *options) {
 
 static int show_status(const struct options *options) {
     const char *service = first(options);
-    return service == NULL ? ask_query(options, "status", NULL, true, view_status)
-                           : ask_query(options, "service", service, true, view_service);
+    json_t *document = NULL;
+    int status = ask_query_kept(options, service == NULL ? "status" : "service", service, true,
+                                service == NULL ? view_status : view_service, &document);
+    if (status == EXIT_DONE && options->check && status_needs_person(document)) {
+        status = EXIT_STOPPED;
+    }
+    json_decref(document);
+    return status;
 }
 
 #define WATCH_EVERY_S 2
@@ -269,7 +275,7 @@ static int run_resume_automation(const struct options *options) {
 #define OVERRIDE_OPTIONS (OPTION_FOR | OPTION_REASON | OPTION_ALL)
 
 const struct client_command client_commands[] = {
-    {"status", "[SERVICE]", 0, 1, OPTION_WATCH | OPTION_WAIT,
+    {"status", "[SERVICE]", 0, 1, OPTION_WATCH | OPTION_WAIT | OPTION_CHECK,
      "who serves, who leads, what would happen now", run_status},
     {"explain", "SERVICE", 1, 1, OPTION_EPOCH, "why a service moved, or why not: every gate",
      run_explain},

@@ -49,7 +49,7 @@ struct options {
     uint64_t revision; /* 0: the current one */
     bool has_expected;
     uint32_t days, limit;
-    bool yes, wait, watch, force, dry_run, events, all, standby, test;
+    bool yes, wait, watch, force, dry_run, events, all, standby, test, check;
     uint64_t wait_ms; /* 0: until the end */
 
     const char *arguments[ARGUMENT_MAX];
@@ -83,6 +83,7 @@ struct options {
 #define OPTION_FORCE (1u << 21)
 #define OPTION_STANDBY (1u << 23)
 #define OPTION_TEST (1u << 24)
+#define OPTION_CHECK (1u << 30)
 #define OPTION_ISSUE (1u << 9) /* what a certificate says, and where it goes */
 #define OPTION_PKI (OPTION_DIRECTORY | OPTION_DAYS | OPTION_FORCE | OPTION_ISSUE)
 #define OPTION_PKI_ANY (1u << 22) /* ignores those of OPTION_PKI that it doesn't take */
@@ -119,6 +120,10 @@ void output_result(const struct options *options, json_t *document);
 /* ask.c: a command is one request and its answer; returns the exit code. */
 int ask_query(const struct options *options, const char *what, const char *service, bool stale,
               void (*view)(const json_t *document, FILE *out));
+/* The same, and *ret_document is the answer's, for the caller to free; untouched without an answer.
+ */
+int ask_query_kept(const struct options *options, const char *what, const char *service, bool stale,
+                   void (*view)(const json_t *document, FILE *out), json_t **ret_document);
 /* A question on a connection of its own; the exit code. *ret_reply is the caller's, NULL without an
  * answer, of which people were told. */
 int ask_for(const struct options *options, Noctua__Request *request, bool stale,

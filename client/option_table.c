@@ -23,6 +23,7 @@ const struct argp_option client_options[] = {
     {"all", KEY_ALL, NULL, 0, "every service", 2},
     {"yes", KEY_YES, NULL, 0, "don't ask for confirmation", 2},
     {"watch", KEY_WATCH_LETTER, NULL, 0, "status: refresh every 2 s (--wait: for how long)", 2},
+    {"check", KEY_CHECK, NULL, 0, "status: exit 6 if a person is needed", 2},
     {"wait", KEY_WAIT, "SECONDS", OPTION_ARG_OPTIONAL, "wait for the end, and show each step", 2},
     {"plan-hash", KEY_PLAN_HASH, "HASH", 0, "only if the plan still has this hash (else exit 8)",
      2},
@@ -82,6 +83,8 @@ uint32_t client_option_bit(int key) {
         return OPTION_DEAD;
     case KEY_STANDBY:
         return OPTION_STANDBY;
+    case KEY_CHECK:
+        return OPTION_CHECK;
     case KEY_TEST:
         return OPTION_TEST;
     case KEY_LIMIT:

@@ -33,6 +33,7 @@ enum {
     KEY_WATCH,
     KEY_STANDBY,
     KEY_TEST,
+    KEY_CHECK,
     KEY_DIRECTORY,
     KEY_CLUSTER,
     KEY_ROLE,

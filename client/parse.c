@@ -254,6 +254,9 @@ static error_t take_command_option(int key, char *argument, struct options *opti
     case KEY_STANDBY:
         options->standby = true;
         return 0;
+    case KEY_CHECK:
+        options->check = true;
+        return 0;
     case KEY_TEST:
         options->test = true;
         return 0;

@@ -84,6 +84,19 @@ static size_t print_cell(const char *cell, size_t width, FILE *out) {
     return width;
 }
 
+void table_colour(struct table *table, uint32_t column) {
+    table->coloured |= UINT32_C(1) << column;
+}
+
+static bool holds_results(const struct table *table, uint32_t column) {
+    static const char *const heads[] = {"STATE", "RESULT", "VERDICT", "ROLE"};
+    bool holds = (table->coloured >> column & 1) != 0;
+    for (size_t i = 0; i < ARRAY_LENGTH(heads); i++) {
+        holds = holds || text_equal(cell_at(table, 0, column), heads[i]);
+    }
+    return holds;
+}
+
 void table_print_on(const struct table *table, const struct screen *screen, FILE *out) {
     size_t widths[TABLE_COLUMN_MAX] = {0};
     for (uint32_t r = 0; r < table->rows; r++) {
@@ -96,7 +109,8 @@ void table_print_on(const struct table *table, const struct screen *screen, FILE
     for (uint32_t r = 0; r < table->rows; r++) {
         for (uint32_t i = 0; i < table->columns; i++) {
             const char *cell = cell_at(table, r, i);
-            enum mood mood = screen->colour && r > 0 ? screen_mood(cell) : MOOD_NONE;
+            enum mood mood =
+                screen->colour && r > 0 && holds_results(table, i) ? screen_mood(cell) : MOOD_NONE;
             (void)fputs(screen_colour(mood), out);
             size_t used = print_cell(cell, widths[i], out);
             (void)fputs(mood == MOOD_NONE ? "" : SCREEN_PLAIN, out);

@@ -17,12 +17,16 @@ enum output { OUTPUT_TABLE, OUTPUT_JSON, OUTPUT_YAML };
 struct table {
     char **cells;
     uint32_t columns, rows;
-    bool failed; /* out of memory: prints what is there */
+    uint32_t coloured; /* bits of columns, see table_colour */
+    bool failed;       /* out of memory: prints what is there */
 };
 
 void table_init(struct table *table, uint32_t columns);
 /* One row; each cell is copied, NULL is "-". */
 void table_add(struct table *table, const char *const *cells);
+/* Only results have colours, not names that read like one: the columns STATE, RESULT, VERDICT and
+ * ROLE, and those that are named here. */
+void table_colour(struct table *table, uint32_t column);
 void table_print(const struct table *table, FILE *out);
 /* ... as on such a screen: cells are cut where it is too narrow. */
 void table_print_on(const struct table *table, const struct screen *screen, FILE *out);

@@ -46,10 +46,20 @@ static int exit_of_run(const json_t *run) {
                                                                        : -1;
 }
 
+/* The terminal is taken by this command, so the user may not notice that the run waits for them. */
+static void tell_of_question(const json_t *run) {
+    char number[CELL_SIZE];
+    char step[CELL_SIZE];
+    (void)cell_u64(field_u64(run, "number"), number);
+    (void)cell_u64(field_u64(run, "step"), step);
+    (void)fprintf(stderr, "run %s waits for YOUR approval. Type in another terminal: %s\n", number,
+                  ADVICE(runs_approve, number, step));
+}
+
 static int follow(const struct options *options, struct connection *connection, uint64_t number) {
     uint64_t begun_ms = clock_boottime_ms(&clock_system);
     size_t told = 0;
-    bool told_to_wait = false;
+    uint64_t asked_step = 0; /* whose question was told */
     bool is_table = options->output == OUTPUT_TABLE;
     for (;;) {
         int status = EXIT_INTERNAL;
@@ -59,12 +69,15 @@ static int follow(const struct options *options, struct connection *connection, 
         }
         told = is_table ? tell_steps(run, told) : 0;
         status = exit_of_run(run);
-        bool waits = field_true(run, "waits");
-        if (is_table && (status == EXIT_STOPPED || (waits && !told_to_wait))) {
+        bool asks = status < 0 && field_true(run, "waits") && field_u64(run, "step") != asked_step;
+        if (is_table && (status == EXIT_STOPPED || asks)) {
             view_run(run, stdout);
             (void)fflush(stdout);
         }
-        told_to_wait = waits;
+        if (asks) {
+            tell_of_question(run);
+            asked_step = field_u64(run, "step");
+        }
         json_decref(run);
         if (status >= 0) {
             (void)fputs(status == EXIT_CANCELLED ? "noctuactl: the run was aborted\n" : "", stderr);

@@ -1,6 +1,7 @@
 #include "screen.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -26,29 +27,25 @@ struct screen screen_of(FILE *out) {
     return screen;
 }
 
-enum mood screen_mood(const char *word) {
-    static const struct {
-        const char *word;
-        enum mood mood;
-    } moods[] = {
-        {"up", MOOD_GOOD},         {"ok", MOOD_GOOD},
-        {"pass", MOOD_GOOD},       {"done", MOOD_GOOD},
-        {"moved", MOOD_GOOD},      {"leader", MOOD_GOOD},
-        {"DOWN", MOOD_BAD},        {"down", MOOD_BAD},
-        {"FAIL", MOOD_BAD},        {"refused", MOOD_BAD},
-        {"stopped", MOOD_BAD},     {"half-moved", MOOD_BAD},
-        {"blocked", MOOD_BAD},     {"silent", MOOD_CARE},
-        {"degraded", MOOD_CARE},   {"unknown", MOOD_CARE},
-        {"confirming", MOOD_CARE}, {"suspect", MOOD_CARE},
-        {"moving", MOOD_CARE},     {"vetoed", MOOD_CARE},
-        {"paused", MOOD_CARE},     {"skipped", MOOD_CARE},
-        {"warning", MOOD_CARE},    {"maintenance", MOOD_CARE},
-        {"released", MOOD_CARE},   {"not-adopted", MOOD_CARE},
-        {"cancelled", MOOD_CARE},  {"records-elsewhere", MOOD_BAD},
-    };
-    for (size_t i = 0; i < ARRAY_LENGTH(moods); i++) {
-        if (text_equal(moods[i].word, word)) {
-            return moods[i].mood;
+enum mood screen_mood(const char *result) {
+    static const char *const good[] = {"up", "ok", "pass", "done", "moved", "leader", NULL};
+    static const char *const care[] = {
+        "silent",      "degraded",  "unknown", "confirming", "suspect",       "moving",
+        "vetoed",      "paused",    "skipped", "warning",    "maintenance",   "released",
+        "not-adopted", "cancelled", "lapsed",  "aborted",    "waits for you", "waits for approval",
+        NULL};
+    static const char *const bad[] = {"DOWN",    "down",    "looks-down", "FAIL",
+                                      "failed",  "refused", "stopped",    "half-moved",
+                                      "blocked", "stays",   "asks",       "records-elsewhere",
+                                      NULL};
+    static const char *const *const results[] = {
+        [MOOD_GOOD] = good, [MOOD_CARE] = care, [MOOD_BAD] = bad};
+    size_t length = strcspn(result, ":"); /* "blocked: cooldown" */
+    for (enum mood mood = MOOD_GOOD; mood <= MOOD_BAD; mood++) {
+        for (const char *const *word = results[mood]; *word != NULL; word++) {
+            if (strlen(*word) == length && strncmp(*word, result, length) == 0) {
+                return mood;
+            }
         }
     }
     return MOOD_NONE;

@@ -14,9 +14,9 @@ struct screen {
 
 struct screen screen_of(FILE *out);
 
-/* What a cell's word means to whoever looks for trouble. */
+/* What a result means to whoever looks for trouble. */
 enum mood { MOOD_NONE, MOOD_GOOD, MOOD_CARE, MOOD_BAD };
-enum mood screen_mood(const char *word);
+enum mood screen_mood(const char *result);
 /* The escape sequence before a word of that mood, and behind it. */
 const char *screen_colour(enum mood mood);
 #define SCREEN_PLAIN "\033[0m"

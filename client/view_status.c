@@ -1,11 +1,50 @@
-/* `status`: what needs a person first, then a line a service. */
+/* `status`: one sentence, then what needs a person, then a line for each service. */
 #include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/advice.h"
+#include "base/text.h"
 #include "render.h"
 #include "views.h"
+
+/* Nodes of the first release name no level; they write an urgent concern's word in capitals. */
+static bool is_urgent(const json_t *concern) {
+    if (json_is_string(concern)) {
+        return true; /* likewise: each line about a service */
+    }
+    return json_object_get(concern, "level") != NULL
+               ? text_equal(field_text(concern, "level"), "now")
+               : isupper((unsigned char)field_text(concern, "word")[0]) != 0;
+}
+
+bool status_needs_person(const json_t *document) {
+    const json_t *concerns = json_object_get(document, "concerns");
+    if (json_object_get(document, "level") != NULL) {
+        return is_urgent(document);
+    }
+    bool any = json_is_object(json_object_get(document, "suspect"));
+    for (size_t i = 0; i < json_array_size(concerns); i++) {
+        any = any || is_urgent(json_array_get(concerns, i));
+    }
+    return any;
+}
+
+static void print_in_mood(const char *text, int width, enum mood mood, FILE *out) {
+    bool colour = screen_of(out).colour;
+    (void)fprintf(out, "%s%-*s%s", colour ? screen_colour(mood) : "", width, text,
+                  colour ? SCREEN_PLAIN : "");
+}
+
+void view_summary(const json_t *document, FILE *out) {
+    if (field_text(document, "summary")[0] != '\0') {
+        enum mood mood = field_is_null(document, "level") ? MOOD_GOOD
+                         : is_urgent(document)            ? MOOD_BAD
+                                                          : MOOD_CARE;
+        print_in_mood(field_text(document, "summary"), 0, mood, out);
+        (void)fputc('\n', out);
+    }
+}
 
 static int widest_word(const json_t *concerns) {
     size_t widest = 0;
@@ -20,20 +59,14 @@ static int widest_word(const json_t *concerns) {
 /* "vetoed  reports: by alice until 04:10:00Z, "bad deploy": noctuactl unveto reports"; one about
  * the group is a sentence: "NO QUORUM for 3m12s: ..." */
 static void print_concerns(const json_t *concerns, FILE *out) {
-    struct screen screen = screen_of(out);
     int widest = widest_word(concerns);
     for (size_t i = 0; i < json_array_size(concerns); i++) {
         const json_t *concern = json_array_get(concerns, i);
         const char *word = field_text(concern, "word");
         const char *service = field_text(concern, "service");
         const char *command = field_text(concern, "command");
-        bool is_loud = isupper((unsigned char)word[0]) != 0;
-        (void)fputs(screen_colour(!screen.colour ? MOOD_NONE
-                                  : is_loud      ? MOOD_BAD
-                                                 : MOOD_CARE),
-                    out);
-        (void)fprintf(out, "%-*s", service[0] == '\0' ? 0 : widest, word);
-        (void)fputs(screen.colour ? SCREEN_PLAIN : "", out);
+        print_in_mood(word, service[0] == '\0' ? 0 : widest,
+                      is_urgent(concern) ? MOOD_BAD : MOOD_CARE, out);
         (void)fprintf(out, "%s%s%s%s%s%s\n", service[0] == '\0' ? " " : "  ", service,
                       service[0] == '\0' ? "" : ": ", field_text(concern, "text"),
                       command[0] == '\0' ? "" : ": ", command);
@@ -43,16 +76,11 @@ static void print_concerns(const json_t *concerns, FILE *out) {
 void view_status(const json_t *document, FILE *out) {
     const json_t *nodes = json_object_get(document, "nodes");
     const char *leader = field_text(document, "leader");
+    view_summary(document, out);
     (void)fprintf(out, "%s  leader %s  nodes %" PRIu64 "/%" PRIu64 "  automation %s",
                   field_text(document, "cluster"), leader[0] == '\0' ? "none" : leader,
                   field_u64(nodes, "seen"), field_u64(nodes, "total"),
                   field_text(document, "automation"));
-    const json_t *spare = json_object_get(document, "spare_observers");
-    if (json_is_integer(spare) && json_integer_value(spare) < 0) {
-        (void)fprintf(out, "  observers TOO FEW");
-    } else if (json_is_integer(spare)) {
-        (void)fprintf(out, "  spare observers %" JSON_INTEGER_FORMAT, json_integer_value(spare));
-    }
     char cell[CELL_SIZE];
     if (field_true(document, "stale")) {
         (void)fprintf(out, "  STALE: as of %s ago",
@@ -64,6 +92,7 @@ void view_status(const json_t *document, FILE *out) {
     table_init(&table, 8);
     table_add(&table, (const char *const[]){"SERVICE", "ACTIVE", "EPOCH", "MODE", "STATE", "TARGET",
                                             "LAG", "IF ACTIVE DIED NOW"});
+    table_colour(&table, 7);
     const json_t *services = json_object_get(document, "services");
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *service = json_array_get(services, i);
@@ -79,6 +108,9 @@ void view_status(const json_t *document, FILE *out) {
     }
     table_print(&table, out);
     table_finish(&table);
+    if (field_text(document, "outlook")[0] != '\0') {
+        (void)fprintf(out, "%s\n", field_text(document, "outlook"));
+    }
     if (json_array_size(services) == 0) {
         (void)fprintf(out, "No service yet. Next: %s\n", ADVICE(spec_apply));
     }

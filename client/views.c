@@ -258,6 +258,7 @@ void view_service(const json_t *document, FILE *out) {
     if (node_count + 3 > TABLE_COLUMN_MAX) {
         node_count = TABLE_COLUMN_MAX - 3;
     }
+    view_summary(document, out);
     struct table table;
     char heads[TABLE_COLUMN_MAX][CELL_SIZE];
     const char *row[TABLE_COLUMN_MAX] = {"REGION", "VERDICT"};
@@ -267,6 +268,7 @@ void view_service(const json_t *document, FILE *out) {
         (void)snprintf(heads[n], CELL_SIZE, "%s/%s", field_text(node, "name"),
                        field_text(node, "region"));
         row[2 + n] = heads[n];
+        table_colour(&table, 2 + (uint32_t)n);
     }
     row[2 + node_count] = "WORST CHECK";
     table_add(&table, row);
@@ -287,8 +289,12 @@ void view_service(const json_t *document, FILE *out) {
         check[0] = '\0';
         if (json_is_object(worst)) {
             bool fails = field_u64(worst, "failing_ms") != 0; /* else it can't be made */
-            (void)snprintf(check, sizeof check, "%s %s%s%s", field_text(worst, "check"),
-                           field_text(worst, "code"), fails ? " " : "",
+            bool has_status = !field_is_null(worst, "http_status");
+            char status[CELL_SIZE];
+            (void)snprintf(check, sizeof check, "%s %s%s%s%s%s", field_text(worst, "check"),
+                           field_text(worst, "code"), has_status ? " " : "",
+                           has_status ? cell_u64(field_u64(worst, "http_status"), status) : "",
+                           fails ? (has_status ? " for " : " ") : "",
                            fails ? cell_duration(json_object_get(worst, "failing_ms"), failing)
                                  : "");
         }
@@ -327,6 +333,9 @@ void view_explain(const json_t *document, FILE *out) {
     const char *why = field_text(document, "why");
     (void)fprintf(out, "%s%s%s\n", field_text(document, "headline"), why[0] == '\0' ? "" : ": ",
                   why);
+    if (field_text(document, "outage")[0] != '\0') {
+        (void)fprintf(out, "%s.\n", field_text(document, "outage"));
+    }
     print_gates(json_object_get(document, "gates"), out);
     print_list(json_object_get(document, "unmade_checks"), "Not checked:\n  ", out);
     const char *loss = field_text(json_object_get(document, "loss"), "text");
@@ -486,6 +495,9 @@ void view_nodes(const json_t *document, FILE *out) {
     table_finish(&table);
     if (field_text(document, "sentence")[0] != '\0') {
         (void)fprintf(out, "%s\n", field_text(document, "sentence"));
+    }
+    if (field_text(document, "outlook")[0] != '\0') {
+        (void)fprintf(out, "%s\n", field_text(document, "outlook"));
     }
 }
 

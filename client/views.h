@@ -9,6 +9,10 @@
 typedef void (*view_function)(const json_t *document, FILE *out);
 
 void view_status(const json_t *document, FILE *out);
+/* The sentence that `status` begins with, in the colour of its level. */
+void view_summary(const json_t *document, FILE *out);
+/* Of the document of view_status or view_service. */
+bool status_needs_person(const json_t *document);
 void view_service(const json_t *document, FILE *out);
 /* ... of which only what runs where. */
 void view_capacity(const json_t *document, FILE *out);

@@ -21,7 +21,7 @@ concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_mo
     concern_capacity;
 /* concerns_targets.c */
 concern_test concern_records_elsewhere, concern_foreign_change, concern_immovable,
-    concern_primary_elsewhere, concern_unwatched, concern_not_ready;
+    concern_primary_elsewhere, concern_unwatched, concern_unprepared, concern_not_ready;
 /* concerns_runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_backup_missing;
 
@@ -33,6 +33,11 @@ void concern_advise(struct concern *concern, const char *command);
 /* Takes text and command from a line that ends with its command: "epoch 8 stopped; noctuactl ...".
  */
 void concern_take_line(struct concern *concern, const char *line);
+
+/* Text, sentence and command for an outage, whichever row it belongs to. */
+struct outage;
+void concern_describe_outage(const struct api_facts *facts, const struct outage *outage,
+                             struct concern *concern);
 
 /* Whether the leader has read each of the service's zones, and its replica set, in this epoch. */
 bool concern_targets_are_read(const struct api_facts *facts, uint32_t service);

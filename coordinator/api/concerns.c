@@ -55,6 +55,7 @@ static const struct row rows[] = {
     ROW("maintenance",         OVERRIDE, KNOW, NONE,              maintenance,       NULL),
     ROW("too few observers",   GROUP,    SOON, NONE,              few_observers,     NULL),
     ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now"),
+    ROW("not prepared",        SERVICE,  SOON, NONE,              unprepared,        "would need Route 53's control plane for its next move"),
 #undef ROW
 };
 /* clang-format on */
@@ -63,7 +64,7 @@ _Static_assert(ARRAY_LENGTH(rows) <= CONCERN_KIND_MAX, "a number for each kind")
 struct search {
     const struct api_facts *facts;
     uint64_t alarms;  /* bits of those that are wanted, ALARM_NONE among them */
-    uint32_t service; /* NONE_INDEX: all of them, and the group */
+    uint32_t service; /* NONE_INDEX: all of them */
     concern_visit visit;
     void *context;
 };
@@ -103,7 +104,8 @@ static void judge(const struct search *search, uint32_t kind, uint32_t place) {
                               .service = service_of(facts->state, row->subject, place),
                               .region = NONE_INDEX,
                               .alarm = row->alarm};
-    bool is_wanted = search->service == NONE_INDEX || search->service == concern.service;
+    bool is_wanted = search->service == NONE_INDEX || concern.service == NONE_INDEX ||
+                     search->service == concern.service;
     if (!is_wanted || !row->holds(facts, place, &concern) ||
         (search->alarms & ALARM_BIT(concern.alarm)) == 0) {
         return;

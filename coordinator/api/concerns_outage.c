@@ -92,7 +92,9 @@ static void say_next(const struct api_facts *facts, const struct outage *outage,
         document_region_name(facts->state, preview_choose_target(facts, outage->service));
     bool asks = spec->mode == MODE_ADVISE && !(s->suspect.open && s->suspect.approved);
     uint64_t held_ms = s->suspect.open ? document_confirming_ms(facts, outage->service) : 0;
-    if (asks && held_ms != UINT64_MAX && held_ms >= spec->policy.confirm_ms) {
+    bool is_confirmed = outage->stage == OUTAGE_ASKS ||
+                        (held_ms != UINT64_MAX && held_ms >= spec->policy.confirm_ms);
+    if (asks && is_confirmed) {
         say_approval(facts, outage, concern);
         return;
     }
@@ -113,8 +115,8 @@ static void say_next(const struct api_facts *facts, const struct outage *outage,
     }
 }
 
-static void describe(const struct api_facts *facts, const struct outage *outage,
-                     struct concern *concern) {
+void concern_describe_outage(const struct api_facts *facts, const struct outage *outage,
+                             struct concern *concern) {
     begin(facts, outage, concern);
     if (!say_stays(facts, outage, concern)) {
         say_next(facts, outage, concern);
@@ -127,7 +129,7 @@ bool concern_blocked(const struct api_facts *facts, uint32_t service, struct con
         outage_is_declined(facts, &outage)) {
         return false;
     }
-    describe(facts, &outage, concern);
+    concern_describe_outage(facts, &outage, concern);
     return true;
 }
 
@@ -150,7 +152,7 @@ bool concern_down(const struct api_facts *facts, uint32_t service, struct concer
         return false;
     }
     concern->page_after_ms = DOWN_PAGE_AFTER_MS;
-    describe(facts, &outage, concern);
+    concern_describe_outage(facts, &outage, concern);
     return true;
 }
 
@@ -160,8 +162,7 @@ bool concern_approval(const struct api_facts *facts, uint32_t service, struct co
         outage_is_declined(facts, &outage)) {
         return false;
     }
-    begin(facts, &outage, concern);
-    say_approval(facts, &outage, concern);
+    concern_describe_outage(facts, &outage, concern);
     return true;
 }
 
@@ -173,7 +174,7 @@ bool concern_suspect(const struct api_facts *facts, uint32_t service, struct con
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING;
-    describe(facts, &outage, concern);
+    concern_describe_outage(facts, &outage, concern);
     return true;
 }
 
@@ -182,6 +183,6 @@ bool concern_observed(const struct api_facts *facts, uint32_t service, struct co
     if (!is_observed(facts, service) || !outage_judge(facts, service, &outage)) {
         return false;
     }
-    describe(facts, &outage, concern);
+    concern_describe_outage(facts, &outage, concern);
     return true;
 }

@@ -3,6 +3,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "cure.h"
 #include "document_checks.h"
 #include "document_parts.h"
 
@@ -14,11 +15,13 @@ static uint32_t count_places(const struct api_facts *facts, uint32_t service) {
     return facts->target == NULL ? 0 : spec->zone_count + spec->mongo.used;
 }
 
-/* Returns the zone's id; NULL: the place is the replica set's. */
+/* Returns the zone's id; NULL for the replica set. The place behind all others is the latch's. */
 static const char *read_place(const struct api_facts *facts, uint32_t service, uint32_t place,
                               struct target_facts *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    const char *zone = place < spec->zone_count ? spec->zones[place].id : NULL;
+    const char *zone = place < spec->zone_count               ? spec->zones[place].id
+                       : place < count_places(facts, service) ? NULL
+                                                              : LATCH_NAME;
     facts->target(facts->trouble_context, spec->name, zone, ret);
     return zone;
 }
@@ -33,28 +36,22 @@ bool concern_targets_are_read(const struct api_facts *facts, uint32_t service) {
     return all;
 }
 
-static bool points_elsewhere(const struct target_facts *target) {
-    return target->points_to != NULL && target->points_to[0] != '\0';
-}
-
 bool concern_records_elsewhere(const struct api_facts *facts, uint32_t service,
                                struct concern *concern) {
-    char line[TARGET_LINE_SIZE];
-    if (!document_elsewhere(facts, service, line, sizeof line)) {
+    struct target_facts target;
+    if (!cure_find_elsewhere(facts, service, &target)) {
         return false;
     }
-    concern_take_line(concern, line);
+    cure_target(facts, service, &target, concern);
     return true;
 }
 
 static void describe_target(const struct api_facts *facts, uint32_t service, const char *zone,
                             const struct target_facts *target, struct concern *concern) {
-    char line[TARGET_LINE_SIZE];
-    bool is_latch = zone != NULL && text_equal(zone, LATCH_NAME);
-    concern_say(concern->text, "%s%s: ", zone == NULL || is_latch ? "" : "zone ",
+    bool is_zone = zone != NULL && !text_equal(zone, LATCH_NAME);
+    concern_say(concern->text, "%s%s: ", is_zone ? "zone " : "",
                 zone == NULL ? "replica set" : zone);
-    document_target_line(facts, service, target, line, sizeof line);
-    concern_take_line(concern, line);
+    cure_target(facts, service, target, concern);
 }
 
 bool concern_foreign_change(const struct api_facts *facts, uint32_t service,
@@ -64,16 +61,11 @@ bool concern_foreign_change(const struct api_facts *facts, uint32_t service,
     bool has_latch = facts->target != NULL && spec_has_latch(spec);
     for (uint32_t place = 0; place < count + has_latch; place++) {
         struct target_facts target;
-        const char *zone = LATCH_NAME;
-        if (place < count) {
-            zone = read_place(facts, service, place, &target);
-        } else {
-            facts->target(facts->trouble_context, spec->name, zone, &target);
-        }
-        if (target.result == TARGET_FOREIGN && !(points_elsewhere(&target) && target.is_fenced)) {
+        const char *zone = read_place(facts, service, place, &target);
+        if (target.result == TARGET_FOREIGN && !target.is_fenced) {
             /* RECORDS ELSEWHERE shows the same line. */
             concern->hidden =
-                points_elsewhere(&target) || (target.is_newer && place < spec->zone_count);
+                place < spec->zone_count && (target_points_elsewhere(&target) || target.is_newer);
             describe_target(facts, service, zone, &target, concern);
             return true;
         }
@@ -150,6 +142,19 @@ bool concern_unwatched(const struct api_facts *facts, uint32_t service, struct c
     }
     concern_say(concern->text, ", so an outage would move nothing");
     concern_advise(concern, ADVICE(ready, s->name));
+    return true;
+}
+
+/* After a failback, say: the next outage would need Route 53's control plane. */
+bool concern_unprepared(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    if (!spec_has_latch(spec) || !service_is_managed(s) || s->armed || s->active != spec->home ||
+        execution_is_open(&s->execution)) {
+        return false;
+    }
+    concern_say(concern->text, "its latch is not prepared for the next outage");
+    concern_advise(concern, ADVICE(dns_prepare, s->name));
     return true;
 }
 

@@ -4,10 +4,12 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "concern_rows.h"
 #include "document_checks.h"
 #include "document_forced.h"
 #include "document_mongo.h"
 #include "document_parts.h"
+#include "outage.h"
 
 #define EVIDENCE_MAX 16
 
@@ -16,10 +18,12 @@ struct story {
     uint32_t service;
     const struct move_preview *asked; /* a person's move, or NULL */
     struct move_preview automatic;    /* what policy would do now */
-    bool lags;                        /* ... if it were not for the target's lag */
-    const struct event *last;         /* the newest one that says how it ended, or NULL */
-    bool of_execution;                /* gates and citations are those of the execution */
-    const struct move *would_have;    /* the gates are its: nothing came after it; or NULL */
+    struct outage outage;
+    bool is_down;                  /* the active region is, or looks so */
+    bool lags;                     /* ... if it were not for the target's lag */
+    const struct event *last;      /* the newest one that says how it ended, or NULL */
+    bool of_execution;             /* gates and citations are those of the execution */
+    const struct move *would_have; /* the gates are its: nothing came after it; or NULL */
     const struct gate_reading *gates;
     uint32_t failing;
 };
@@ -80,10 +84,15 @@ static void begin_story(struct story *story, const struct api_facts *facts, uint
     begin_automatic(story);
     story->last = last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
+    story->is_down = outage_judge(facts, service, &story->outage);
+    /* The past is no news during an outage, unless that outage's own move has lapsed. */
+    bool has_lapsed = ended_last && story->last->kind == EVENT_LAPSED &&
+                      story->last->index > story->outage.since_index;
+    bool is_calm = !s->suspect.open && (!story->is_down || has_lapsed);
     story->of_execution =
-        asked == NULL && (document_is_moving(s) ||
-                          (!s->suspect.open && ended_last && s->execution.phase != EXECUTION_NONE));
-    bool idle = asked == NULL && !story->of_execution && !s->suspect.open;
+        asked == NULL &&
+        (document_is_moving(s) || (is_calm && ended_last && s->execution.phase != EXECUTION_NONE));
+    bool idle = asked == NULL && !story->of_execution && is_calm;
     story->would_have = idle ? last_would_have(facts->state, s->name) : NULL;
     story->gates = asked != NULL               ? asked->gates
                    : story->of_execution       ? s->execution.gates
@@ -119,12 +128,26 @@ static json_t *gates_headline(const struct story *story, const char *word) {
                            total);
 }
 
+/* What an operation is called while it is open, and once it is done. */
+static const struct {
+    const char *open, *done;
+} kind_words[] = {
+    [EXECUTION_FAILOVER] = {"MOVING", "MOVED"},
+    [EXECUTION_SWITCHOVER] = {"MOVING", "MOVED"},
+    [EXECUTION_ADOPT] = {"ADOPTING", "ADOPTED"},
+    [EXECUTION_RELEASE] = {"RELEASING", "RELEASED"},
+    [EXECUTION_REPAIR] = {"REPAIRING", "REPAIRED"},
+    [EXECUTION_READMIT] = {"READMITTING", "READMITTED"},
+    [EXECUTION_STANDBY] = {"LOWERING", "LOWERED"},
+    [EXECUTION_PREPARE] = {"PREPARING", "PREPARED"},
+};
+_Static_assert(ARRAY_LENGTH(kind_words) == EXECUTION_KIND_COUNT, "words for each kind");
+
 static json_t *open_headline(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
-    const char *word = execution->phase == EXECUTION_CANCELLING ? "CANCELLING"
-                       : execution->kind == EXECUTION_STANDBY   ? "LOWERING"
-                                                                : "MOVING";
+    const char *word =
+        execution->phase == EXECUTION_CANCELLING ? "CANCELLING" : kind_words[execution->kind].open;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (!step_is_ended(step->phase)) {
@@ -135,23 +158,6 @@ static json_t *open_headline(const struct story *story) {
     }
     return document_format("%s: epoch %" PRIu64 " to %s", word, execution->epoch,
                            document_region_name(state, execution->to));
-}
-
-static const char *ended_word(enum execution_kind kind) {
-    switch (kind) {
-    case EXECUTION_ADOPT:
-        return "ADOPTED";
-    case EXECUTION_RELEASE:
-        return "RELEASED";
-    case EXECUTION_REPAIR:
-        return "REPAIRED";
-    case EXECUTION_READMIT:
-        return "READMITTED";
-    case EXECUTION_STANDBY:
-        return "LOWERED";
-    default:
-        return "MOVED";
-    }
 }
 
 static json_t *ended_headline(const struct story *story) {
@@ -166,9 +172,9 @@ static json_t *ended_headline(const struct story *story) {
     switch (execution->result) {
     case RESULT_DONE:
     case RESULT_RELEASED:
-        return document_format("%s: epoch %" PRIu64 ", %s, %s in %s", ended_word(execution->kind),
-                               execution->epoch, to, execution_result_text(execution->result),
-                               took);
+        return document_format("%s: epoch %" PRIu64 ", %s, %s in %s",
+                               kind_words[execution->kind].done, execution->epoch, to,
+                               execution_result_text(execution->result), took);
     case RESULT_HALF_MOVED:
         return document_format("HALF MOVED: epoch %" PRIu64 " to %s ended between two regions",
                                execution->epoch, to);
@@ -176,7 +182,8 @@ static json_t *ended_headline(const struct story *story) {
         return document_format("NOT MOVED: epoch %" PRIu64 " lapsed: %s", execution->epoch,
                                story->last->detail);
     default:
-        return document_format("NOT MOVED: epoch %" PRIu64 " to %s was %s", execution->epoch, to,
+        return document_format("NOT %s: epoch %" PRIu64 " to %s was %s",
+                               kind_words[execution->kind].done, execution->epoch, to,
                                execution_result_text(execution->result));
     }
 }
@@ -215,6 +222,11 @@ static json_t *headline(const struct story *story) {
     }
     if (s->suspect.open) {
         return window_headline(story);
+    }
+    if (story->is_down && !story->of_execution) {
+        char down[CONCERN_TEXT_SIZE] = "";
+        outage_say_down(story->facts, &story->outage, down);
+        return document_format("NOT MOVED: %s, and no confirm window runs", down);
     }
     if (story->of_execution) {
         return ended_headline(story);
@@ -270,6 +282,9 @@ static bool choose_failover(const struct story *story, uint32_t to, const char *
     struct move_preview move;
     char skips[512];
     uint32_t skip = 0;
+    if (story->is_down && outage_looks_down(story->facts, story->service, to)) {
+        return false; /* from one dead region to the next */
+    }
     enum core_error error =
         preview_move(story->facts, story->service, EXECUTION_FAILOVER, to, 0, &move);
     if (error == CORE_OK && move.failing != 0) {
@@ -300,7 +315,12 @@ static void choose_failovers(const struct story *story, json_t *choices) {
                choose_failover(story, spec->targets[i], "", choices)) ||
               any;
     }
-    if (!any) {
+    if (!any && story->is_down && outage_is_everywhere(story->facts, &story->outage)) {
+        choose(choices,
+               "every region of the service looks down, so no move helps. If users are served, "
+               "the probes are blocked or wrong; what they got",
+               ADVICE(status, spec->name));
+    } else if (!any) {
         document_append(
             choices,
             document_text(
@@ -317,30 +337,61 @@ static void choices_of_half_moved(const struct story *story, json_t *choices) {
     }
 }
 
-/* While the window runs: wait, hold it, or say yes or no. */
+/* Whether the service can still move, or ask for approval, without a person. */
+static bool is_worth_waiting(const struct story *story) {
+    const struct state *state = story->facts->state;
+    const struct service *s = &state->services[story->service];
+    const struct override *veto = state_override(state, OVERRIDE_VETO, s->name, NULL);
+    const struct override *pause = state_override(state, OVERRIDE_PAUSE, s->name, NULL);
+    bool is_held = s->suspect.rejected || state->halted || (veto != NULL && veto->until_ms == 0) ||
+                   (pause != NULL && pause->until_ms == 0);
+    return !is_held && state->spec.services[story->service].mode != MODE_OBSERVE &&
+           story->outage.stage != OUTAGE_ASKS;
+}
+
+/* While the window is open: wait, hold the move, or say yes or no. */
 static void choices_of_window(const struct story *story, json_t *choices) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
     const struct override *veto = state_override(state, OVERRIDE_VETO, s->name, NULL);
     const struct override *pause = state_override(state, OVERRIDE_PAUSE, s->name, NULL);
+    enum service_mode mode = state->spec.services[story->service].mode;
     uint32_t to = story->automatic.to;
-    document_append(choices, document_text("wait"));
+    if (is_worth_waiting(story)) {
+        document_append(choices, document_text("wait"));
+        if (veto == NULL) {
+            choose(choices, "", ADVICE(veto, s->name));
+        }
+    }
+    if (mode == MODE_OBSERVE) {
+        return;
+    }
     if (veto != NULL) {
         choose(choices, "let it move",
                veto->service[0] == '\0' ? ADVICE(unveto_all) : ADVICE(unveto, s->name));
-    } else {
-        choose(choices, "", ADVICE(veto, s->name));
     }
     if (pause != NULL) {
         choose(choices, "let it move",
                pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
     }
-    if (state->spec.services[story->service].mode == MODE_ADVISE && to != NONE_INDEX &&
-        !story->lags && !s->suspect.approved) {
-        choose(choices, "", ADVICE(approve, s->name, document_region_name(state, to)));
+    if (mode == MODE_ADVISE && to != NONE_INDEX && !story->lags && !s->suspect.approved) {
+        uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
+        choose(choices, (story->automatic.failing & ~own) == 0 ? "" : "for when the gates pass",
+               ADVICE(approve, s->name, document_region_name(state, to)));
         if (!s->suspect.rejected) {
             choose(choices, "", ADVICE(reject, s->name));
         }
+    }
+}
+
+/* A region in maintenance is never suspected. */
+static void choose_unmaintenance(const struct story *story, json_t *choices) {
+    const struct state *state = story->facts->state;
+    const struct override *held =
+        state_override(state, OVERRIDE_MAINTENANCE, state->services[story->service].name,
+                       document_region_name(state, story->outage.region));
+    if (held != NULL) {
+        choose(choices, "end the maintenance", ADVICE(unmaintenance, held->region, held->service));
     }
 }
 
@@ -359,7 +410,7 @@ static json_t *choices_of(const struct story *story) {
     }
     const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
     bool refused = story->asked != NULL && story->asked->failing != 0;
-    bool wanted = s->suspect.open || refused;
+    bool wanted = s->suspect.open || story->is_down || refused;
     if (story->asked == NULL &&
         document_choose_after_force(story->facts, story->service, choices)) {
         return choices;
@@ -372,6 +423,8 @@ static json_t *choices_of(const struct story *story) {
     }
     if (s->suspect.open) {
         choices_of_window(story, choices);
+    } else if (story->is_down) {
+        choose_unmaintenance(story, choices);
     }
     if (state->halted) {
         choose(choices, "after replacing the node that differs", ADVICE(resume_automation));
@@ -461,6 +514,15 @@ static json_t *loss_of(const struct story *story) {
     return past ? NULL : document_loss(story->facts, move);
 }
 
+static json_t *outage_line(const struct story *story) {
+    struct concern concern = {0};
+    if (!story->is_down) {
+        return NULL;
+    }
+    concern_describe_outage(story->facts, &story->outage, &concern);
+    return document_text(concern.text);
+}
+
 json_t *document_explain(const struct api_facts *facts, uint32_t service,
                          const struct move_preview *preview) {
     const struct state *state = facts->state;
@@ -477,6 +539,7 @@ json_t *document_explain(const struct api_facts *facts, uint32_t service,
     document_set(object, "service", document_text(state->services[service].name));
     document_set(object, "state", document_text(document_service_state(facts, service)));
     document_set(object, "headline", headline(&story));
+    document_set(object, "outage", outage_line(&story));
     document_set(object, "to", document_region(state, to));
     document_set(object, "gates", document_gates(story.gates, &passing, &total));
     document_set(object, "passing", document_number(passing));

@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "document_parts.h"
+#include "document_summary.h"
+#include "outage.h"
 
 static const char *node_role(const struct api_facts *facts, uint32_t node) {
     if (facts->state->nodes[node].id == facts->leader_id) {
@@ -82,7 +84,19 @@ static json_t *stranger_row(const struct api_facts *facts, const struct stranger
     return row;
 }
 
-static json_t *quorum_sentence(const struct quorum *votes) {
+/* Why no failover would start by itself, though the group has its quorum; NULL: one would. */
+static const char *why_automation_stopped(const struct api_facts *facts) {
+    char clocks[REASON_SIZE];
+    if (facts->state->halted) {
+        return "nodes hold different states";
+    }
+    if (document_clock_line(facts, clocks, sizeof clocks) == CLOCKS_DIFFER) {
+        return "the nodes' clocks differ";
+    }
+    return outage_least_spare_observers(facts, false) < 0 ? "too few regions vote" : NULL;
+}
+
+static json_t *quorum_sentence(const struct api_facts *facts, const struct quorum *votes) {
     uint32_t seen = votes->seen;
     uint32_t need = votes->need;
     uint32_t total = votes->total;
@@ -93,6 +107,12 @@ static json_t *quorum_sentence(const struct quorum *votes) {
         return document_format("No quorum: %" PRIu32 " of %" PRIu32 " nodes seen, %" PRIu32
                                " needed. Endpoints hold their answers; nothing moves.",
                                seen, total, need);
+    }
+    const char *why = why_automation_stopped(facts);
+    if (why != NULL) {
+        return document_format("Quorum %" PRIu32 " of %" PRIu32 ". Automation has stopped: %s.%s",
+                               need, total, why,
+                               seen == need ? " Losing one more node stops commands, too." : "");
     }
     if (seen == need) {
         return document_format(
@@ -118,7 +138,9 @@ json_t *document_nodes(const struct api_facts *facts) {
     json_t *nodes = json_object();
     document_set(nodes, "nodes", rows);
     document_set(nodes, "quorum", quorum);
-    document_set(nodes, "sentence", quorum_sentence(&votes));
+    document_set(nodes, "sentence", quorum_sentence(facts, &votes));
+    bool has_spare_node = votes.seen > votes.need && why_automation_stopped(facts) == NULL;
+    document_set(nodes, "outlook", has_spare_node ? document_outlook(facts) : NULL);
     return nodes;
 }
 

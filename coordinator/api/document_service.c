@@ -10,6 +10,7 @@
 #include "document_forced.h"
 #include "document_mongo.h"
 #include "document_parts.h"
+#include "document_summary.h"
 
 static json_t *opinions_row(const struct api_facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
@@ -175,6 +176,11 @@ static json_t *service_sentence(const struct api_facts *facts, uint32_t service,
                                "%s",
                                document_region_name(state, execution->to), execution->epoch,
                                ADVICE(watch, s->name));
+    }
+    if (execution_is_moving(execution) && !execution_kind_moves(execution->kind)) {
+        return document_format("Epoch %" PRIu64 " (%s) is %s, and moves nothing. %s",
+                               execution->epoch, execution_kind_text(execution->kind),
+                               execution_phase_text(execution->phase), ADVICE(watch, s->name));
     }
     if (execution_is_moving(execution)) {
         return document_format("Moving to %s: epoch %" PRIu64 ", %s. %s",
@@ -388,6 +394,8 @@ json_t *document_service(const struct api_facts *facts, uint32_t service) {
     document_set(object, "debts", debts_of(s));
     document_set(object, "choices", choices_of(facts, &preview));
     document_set(object, "sentence", service_sentence(facts, service, &preview));
-    document_set(object, "concerns", document_concerns(facts, service));
+    json_t *concerns = document_summarize_service(facts, service, object);
+    document_append_unmade(facts, service, true, concerns);
+    document_set(object, "concerns", concerns);
     return object;
 }

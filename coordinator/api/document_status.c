@@ -4,6 +4,7 @@
 
 #include "api/rehearsal.h"
 #include "base/text.h"
+#include "cure.h"
 #include "document_mongo.h"
 #include "document_summary.h"
 #include "outage.h"
@@ -40,8 +41,8 @@ const char *document_service_state(const struct api_facts *facts, uint32_t servi
     if (s->half_moved) {
         return "half-moved";
     }
-    char elsewhere[TARGET_LINE_SIZE];
-    if (document_elsewhere(facts, service, elsewhere, sizeof elsewhere)) {
+    struct target_facts elsewhere;
+    if (cure_find_elsewhere(facts, service, &elsewhere)) {
         return "records-elsewhere";
     }
     if (find_override(facts, OVERRIDE_VETO, service, NONE_INDEX) != NULL ||
@@ -292,6 +293,7 @@ json_t *document_status(const struct api_facts *facts) {
     document_set(status, "nodes", nodes_seen(facts));
     document_set(status, "automation", document_text(automation_word(facts)));
     document_set(status, "spare_observers", spare_observers(facts));
+    document_set(status, "outlook", document_outlook(facts));
     json_t *services = json_array();
     for (uint32_t i = 0; i < state->spec.service_count; i++) {
         document_append(services, status_of_service(facts, i));

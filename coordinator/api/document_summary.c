@@ -2,11 +2,12 @@
 #include "document_summary.h"
 
 #include <inttypes.h>
-#include <string.h>
+#include <limits.h>
 
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "outage.h"
 
 #define NAMED_MAX 3 /* other services in the sentence */
 
@@ -61,16 +62,21 @@ static void add_row(void *context, const struct concern *concern) {
 
 static void add_line(void *context, const struct concern *concern) {
     struct summary *summary = context;
-    if (!concern->hidden) {
-        weigh(summary, concern);
+    if (concern->hidden) {
+        return;
+    }
+    weigh(summary, concern);
+    /* The sentence of an outage says all that its line would. */
+    if (concern->region == NONE_INDEX || concern->alarm == ALARM_MOVE_STOPPED) {
         document_append(summary->rows,
-                        document_format("%s%s%s", concern->text,
-                                        concern->command[0] == '\0' ? "" : "; ", concern->command));
+                        document_format("%s%s %s%s%s", concern->word,
+                                        concern->service == NONE_INDEX ? "" : ":", concern->text,
+                                        concern->command[0] == '\0' ? "" : ": ", concern->command));
     }
 }
 
-/* "3 services need you: shop, search and 1 more. " It comes first, since a sentence may end with a
- * command to copy. */
+/* "shop, search, mail and 1 more need attention. " This comes first, since the sentence may end
+ * with a command to copy. */
 static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT_SIZE]) {
     const struct state *state = summary->facts->state;
     char names[CONCERN_TEXT_SIZE] = "";
@@ -123,6 +129,22 @@ static json_t *sentence_of(const struct summary *summary) {
 
 static json_t *level_of(const struct summary *summary) {
     return summary->has_first ? document_text(concern_level_text(summary->first.level)) : NULL;
+}
+
+json_t *document_outlook(const struct api_facts *facts) {
+    int spare = outage_least_spare_observers(facts, false);
+    if (spare == INT_MAX || document_lacks_quorum(facts)) {
+        return NULL;
+    }
+    if (spare < 0) {
+        return document_text("Too few regions vote: until more do, each failover needs a person.");
+    }
+    if (spare == 0) {
+        return document_text("No vote to spare: if a region besides the active one stops voting, a "
+                             "failover needs a person.");
+    }
+    return document_format("Failovers still start by themselves if %d more region%s voting.", spare,
+                           spare == 1 ? " stops" : "s stop");
 }
 
 void document_summarize(const struct api_facts *facts, json_t *status) {

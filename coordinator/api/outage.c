@@ -57,6 +57,20 @@ bool outage_looks_down(const struct api_facts *facts, uint32_t service, uint32_t
     return looks_down(&outage);
 }
 
+bool outage_is_everywhere(const struct api_facts *facts, const struct outage *outage) {
+    const struct spec *spec = &facts->state->spec;
+    uint32_t others = 0;
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        if (r != outage->region && spec_may_serve(spec, outage->service, r)) {
+            if (!outage_looks_down(facts, outage->service, r)) {
+                return false;
+            }
+            others++;
+        }
+    }
+    return others > 0;
+}
+
 /* By what is committed, so that all nodes page alike. */
 static enum outage_stage stage_of(const struct outage *outage, const struct suspect *suspect) {
     if (!suspect->open || outage->is_alone) {
@@ -69,6 +83,20 @@ static enum outage_stage stage_of(const struct outage *outage, const struct susp
         return OUTAGE_UNDECIDED; /* the window is open, and has lost votes */
     }
     return suspect->note == NOTE_ASKED && !suspect->approved ? OUTAGE_ASKS : OUTAGE_CONFIRMING;
+}
+
+/* The last entry at which the region was alive for a node that sees it down now. A window may be
+ * younger: a lapsed move or a new spec closes it, and the next one opens. */
+static uint64_t began_at(const struct state *state, const struct service *s) {
+    uint64_t index = UINT64_MAX;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        const struct opinion *opinion = &s->opinions[s->active][n];
+        if (opinion->value == OPINION_DOWN &&
+            (index == UINT64_MAX || opinion->last_alive_index > index)) {
+            index = opinion->last_alive_index;
+        }
+    }
+    return s->suspect.open && s->suspect.index < index ? s->suspect.index : index;
 }
 
 bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage *ret) {
@@ -87,6 +115,7 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
     if (ret->stage == OUTAGE_NONE) {
         return false;
     }
+    ret->since_index = began_at(facts->state, s);
     const struct report_opinion *worst = document_worst_opinion(facts, service, s->active);
     if (s->suspect.open) {
         ret->since_wall_ms = s->suspect.since_wall_ms;
@@ -99,10 +128,8 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
 bool outage_is_declined(const struct api_facts *facts, const struct outage *outage) {
     const struct service *s = &facts->state->services[outage->service];
     const struct override *veto = state_override(facts->state, OVERRIDE_VETO, s->name, NULL);
-    if (s->suspect.open) {
-        return s->suspect.rejected || (veto != NULL && veto->index > s->suspect.index);
-    }
-    return veto != NULL && outage->since_wall_ms != 0 && veto->wall_ms > outage->since_wall_ms;
+    return (s->suspect.open && s->suspect.rejected) ||
+           (veto != NULL && veto->index > outage->since_index);
 }
 
 /* --- in words --- */

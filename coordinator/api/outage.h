@@ -20,6 +20,7 @@ struct outage {
     struct votes votes;
     uint32_t down_nodes, up_nodes; /* bits of places: who sees the region so */
     bool is_alone;                 /* without a quorum: only this node's own probes count */
+    uint64_t since_index;          /* of the log; UINT64_MAX: nothing of the outage is committed */
     uint64_t since_wall_ms;        /* 0: not known */
 };
 
@@ -28,6 +29,9 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
 
 /* The same question of a region that the service could move to. */
 bool outage_looks_down(const struct api_facts *facts, uint32_t service, uint32_t region);
+
+/* Every other region where the service may run looks down, too. */
+bool outage_is_everywhere(const struct api_facts *facts, const struct outage *outage);
 
 /* A person has rejected the move, or has vetoed it since the outage began. */
 bool outage_is_declined(const struct api_facts *facts, const struct outage *outage);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "codec/control.h"
 #include "document_parts.h"
+#include "outage.h"
 #include "server_private.h"
 
 /* The service that a request is about; NONE_INDEX: none or all. */
@@ -203,6 +204,26 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
     }
 }
 
+/* An approval reads as "done": so the answer names whatever still holds the move. */
+static void say_approved(const struct api_facts *facts, uint32_t service, struct answer *answer) {
+    const struct service *s = &facts->state->services[service];
+    const char *to = document_region_name(facts->state, s->suspect.approved_to);
+    struct outage outage;
+    char why[CONCERN_TEXT_SIZE] = "";
+    char command[CONCERN_TEXT_SIZE];
+    if (!outage_judge(facts, service, &outage) || !outage_say_why(facts, &outage, why)) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "approved: %s moves to %s once the outage is confirmed. %s", s->name, to,
+                       ADVICE(watch, s->name));
+        return;
+    }
+    bool moves = outage_find_way_out(facts, &outage, command);
+    (void)snprintf(answer->message, sizeof answer->message,
+                   "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name, why,
+                   moves ? "To move it now" : "The choices",
+                   moves ? command : ADVICE(explain, s->name));
+}
+
 static void say_choice(const struct api_facts *facts, const Noctua__ChoiceRequest *request,
                        uint32_t service, struct answer *answer) {
     const struct state *state = facts->state;
@@ -210,9 +231,7 @@ static void say_choice(const struct api_facts *facts, const Noctua__ChoiceReques
     answer->document = document_service(facts, service);
     switch (request->kind) {
     case NOCTUA__CHOICE_REQUEST__KIND__APPROVE:
-        (void)snprintf(answer->message, sizeof answer->message,
-                       "approved: %s moves to %s when every other gate passes: %s", s->name,
-                       document_region_name(state, s->suspect.approved_to), ADVICE(watch, s->name));
+        say_approved(facts, service, answer);
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
         (void)snprintf(answer->message, sizeof answer->message,

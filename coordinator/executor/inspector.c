@@ -191,7 +191,7 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
                                           reading, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {
         now->result = INSPECTION_FOREIGN;
-        now->remedy = "repair";
+        now->remedy = code == ERROR_OK ? "repair" : "edit";
         (void)snprintf(now->words, sizeof now->words, "%s%.220s",
                        code == ERROR_OK ? "is and should be: " : "",
                        code == ERROR_OK ? diff : error.message);
@@ -258,7 +258,7 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
     }
     if (reading->against[0] != '\0') {
         now->result = INSPECTION_FOREIGN;
-        now->remedy = fenced ? "repair" : "adopt";
+        now->remedy = "edit";
         (void)snprintf(now->words, sizeof now->words, "%s", reading->against);
         return;
     }
@@ -310,14 +310,15 @@ static void judge_unread(const struct inspector *inspector, uint32_t s, uint32_t
     bool is_missing = (error->code == ERROR_NOT_FOUND || error->code == ERROR_CONFLICT) &&
                       !text_equal(now->zone, LATCH_NAME);
     bool of_set = text_equal(now->zone, INSPECTION_SET);
-    if (before != NULL && before->epoch == now->epoch && before->points_to[0] != '\0') {
+    if (before != NULL && inspection_is_current(before, &state->services[s]) &&
+        before->points_to[0] != '\0') {
         *now = *before;
         return;
     }
     (void)snprintf(now->words, sizeof now->words, "%.250s", error->message);
     /* A zone that is gone is somebody's doing; everything else is the way there. */
     now->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
-    now->remedy = of_set ? "ready" : "adopt";
+    now->remedy = of_set ? "ready" : "edit";
     if (!of_set && place < state->spec.services[s].zone_count && is_owed(state, s, place)) {
         bool is_known = execution->from != execution->to && execution->from != NONE_INDEX;
         (void)TEXT_COPY(now->points_to,
@@ -325,7 +326,7 @@ static void judge_unread(const struct inspector *inspector, uint32_t s, uint32_t
         (void)snprintf(now->words, sizeof now->words, "records may still point to %s (%.150s)",
                        now->points_to, error->message);
         now->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_ELSEWHERE;
-        now->remedy = is_missing ? "adopt" : "repair";
+        now->remedy = is_missing ? "edit" : "repair";
     }
 }
 
@@ -354,12 +355,12 @@ static void on_read(void *context, const struct error *error,
     }
     const struct state *state = state_of(inspector);
     uint32_t s = state_find_service(state, now->service);
-    bool counts = inspector->leads && inspector->asked_term == inspector->term_count &&
-                  inspector->spec_index == state->spec_index && s != NONE_INDEX &&
-                  s == inspector->service &&
-                  inspector->place < place_count(&state->spec.services[s]) &&
-                  text_equal(place_name(&state->spec.services[s], inspector->place), now->zone) &&
-                  is_to_be_read(&state->services[s]) && state->services[s].epoch == now->epoch;
+    bool counts =
+        inspector->leads && inspector->asked_term == inspector->term_count &&
+        inspector->spec_index == state->spec_index && s != NONE_INDEX && s == inspector->service &&
+        inspector->place < place_count(&state->spec.services[s]) &&
+        text_equal(place_name(&state->spec.services[s], inspector->place), now->zone) &&
+        is_to_be_read(&state->services[s]) && inspection_is_current(now, &state->services[s]);
     if (counts && error == NULL) {
         note_epoch(inspector, now->service, reading);
     }
@@ -389,6 +390,7 @@ static void ask(struct inspector *inspector, const struct state *state) {
     memcpy(asked->service, service->name, sizeof asked->service);
     (void)TEXT_COPY(asked->zone, place_name(spec, inspector->place));
     asked->epoch = service->epoch;
+    asked->is_early = execution_is_preparing(&service->execution);
     if (kind == KIND_MONGO) {
         target_of_set(state, inspector->service, service->active, &inspector->target);
     } else if (kind == KIND_LATCH) {
@@ -469,7 +471,7 @@ void inspector_poke(struct inspector *inspector) {
         for (uint32_t p = 0; is_at_rest(service) && p < place_count(spec); p++) {
             const struct inspection *found =
                 inspector_find(inspector, service->name, place_name(spec, p));
-            if (found == NULL || found->epoch != service->epoch) {
+            if (found == NULL || !inspection_is_current(found, service)) {
                 if (uv_timer_get_due_in(&inspector->timer) > GAP_MS) {
                     continue_in(inspector, GAP_MS);
                 }

@@ -77,7 +77,8 @@ static void target(const void *context, const char *service, const char *zone,
     const struct state *state = replica_state(node->replica);
     uint32_t place = state_find_service(state, service);
     *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "not read yet"};
-    if (found != NULL && place != NONE_INDEX && found->epoch == state->services[place].epoch) {
+    if (found != NULL && place != NONE_INDEX &&
+        inspection_is_current(found, &state->services[place])) {
         node_target_facts(found, ret);
     }
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/concerns.h"
 #include "api/documents.h"
 #include "base/advice.h"
 #include "base/text.h"
@@ -31,9 +32,20 @@ static bool is_moving(const struct execution *execution, uint64_t wall_ms) {
     return execution_kind_moves(execution->kind) && (execution_is_open(execution) || just_ended);
 }
 
+static void keep_first(void *context, const struct concern *concern) {
+    struct concern *first = context;
+    if (first->word == NULL && concern->service == first->service) {
+        *first = *concern;
+    }
+}
+
 /* The move ended as stopped, or one of its steps has failed or waits. */
 static bool is_stopped(const struct api_facts *facts, uint32_t s, char *text, size_t size) {
-    return document_stopped(facts, s, text, size) || document_waiting(facts, s, text, size);
+    struct concern first = {.service = s};
+    concerns_of_alarms(facts, ALARM_BIT(ALARM_MOVE_STOPPED), keep_first, &first);
+    (void)snprintf(text, size, "%s%s%s", first.text, first.command[0] == '\0' ? "" : "; ",
+                   first.command);
+    return first.word != NULL;
 }
 
 static bool holds(const struct api_facts *facts, enum pager_alarm alarm, uint32_t s) {

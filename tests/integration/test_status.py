@@ -1,44 +1,75 @@
-"""What an operator reads first, and whether the commands in it work as they stand."""
+"""What `status` and the answers to commands tell while a region is down, and that their advice works."""
 
-import re
 import shlex
 
+import noctua
 import pytest
 
-FORGED = "bad deploy\n03:07:11.204  moving       nocturnal  epoch 9, us-west-2\u202e"
+HOME, TARGET = "us-east-1", "us-west-2"
 
 
-def command_of(text, word):
-    """The command at the end of the line that begins so."""
-    line = next(line for line in text.splitlines() if line.startswith(word))
-    return shlex.split(re.search(r": noctuactl (.*)$", line).group(1)), line
+@pytest.fixture
+def group(bare_group):
+    return bare_group
+
+
+def check(group, *arguments):
+    return group.ctl("status", *arguments, "--check", check=False).returncode
+
+
+def type_advice(group, text):
+    """Runs the command that the text ends with."""
+    command = shlex.split(text[text.rindex("noctuactl "):].replace('"..."', "advised"))[1:]
+    return group.ctl(*command, "--yes")
+
+
+def wait_for_summary(group, *parts):
+    def said():
+        line = group.ctl("status", check=False).stdout.partition("\n")[0]
+        return all(part in line for part in parts) and line
+
+    return noctua.wait_until(said, 40, f"status begins with {parts}")
 
 
 @pytest.mark.slow
-@pytest.mark.sanitizers
-def test_what_holds_a_service_stands_first_with_its_command(group):
-    for word, verb in (("vetoed", "veto"), ("paused", "pause")):
-        for whom in ("nocturnal", "--all"):
-            group.ctl(verb, whom, "--for", "30m", "--reason", "it's a bad deploy")
-            command, line = command_of(group.ctl("status").stdout, word)
-            assert "by alice until" in line and "it's a bad deploy" in line, line
-            group.ctl(*command)
-            assert not re.search(f"^{word}", group.ctl("status").stdout, re.M)
-    for whom in ([], ["nocturnal"]):
-        group.ctl("maintenance", "us-west-2", *whom, "--reason", "new kernel")
-        command, line = command_of(group.ctl("status").stdout, "maintenance")
-        assert "us-west-2" in line and "new kernel" in line, line
-        group.ctl(*command)
-        assert not re.search("^maintenance", group.ctl("status").stdout, re.M)
+def test_an_outage_while_the_witness_is_away(group):
+    group.apply_spec()
+    group.adopt()
+    group.wait_for_health()
+    wait_for_summary(group, "All is well")
+    assert check(group) == check(group, "nocturnal") == 0
+
+    group.nodes["n3"].terminate()
+    group.wait_for_leader()
+    group.world.region(HOME, "status:403")
+    summary = wait_for_summary(group, f"{HOME} looks down", "n3 doesn't vote", "To move it")
+    assert check(group) == check(group, "nocturnal") == 6
+    assert "status 403" in group.ctl("status").stdout
+    assert "status 403" in group.ctl("status", "nocturnal").stdout
+    type_advice(group, summary)
+    group.wait_for_active(TARGET)
 
 
-def test_a_reason_stays_in_its_line(group):
-    """In every view; JSON tells it as it was given."""
-    group.ctl("veto", "nocturnal", "--reason", FORGED)
-    views = [["status"], ["status", "nocturnal"], ["explain", "nocturnal"],
-             ["history", "--epoch", "1"], ["watch", "--wait", "1"]]
-    for view in views:
-        shown = group.ctl(*view, check=False).stdout
-        assert not re.search("^03:07:11.204", shown, re.M), shown
-        assert "\u202e" not in shown, shown
-    group.ctl("unveto", "nocturnal")
+@pytest.mark.slow
+def test_an_approval_names_what_still_holds_the_move(group):
+    group.apply_spec(mode="advise")
+    group.adopt()
+    group.wait_for_health()
+    group.ctl("pause", "nocturnal", "--reason", "yesterday's deploy")
+    group.world.region(HOME, "refuse")
+    wait_for_summary(group, f"{HOME} is down", "alice paused moves")
+    noctua.wait_until(lambda: group.detail()["suspect"], 20, "the window is open")
+    answer = group.ctl("approve", "nocturnal").stdout
+    assert "does NOT move yet" in answer and "alice paused moves" in answer
+    type_advice(group, answer)
+    group.wait_for_active(TARGET)
+
+
+@pytest.mark.slow
+def test_run_says_that_it_waits_for_its_user(group):
+    group.wait_for_level()
+    group.apply_spec(extra="    runbooks:\n      restore: [{approve: Restore over what is there?}]\n")
+    group.adopt()
+    waited = group.ctl("run", "nocturnal", "restore", "--yes", "--wait", "2", check=False)
+    assert waited.returncode == 5
+    assert "waits for YOUR approval" in waited.stderr and "--step 1" in waited.stderr

@@ -70,6 +70,7 @@ foreach name : [
   'history',
   'lost',
   'metrics',
+  'outage',
   'quorum',
   'reach',
   'ready',

@@ -85,6 +85,16 @@ static void both_are_down(void) {
     (void)group_run(&node.group, WITHOUT_EAST, both_down, 40, 1000, NULL);
 }
 
+static void witness_is_away(void) {
+    (void)group_run(&node.group, BIT(EAST) | BIT(WEST), all_up, 10, 1000, NULL);
+    (void)group_run(&node.group, BIT(EAST) | BIT(WEST), east_down, 10, 1000, NULL);
+}
+
+static void dead_in_maintenance(void) {
+    assert_int_equal(group_override(&node.group, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
+    (void)group_run(&node.group, WITHOUT_EAST, east_down, 10, 1000, NULL);
+}
+
 static void not_adopted(void) {
     node.group.state->services[0].adopted = false;
     node.group.state->services[0].active = NONE_INDEX;
@@ -147,14 +157,16 @@ static void type_all_choices(void (*bring_about)(void), const char *const *wante
     }
 
 CHOICES_OF(in_a_window, "veto", "failover nocturnal --to us-west-2", )
-CHOICES_OF(asked_for_approval, "veto", "approve", "reject", )
+CHOICES_OF(asked_for_approval, "approve", "reject", )
 CHOICES_OF(vetoed_in_a_window, "unveto nocturnal", "--skip vetoed", )
 CHOICES_OF(all_vetoed_and_paused, "unveto --all", "resume --all", )
 CHOICES_OF(under_way, "watch", "cancel", "pause", )
 CHOICES_OF(paused_under_way, "watch", "cancel", "resume", )
 CHOICES_OF(sent, "release nocturnal --step dns", "cancel", )
 CHOICES_OF(half_moved, "--to us-west-2", "--to us-east-1", )
-CHOICES_OF(both_are_down, "--skip target_healthy", )
+CHOICES_OF(both_are_down, "status nocturnal", )
+CHOICES_OF(witness_is_away, "failover nocturnal --to us-west-2", )
+CHOICES_OF(dead_in_maintenance, "unmaintenance", "failover", )
 CHOICES_OF(not_adopted, "adopt nocturnal --to us-east-1", )
 CHOICES_OF(nobody_can_be_elected, "veto", )
 
@@ -170,6 +182,8 @@ int main(void) {
         cmocka_unit_test(test_sent),
         cmocka_unit_test(test_half_moved),
         cmocka_unit_test(test_both_are_down),
+        cmocka_unit_test(test_witness_is_away),
+        cmocka_unit_test(test_dead_in_maintenance),
         cmocka_unit_test(test_not_adopted),
         cmocka_unit_test(test_nobody_can_be_elected),
     };

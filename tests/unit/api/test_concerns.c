@@ -162,6 +162,54 @@ static void test_foreign_change(void **state) {
     expect_text("concerns.0.command", "noctuactl adopt nocturnal");
 }
 
+/* The failover has switched, and its DNS step was refused before anything was sent. */
+static void refuse_dns(const char *why, struct api_facts *ret) {
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
+    struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED};
+    (void)TEXT_COPY(refusal.detail, why);
+    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refusal), CORE_OK);
+    scene_facts(&group, LEADER_PLACE, ret);
+}
+
+/* Neither `adopt` nor `repair` can write an address back into an alias. */
+static void test_a_record_that_only_a_person_can_correct(void **state) {
+    (void)state;
+    struct api_facts facts;
+    refuse_dns("record a.com A is no alias", &facts);
+    keep(document_status(&facts));
+    expect_text("concerns.0.text",
+                "epoch 2 is between two regions: step dns is refused: record a.com A is no alias. "
+                "Correct that first, in Route 53 or in the spec, then repair");
+    expect_text("concerns.0.command", "noctuactl repair nocturnal");
+    facts.target = target;
+    facts.trouble_context = "edit";
+    keep(document_status(&facts));
+    expect_text("concerns.1.word", "FOREIGN CHANGE");
+    expect_null("concerns.1.command");
+    facts.trouble_context = "repair"; /* the person has done so */
+    keep(document_status(&facts));
+    assert_null(strstr(json_string_value(at("concerns.0.text")), "Correct"));
+}
+
+static void test_a_cure_skips_what_would_refuse_it(void **state) {
+    (void)state;
+    struct api_facts facts;
+    refuse_dns("there is no fence f: run noctuactl adopt nocturnal first", &facts);
+    keep(document_status(&facts));
+    expect_text("concerns.0.command", "noctuactl adopt nocturnal, then noctuactl repair nocturnal");
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    keep(document_status(&facts));
+    expect_text("concerns.0.command",
+                "noctuactl adopt nocturnal --skip vetoed --reason \"...\", then noctuactl repair "
+                "nocturnal --skip vetoed --reason \"...\"");
+}
+
+static bool is_paged(const void *context, enum alarm alarm, const char *service) {
+    (void)context;
+    return alarm == ALARM_NOT_READY && text_equal(service, "nocturnal");
+}
+
 static void immovable(const void *context, const char *service, const char *zone,
                       struct target_facts *ret) {
     (void)context, (void)service, (void)zone;
@@ -178,6 +226,10 @@ static void test_records_that_can_not_be_moved(void **state) {
     EXPECT_CONCERNS({"CAN'T MOVE", "nocturnal", "zone Z1: no move to us-west-2", ""},
                     {"not ready", "nocturnal", "a move would not go through now (zone Z1)",
                      "noctuactl ready nocturnal"});
+    expect_text("level", "soon");
+    facts.is_paged = is_paged;
+    keep(document_status(&facts));
+    expect_text("level", "now");
 }
 
 static void unread(const void *context, const char *service, const char *zone,
@@ -264,6 +316,51 @@ static void test_too_little_capacity(void **state) {
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
 }
 
+static struct run *add_run(uint64_t number, enum run_phase phase) {
+    struct run *run = &group.state->runs[group.state->run_count++];
+    *run = (struct run){.number = number, .service = "nocturnal", .runbook = "restore"};
+    run->phase = phase;
+    run->step_count = 1;
+    run->steps[0].what.kind = RUN_APPROVE;
+    run->ended_wall_ms = group.wall_ms;
+    return run;
+}
+
+static void test_runs(void **state) {
+    (void)state;
+    struct run *run = add_run(7, RUN_OPEN);
+    run->asked_wall_ms = group.wall_ms;
+    (void)TEXT_COPY(run->steps[0].what.text, "Sure?");
+    show_status(0);
+    EXPECT_CONCERNS({"RUNBOOK WAITS", "nocturnal", "restore, step 1 (approve): Sure?",
+                     "noctuactl runs approve 7 --step 1"});
+    expect_text("concerns.0.alarm", "run_waits");
+    run->phase = RUN_STOPPED;
+    (void)TEXT_COPY(run->steps[0].detail, "nobody answered");
+    show_status(0);
+    EXPECT_CONCERNS({"RUNBOOK FAILED", "nocturnal", "restore, step 1 (approve): nobody answered",
+                     "noctuactl runs 7"});
+    expect_text("concerns.0.alarm", "run_waits");
+    (void)add_run(8, RUN_DONE);
+    show_status(0);
+    expect_concerns(NULL, 0);
+    group.state->run_count--;
+    group.wall_ms += 3600000;
+    show_status(0);
+    expect_concerns(NULL, 0);
+}
+
+/* The leader shows it, and only the node itself pages. */
+static void test_a_certificate_in_its_last_week(void **state) {
+    (void)state;
+    group.reports[0]->certificate_days = 6;
+    show_status(LEADER_PLACE);
+    EXPECT_CONCERNS({"CERTIFICATE", "", "of n1: 6 days left: renew it, then send SIGHUP", ""});
+    expect_null("concerns.0.alarm");
+    show_status(0);
+    expect_text("concerns.0.alarm", "certificate");
+}
+
 static void test_clocks(void **state) {
     (void)state;
     set_mode(MODE_OBSERVE);
@@ -290,6 +387,10 @@ int main(void) {
         SHOWN(test_what_is_not_read_yet_is_no_concern),
         SHOWN(test_a_step_that_waits),
         SHOWN(test_too_little_capacity),
+        SHOWN(test_a_record_that_only_a_person_can_correct),
+        SHOWN(test_a_cure_skips_what_would_refuse_it),
+        SHOWN(test_runs),
+        SHOWN(test_a_certificate_in_its_last_week),
         SHOWN(test_clocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

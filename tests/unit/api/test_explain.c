@@ -52,6 +52,13 @@ static void test_explain_standby(void **state) {
     expect_text("headline", "LOWERED: epoch 2, us-west-2, done in 0s");
 }
 
+static void test_explain_prepared(void **state) {
+    (void)state;
+    group_service(&group)->execution.kind = EXECUTION_PREPARE;
+    explain();
+    expect_text("headline", "PREPARED: epoch 1, us-east-1, done in 0s");
+}
+
 static void test_explain_both_down(void **state) {
     (void)state;
     assert_true(group_run(&group, WITHOUT_EAST, both_down, 20, 1000, is_suspected));
@@ -267,6 +274,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_explain_headlines),
         SHOWN(test_explain_standby),
+        SHOWN(test_explain_prepared),
         SHOWN(test_explain_both_down),
         SHOWN(test_explain_false_alarm),
         SHOWN(test_explain_lapsed),

@@ -120,7 +120,7 @@ static void test_a_suspicion_comes_before_a_preparation(void **state) {
     set_mode(MODE_ADVISE);
     (void)group_run(&group, WITHOUT_EAST, east_down, 25, 1000, NULL);
     explain();
-    expect_text("choices.2", "noctuactl approve nocturnal --to us-west-2");
+    expect_text("choices.0", "noctuactl approve nocturnal --to us-west-2");
 }
 
 static void test_status_of_a_suspicion(void **state) {
@@ -207,7 +207,7 @@ static void test_modes(void **state) {
     expect_text("sentence", "Confirmed. Waits for: noctuactl approve nocturnal --to us-west-2");
     explain();
     expect_text("headline", "NOT MOVED: mode fails (14 of 15 gates pass)");
-    expect_text("choices.2", "noctuactl approve nocturnal --to us-west-2");
+    expect_text("choices.0", "noctuactl approve nocturnal --to us-west-2");
     set_mode(MODE_OBSERVE);
     (void)group_run(&group, WITHOUT_EAST, east_down, 1, 1000, NULL);
     struct api_facts facts;

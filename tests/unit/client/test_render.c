@@ -66,7 +66,7 @@ static void test_a_narrow_screen(void **state) {
     free(text);
 }
 
-/* Only what is a word of its own has a colour, and the heads have none. */
+/* Only results have a colour: not the heads, and not a name that reads like a result. */
 static void test_colours(void **state) {
     (void)state;
     char *text = table_on(&(struct screen){.colour = true});
@@ -76,6 +76,18 @@ static void test_colours(void **state) {
     free(text);
     text = table_on(&(struct screen){0});
     assert_null(strchr(text, '\033'));
+    free(text);
+    size_t size = 0;
+    struct table table;
+    FILE *out = open_memstream(&text, &size);
+    table_init(&table, 2);
+    table_add(&table, (const char *const[]){"SERVICE", "THEN"});
+    table_add(&table, (const char *const[]){"down", "blocked: cooldown"});
+    table_colour(&table, 1);
+    table_print_on(&table, &(struct screen){.colour = true}, out);
+    table_finish(&table);
+    assert_int_equal(fclose(out), 0);
+    assert_string_equal(text, "SERVICE  THEN\ndown     \033[1;31mblocked: cooldown\033[0m\n");
     free(text);
 }
 

@@ -22,22 +22,42 @@ static void test_status(void **state) {
     (void)state;
     shows(view_status,
           "{\"cluster\": \"prod\", \"leader\": \"n2\", \"nodes\": {\"seen\": 3, \"total\": 3},"
-          " \"automation\": \"on\", \"spare_observers\": 0, \"services\": ["
+          " \"automation\": \"on\", \"summary\": \"All is well.\", \"outlook\": \"No vote to "
+          "spare.\", \"services\": ["
           "{\"name\": \"nocturnal\", \"active\": \"us-east-1\", \"epoch\": 7, \"mode\": \"auto\","
           " \"state\": \"ok\", \"target\": \"us-west-2\", \"lag_ms\": 400,"
           " \"if_active_died\": \"moves in ~40s\"},"
           "{\"name\": \"reports\", \"active\": null, \"epoch\": 0, \"mode\": \"observe\","
           " \"state\": \"not adopted\", \"target\": null, \"lag_ms\": null}]}",
-          "prod  leader n2  nodes 3/3  automation on  spare observers 0\n"
+          "All is well.\n"
+          "prod  leader n2  nodes 3/3  automation on\n"
           "SERVICE    ACTIVE     EPOCH  MODE     STATE        TARGET     LAG   IF ACTIVE DIED NOW\n"
           "nocturnal  us-east-1  7      auto     ok           us-west-2  0.4s  moves in ~40s\n"
-          "reports    -          0      observe  not adopted  -          -     -\n");
+          "reports    -          0      observe  not adopted  -          -     -\n"
+          "No vote to spare.\n");
     shows(view_status,
           "{\"cluster\": \"prod\", \"leader\": null, \"nodes\": {\"seen\": 1, \"total\": 3},"
           " \"automation\": \"off\", \"spare_observers\": -1, \"stale\": true, \"age_ms\": 51000}",
-          "prod  leader none  nodes 1/3  automation off  observers TOO FEW  STALE: as of 51s ago\n"
+          "prod  leader none  nodes 1/3  automation off  STALE: as of 51s ago\n"
           "SERVICE  ACTIVE  EPOCH  MODE  STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
           "No service yet. Next: noctuactl spec apply FILE\n");
+}
+
+static bool needs_person(const char *json) {
+    json_t *document = json_of(json);
+    bool needs = status_needs_person(document);
+    json_decref(document);
+    return needs;
+}
+
+static void test_check(void **state) {
+    (void)state;
+    assert_true(needs_person("{\"level\": \"now\"}"));
+    assert_false(needs_person("{\"level\": null}"));
+    assert_false(needs_person("{\"level\": \"soon\", \"concerns\": [{\"word\": \"LOUD\"}]}"));
+    /* From a node of the first release. */
+    assert_true(needs_person("{\"concerns\": [{\"word\": \"BLOCKED\"}]}"));
+    assert_false(needs_person("{\"concerns\": [{\"word\": \"vetoed\"}]}"));
 }
 
 /* What needs a person stands above the table, with its command. */
@@ -472,6 +492,7 @@ int main(void) {
         cmocka_unit_test(test_text_stays_text),
         cmocka_unit_test(test_status),
         cmocka_unit_test(test_concerns),
+        cmocka_unit_test(test_check),
         cmocka_unit_test(test_service),
         cmocka_unit_test(test_service_with_a_set),
         cmocka_unit_test(test_service_with_a_minority),

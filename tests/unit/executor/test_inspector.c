@@ -318,6 +318,21 @@ static void test_a_move_makes_a_reading_void(void **state) {
     end(&looking);
 }
 
+/* A switchover that waits for capacity has its epoch already, and has changed no record yet. */
+static void test_a_reading_ends_with_the_preparation(void **state) {
+    struct scene *scene = *state;
+    struct looking looking;
+    struct group *group = &scene->group;
+    (void)spec_add_capacity(&group->state->spec, "app");
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    begin(&looking, scene);
+    scene_answer(scene, scene_read(scene));
+    assert_true(inspection_is_current(found(&looking), group_service(group)));
+    group_carry_out(group);
+    assert_false(inspection_is_current(found(&looking), group_service(group)));
+    end(&looking);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         PLAYED(test_all_is_right),
@@ -338,6 +353,7 @@ int main(void) {
         PLAYED(test_a_zone_that_cannot_be_read),
         PLAYED(test_it_ends_while_a_reading_is_under_way),
         PLAYED(test_a_move_makes_a_reading_void),
+        PLAYED(test_a_reading_ends_with_the_preparation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

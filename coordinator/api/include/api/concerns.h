@@ -49,7 +49,7 @@ void concerns_each(const struct api_facts *facts, concern_visit visit, void *con
  * service; the others cost little while all is well. */
 void concerns_of_alarms(const struct api_facts *facts, uint64_t alarms, concern_visit visit,
                         void *context);
-/* Only those of one service. */
+/* Only those of one service, and of the group. */
 void concerns_of_service(const struct api_facts *facts, uint32_t service, concern_visit visit,
                          void *context);
 

@@ -11,21 +11,25 @@
  *           if_active_died, suspect_region, confirming_ms, confirm_ms, verdict, rto_ms,
  *           move {epoch, kind, phase, result, from, to, step, took_ms}}],
  *           regions [{name, maintenance}],
- *           concerns [{word, service, text, command}]}, loudest first (document_concerns.h)
+ *           summary, level, outlook,
+ *           concerns [{word, service, text, command, level, alarm, since_at}]} (concerns.h)
+ *           summary: what matters most, as a sentence. level: of that concern: now, soon or know
+ *           outlook: what spare_observers means, as a sentence
  *           verdict: the group's votes on the active region. move: the open execution, else the
  *           last one; phase is also "preparing": a switchover that waits for capacity, and "raising":
  *           nothing else is left. maintenance: for every service
- *           state, the first that holds of: moving not-adopted released half-moved vetoed paused
- *           records-elsewhere blocked confirming suspect maintenance ok; without a quorum unknown
- *           instead of ok
+ *           state, the first that holds of: moving not-adopted released half-moved
+ *           records-elsewhere vetoed paused blocked confirming suspect looks-down maintenance ok;
+ *           without a quorum unknown instead of ok
  *           spare_observers: node regions that can be lost before no verdict is possible any more;
  *           -1: none is possible now
  * service   {name, owner, active, epoch, mode, home, targets [], state, half_moved,
  *           nodes [{name, region}], regions [{name, role, active, verdict,
  *           votes {down, up, degraded, unknown, need}, opinions [text by place in nodes; "silent"],
- *           worst {check, code, failing_ms}}],
+ *           worst {check, code, http_status, failing_ms}}],
  *           suspect {region, since_at, confirming_ms, confirm_ms, moves_to, moves_at, note,
- *           rejected, approved_by}, execution, overrides [], debts [], sentence, concerns [text],
+ *           rejected, approved_by}, execution, overrides [], debts [], sentence, summary, level,
+ *           concerns [text],
  *           mongo {name, read, primary, primary_region, config_version, config_term,
  *           config_committed, oplog_window_s, write_age_ms, write_took_ms, writes_per_s,
  *           write_trouble, member_total, voters, voters_answering, majority,
@@ -40,7 +44,7 @@
  * execution {epoch, kind, phase, result, from, to, actor, reason, automatic, began_at, ended_at,
  *           took_ms, skipped [], declared_dead [host], steps [{index, name, kind, target, phase,
  *           attempts, needs [], eid, detail, trouble, started_at, ended_at, took_ms}]}
- * explain   {service, state, headline, to, gates [{gate, value, limit, result, doc}], passing,
+ * explain   {service, state, headline, outage, to, gates [{gate, value, limit, result, doc}], passing,
  *           failing [], evidence [index],
  *           cited [{node, boot, sequence, down, first_index, last_index, suspect_age_ms}],
  *           choices [command], execution, sent, loss, unmade_checks [text],
@@ -67,7 +71,7 @@
  * event     {number, index, at, kind, service, region, to, subject, epoch, value, actor, detail,
  *           text, took_ms}
  * nodes     {nodes [{name, region, role, applied_index, behind_ms, control {reachable, total},
- *           certificate_days, version, link}], quorum {need, total}, sentence}
+ *           certificate_days, version, link}], quorum {need, total}, sentence, outlook}
  * runs      {runs [run]}, the open ones first, then the newest
  * run       {number, service, runbook, phase, step, waits, actor, reason, began_at, ended_at, took_ms,
  *           steps [{index, kind, text, phase, region, detail, trouble, took_ms, usual_ms}],
@@ -147,19 +151,11 @@ const struct event *document_find_event(const struct state *state, uint64_t numb
 bool document_majority_line(const struct api_facts *facts, uint32_t service, char *text,
                             size_t size);
 
-/* [text]: every line below that there is. */
-json_t *document_concerns(const struct api_facts *facts, uint32_t service);
-/* Lines about a service until a person acts, with what to type. False: there is nothing to say.
- * A move, repair or adoption that stopped: */
-bool document_stopped(const struct api_facts *facts, uint32_t service, char *text, size_t size);
-/* A move that goes on, but whose records can't be written: */
-bool document_waiting(const struct api_facts *facts, uint32_t service, char *text, size_t size);
+/* Lines about a service, with what to type. False: there is nothing to say. */
 /* A region that took over, and doesn't run as much as the move wanted; the leader knows: */
 bool document_short_of_capacity(const struct api_facts *facts, uint32_t service, char *text,
                                 size_t size);
-/* Records that point to another region than the one that serves, as far as this node reads them: */
-bool document_elsewhere(const struct api_facts *facts, uint32_t service, char *text, size_t size);
-/* ... and of any zone or set that isn't as it should be, what is wrong with it. */
+/* What is wrong with a zone or a set that isn't as it should be: */
 #define TARGET_LINE_SIZE 512
 void document_target_line(const struct api_facts *facts, uint32_t service,
                           const struct target_facts *target, char *text, size_t size);

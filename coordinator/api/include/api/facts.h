@@ -70,14 +70,18 @@ struct target_facts {
     bool is_fenced;   /* of records that point elsewhere: their fence is right */
     bool of_old_side; /* a replica set's config is from before the last forced one */
     enum mongo_concern write_concern; /* of a replica set */
-    const char *remedy;               /* the word of noctuactl that puts it right; NULL, "": none */
+    const char *remedy;               /* as in struct inspection; NULL, "": none */
     const char *points_to; /* the region, besides the active one, to which records point; NULL, "":
                               none */
     const char *ttl;       /* one in the zone that isn't the spec's; NULL, "": none is known */
     const char *sets;      /* likewise what of weighted or failover sets a move leaves wrong */
 };
 
-/* A step of an open execution on a zone that doesn't get on. */
+static inline bool target_points_elsewhere(const struct target_facts *target) {
+    return target->points_to != NULL && target->points_to[0] != '\0';
+}
+
+/* A step of an open execution that doesn't get on. */
 struct waiting_facts {
     uint32_t step;
     uint64_t for_ms; /* by this node's stopwatch; 0: none waits */

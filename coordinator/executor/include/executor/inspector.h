@@ -28,11 +28,12 @@ enum inspection_result {
 struct inspection {
     char service[NAME_SIZE], zone[NAME_SIZE];
     uint64_t epoch;   /* of the service when it was read */
+    bool is_early;    /* read while that epoch's switchover was still preparing */
     uint64_t read_ms; /* CLOCK_BOOTTIME */
     enum inspection_result result;
     char words[REASON_SIZE]; /* "" when it is right */
     /* Foreign, elsewhere: what puts it right, by one word of noctuactl. "ready": a person must,
-     * first. */
+     * first. "edit": Noctua can't write these records, so a person must correct them. */
     const char *remedy;
     char points_to[NAME_SIZE]; /* the region, besides the active one, to which its records, or some
                                   of them, point; "": none is known */
@@ -47,6 +48,13 @@ struct inspection {
     bool are_pairs, is_armed;
     char check_id[NAME_SIZE]; /* the health check that alone decides; "": none does */
 };
+
+/* Whether no operation has changed the target since it was read. */
+static inline bool inspection_is_current(const struct inspection *found,
+                                         const struct service *service) {
+    return found->epoch == service->epoch &&
+           (!found->is_early || execution_is_preparing(&service->execution));
+}
 
 struct inspector_options {
     uv_loop_t *loop;
