@@ -240,11 +240,20 @@ static void render_node(const struct api_facts *facts, struct buffer *out) {
     }
 }
 
+/* Each alarm has a sample without `service`, and one more for each service that it holds for. */
 static void render_alarms(const struct api_facts *facts, struct buffer *out) {
+    const struct state *state = facts->state;
     metrics_family(out, "noctua_alarm", "gauge", "Whether this alarm holds on this node.");
-    for (uint32_t i = 0; i < facts->alarm_count; i++) {
-        buffer_append_format(out, "noctua_alarm{alarm=\"%s\"} %d\n", facts->alarms[i].word,
-                             facts->alarms[i].holds);
+    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
+        bool holds = (facts->group_alarms & ALARM_BIT(alarm)) != 0;
+        for (uint32_t s = 0; s < state->spec.service_count; s++) {
+            if ((facts->service_alarms[s] & ALARM_BIT(alarm)) != 0) {
+                holds = true;
+                buffer_append_format(out, "noctua_alarm{alarm=\"%s\",service=\"%s\"} 1\n",
+                                     alarm_word(alarm), state->services[s].name);
+            }
+        }
+        buffer_append_format(out, "noctua_alarm{alarm=\"%s\"} %d\n", alarm_word(alarm), holds);
     }
     metrics_family(
         out, "noctua_alarms_told", "gauge",

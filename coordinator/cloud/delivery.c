@@ -55,6 +55,9 @@ void delivery_end_part(struct delivery_end *end) {
         return;
     }
     const struct delivery_end ended = *end;
+    if (ended.finish != NULL) {
+        ended.finish(ended.owner);
+    }
     free(ended.owner);
     if (ended.on_closed != NULL) {
         ended.on_closed(ended.context);

@@ -32,8 +32,9 @@ bool delivery_send(struct http_client *http, const char *method, const char *url
 
 /* How the pager and the messenger end: each has a timer and a client, and may have more. */
 struct delivery_end {
-    int open_parts; /* DELIVERY_PARTS, and one for each other part while it lives */
-    void *owner;    /* NULL: it goes on */
+    int open_parts;              /* DELIVERY_PARTS, and one for each other part while it lives */
+    void *owner;                 /* NULL: it goes on */
+    void (*finish)(void *owner); /* frees what the owner holds, after the last part; or NULL */
     void (*on_closed)(void *context);
     void *context;
 };

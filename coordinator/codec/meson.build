@@ -11,6 +11,7 @@ codec_sources = codec_level_sources + files(
   'config.c',
   'control.c',
   'findings.c',
+  'incident_codec.c',
   'lease_codec.c',
   'mongo_uri.c',
   'notify.c',

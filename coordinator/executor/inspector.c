@@ -21,7 +21,7 @@
 struct inspector {
     struct inspector_options options;
     uv_timer_t timer;
-    bool leads, closing, busy, has_read_all;
+    bool leads, closing, busy;
     uint64_t moving_since_ms; /* CLOCK_BOOTTIME; 0: nothing moves */
     uint64_t term_count; /* a read that began before the last change of leadership doesn't count */
     uint64_t asked_term;
@@ -435,7 +435,6 @@ static void on_timer(uv_timer_t *timer) {
     }
     inspector->service = 0;
     inspector->place = 0;
-    inspector->has_read_all = true;
     continue_in(inspector, inspector->options.every_ms);
 }
 
@@ -451,7 +450,6 @@ struct inspector *inspector_create(const struct inspector_options *options) {
 
 void inspector_lead(struct inspector *inspector, bool leads) {
     inspector->leads = leads;
-    inspector->has_read_all = false;
     inspector->term_count++;
     forget(inspector);
     if (!leads && !inspector->closing) {
@@ -492,25 +490,11 @@ const struct inspection *inspector_find(const struct inspector *inspector, const
     return NULL;
 }
 
-const struct inspection *inspector_first(const struct inspector *inspector,
-                                         enum inspection_result result) {
-    for (uint32_t i = 0; i < inspector->found_count; i++) {
-        if (inspector->found[i].result == result) {
-            return &inspector->found[i];
-        }
-    }
-    return NULL;
-}
-
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]) {
     bool current = inspector->spec_index == state_of(inspector)->spec_index;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         ret[s] = current ? inspector->fence_epochs[s] : 0;
     }
-}
-
-bool inspector_has_read_all(const struct inspector *inspector) {
-    return inspector->has_read_all;
 }
 
 static void on_timer_closed(uv_handle_t *handle) {

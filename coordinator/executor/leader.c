@@ -50,16 +50,12 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
                         uint64_t index) {
     struct proposal *proposal = context;
     struct leader *leader = proposal->leader;
+    (void)index;
     assert(leader->outstanding > 0);
     leader->outstanding--;
     bool applied = error == ERROR_OK && answer == CORE_OK;
     if (applied && proposal->kind == COMMAND_TICK && proposal->term == leader->term) {
         leader->tick_proposed_ms = proposal->proposed_ms;
-    }
-    if (error == ERROR_OK && answer != CORE_OK) {
-        LOG_EVENT(COMMAND_REFUSED, LOG_TEXT("command", command_kind_text(proposal->kind)),
-                  LOG_TEXT("code", core_error_name(answer)), LOG_U64("index", index),
-                  LOG_TEXT("why", core_error_text(answer)));
     }
     if (!applied && proposal->term == leader->term) {
         leader->pause_until_ms = now_ms(leader) + AFTER_REFUSAL_MS;

@@ -1,197 +1,205 @@
-/* The alarms that this node raises from what it knows without asking other nodes; and the process
- * that pages for a node that can't go on. */
-#include <inttypes.h>
-#include <spawn.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
-#include "base/advice.h"
-#include "base/log.h"
+/* A node's round of paging, twice a second: the concerns that have an alarm (api/concerns.h) become
+ * incidents (incidents.h). Every node pages by itself, under the same keys, so one node that
+ * reaches a receiver is enough. */
+#include "api/concerns.h"
 #include "base/text.h"
-#include "codec/secret.h"
 #include "node.h"
 
-#define CERTIFICATE_DAYS 7
-#define LAST_WORD_MS 10000
+#define READINESS_EVERY_MS 5000 /* at most; each look costs a rehearsal for each service */
+#define HEARS_LEADER_MS 5000    /* after its start, a node has the leader's incidents by then */
+#define HAS_PROBED_MS 60000     /* ... and its probes have an opinion, if they can have one */
+#define RUNS_AGAIN_MS 12000     /* a full disk stops a node sooner, and a last word has ended */
+#define UPGRADE_MS 60000
 
-/* Where pages and heartbeats go: "none", the text itself, or a secret's name. */
-static const struct {
-    const char *key;
-    size_t from, to; /* in struct node_config, in struct pager_receivers */
-    bool is_url;
-} receivers_table[NODE_SECRET_MAX] = {
-#define RECEIVER(key, from, to, is_url)                                                            \
-    { key, offsetof(struct node_config, from), offsetof(struct pager_receivers, to), is_url }
-    RECEIVER("alarm.pagerduty", alarm.pagerduty, pagerduty_key, false),
-    RECEIVER("alarm.pagerduty_url", alarm.pagerduty_url, pagerduty_url, true),
-    RECEIVER("alarm.url", alarm.url, webhook_url, true),
-    RECEIVER("heartbeat.url", heartbeat.url, heartbeat_url, true),
-#undef RECEIVER
+/* These need neither the group nor a state that has caught up. */
+#define OWN_ALARMS                                                                                 \
+    (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE))
+/* Until feature level 3 each of these was one incident for all services. */
+#define OLD_ALARMS (ALARM_BIT(ALARM_DOWN) - 1)
+
+struct look {
+    struct noctuad *node;
+    const struct api_facts *facts;
+    uint64_t alarms; /* that are looked for */
 };
 
-/* Not "KEY" in quotes, and not NAME=KEY; "=" may end a key. */
-static bool is_key_alone(const char *text) {
-    const char *sign = strchr(text, '=');
-    return strpbrk(text, " \t\"'") == NULL && (sign == NULL || sign[strspn(sign, "=")] == '\0');
+static bool has_quorum(const struct api_facts *facts) {
+    return facts_age_ms(facts) < QUORUM_RECENT_MS;
 }
 
-static enum error_code read_receiver(const struct node_config *config, const char *text,
-                                     bool is_url, char to[PAGER_TEXT_SIZE], struct error *error) {
-    struct secret_reference reference;
-    to[0] = '\0';
-    if (text[0] == '\0' || text_equal(text, "none")) {
-        return ERROR_OK;
+static bool can_tell_of_all(const struct api_facts *facts, enum alarm alarm) {
+    bool can = concerns_can_tell(facts, alarm, NONE_INDEX);
+    for (uint32_t s = 0; can && s < facts->state->spec.service_count; s++) {
+        can = concerns_can_tell(facts, alarm, s);
     }
-    if (secret_reference_parse(text, &reference, NULL) != ERROR_OK) {
-        return text_copy(to, PAGER_TEXT_SIZE, text) ? ERROR_OK
-                                                    : error_set(error, ERROR_LIMIT, "too long");
-    }
-    enum error_code code = secret_read(text, config->secrets, to, PAGER_TEXT_SIZE, error);
-    if (code == ERROR_OK && is_url && !config_is_url(to)) {
-        to[0] = '\0';
-        return error_set(error, ERROR_INVALID, "%s holds no http:// or https:// URL", text);
-    }
-    if (code == ERROR_OK && !is_url && !is_key_alone(to)) {
-        to[0] = '\0';
-        return error_set(error, ERROR_INVALID,
-                         "%s holds more than a routing key: take out quotes, blanks and `NAME=`",
-                         text);
-    }
-    return code;
+    return can;
 }
 
-uint32_t node_read_receivers(const struct node_config *config, struct pager_receivers *ret,
-                             struct node_secret unread[NODE_SECRET_MAX]) {
-    uint32_t count = 0;
-    memset(ret, 0, sizeof *ret);
-    for (size_t i = 0; i < ARRAY_LENGTH(receivers_table); i++) {
-        const char *text = (const char *)config + receivers_table[i].from;
-        char *to = (char *)ret + receivers_table[i].to;
-        if (read_receiver(config, text, receivers_table[i].is_url, to, &unread[count].error) !=
-            ERROR_OK) {
-            unread[count++].key = receivers_table[i].key;
+/* --- the keys of the version before --- */
+
+static bool is_in_upgrade(const struct paging *paging, uint64_t now_ms) {
+    return paging->upgrade_ms != 0 && now_ms - paging->upgrade_ms < UPGRADE_MS;
+}
+
+/* The incident has no cause under that key, so it ends in this look. */
+static void take_back_old_key(struct noctuad *node, enum alarm alarm) {
+    const struct incident old = {{alarm, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
+    if ((node->paging.old_keys & ALARM_BIT(alarm)) != 0) {
+        node->paging.old_keys &= ~ALARM_BIT(alarm);
+        pager_inherit(node->pager, &old);
+    }
+}
+
+/* An old key may be open if its alarm holds when this node first can tell. During an upgrade, a new
+ * leader may also follow one of the old version. */
+static void note_old_keys(const struct look *look) {
+    const struct api_facts *facts = look->facts;
+    struct paging *paging = &look->node->paging;
+    uint32_t level = facts->state->feature_level;
+    /* A new group goes from level 1 straight to the newest. */
+    bool is_mixed = facts->was_caught_up && level == 2;
+    if (is_mixed || (paging->upgrade_ms != 0 && (!facts->was_caught_up || level < 3))) {
+        paging->upgrade_ms = facts->now_ms;
+    }
+    if (!is_in_upgrade(paging, facts->now_ms)) {
+        return;
+    }
+    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
+        if (alarm_judge(alarm) == ALARM_BY_LEADER && !facts->leads) {
+            paging->old_keys |= ALARM_BIT(alarm) & OLD_ALARMS;
+        } else if ((look->alarms & ALARM_BIT(alarm)) != 0 && can_tell_of_all(facts, alarm)) {
+            paging->old_keys &= ~ALARM_BIT(alarm);
         }
     }
-    ret->heartbeat_ms = config->heartbeat.every_ms;
-    return count;
 }
 
-/* Reads the receivers, and logs those that can't be read. Returns the key of the first, or "". */
-static const char *receivers_of(const struct node_config *config, struct pager_receivers *ret) {
-    struct node_secret unread[NODE_SECRET_MAX];
-    uint32_t count = node_read_receivers(config, ret, unread);
-    for (uint32_t i = 0; i < count; i++) {
-        LOG_EVENT(SECRET_NOT_READ, LOG_TEXT("name", unread[i].key),
-                  LOG_TEXT("why", unread[i].error.message));
+/* --- what holds --- */
+
+static bool is_crowded(const struct state *state, uint32_t region) {
+    uint32_t count = 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        count += service_is_managed(&state->services[s]) && spec_may_serve(&state->spec, s, region);
     }
-    return count == 0 ? "" : unread[0].key;
+    return count > INCIDENTS_ALONE_MAX;
 }
 
-void node_configure_alarms(struct noctuad *node) {
-    struct pager_receivers receivers;
-    (void)TEXT_COPY(node->unread_secret, receivers_of(&node->config, &receivers));
-    pager_configure(node->pager, &receivers);
-    explicit_bzero(&receivers, sizeof receivers);
+static void note_concern(void *context, const struct concern *concern) {
+    const struct look *look = context;
+    const struct state *state = look->facts->state;
+    bool of_service = concern->service != NONE_INDEX;
+    bool of_region = of_service && concern->region < state->spec.region_count;
+    char line[PAGER_DETAIL_SIZE];
+    concern_line(look->facts, concern, line, sizeof line);
+    const struct incident_cause cause = {
+        .alarm = concern->alarm,
+        .service = of_service ? state->services[concern->service].name : "",
+        .region = of_region ? state->spec.regions[concern->region].name : "",
+        .is_crowded = of_region && is_crowded(state, concern->region),
+        .page_after_ms = concern->page_after_ms,
+        .told_once = concern->told_once,
+        .line = line,
+    };
+    incidents_note(&look->node->paging.incidents, &cause, look->facts->now_ms);
+    if (of_service && is_in_upgrade(&look->node->paging, look->facts->now_ms)) {
+        take_back_old_key(look->node, concern->alarm);
+    }
 }
 
-static void look(struct noctuad *node) {
-    struct api_facts facts;
-    char detail[128];
-    node_facts(node, &facts);
-    uint64_t began_ms = facts.quorum_contact_ms != 0 ? facts.quorum_contact_ms : node->began_ms;
-    uint64_t lost_ms = facts.now_ms > began_ms ? facts.now_ms - began_ms : 0;
-    char lost[TEXT_DURATION_SIZE];
-    (void)text_from_duration_ms(lost_ms / 1000 * 1000, lost);
-    (void)snprintf(detail, sizeof detail, "no majority seen for %s", lost);
-    pager_set(node->pager, PAGER_NO_QUORUM, lost_ms >= node->config.alarm.no_quorum_ms, detail);
-    char halted[PAGER_DETAIL_SIZE];
-    (void)snprintf(halted, sizeof halted, "%s shows which; replace the wrong node, then %s",
-                   ADVICE(history), ADVICE(resume_automation));
-    pager_set(node->pager, PAGER_DIGESTS_DIFFER, facts.state->halted, halted);
-    node_look_at_services(node, &facts);
-    node_look_at_targets(node, &facts);
-    node_look_at_clocks(node, &facts);
-    node_look_at_messages(node, &facts);
-    int64_t days = tls_identity_days_left(node->identity, facts.wall_ms);
-    (void)snprintf(detail, sizeof detail, "%" PRId64 " days left: renew it, then send SIGHUP",
-                   days);
-    pager_set(node->pager, PAGER_CERTIFICATE, days < CERTIFICATE_DAYS, detail);
-    pager_set_well(node->pager, facts.caught_up && facts_age_ms(&facts) < QUORUM_RECENT_MS &&
-                                    !facts.state->halted);
+static uint64_t choose_alarms(struct noctuad *node, const struct api_facts *facts) {
+    struct paging *paging = &node->paging;
+    uint64_t alarms = OWN_ALARMS;
+    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
+        alarms |= concerns_can_tell(facts, alarm, NONE_INDEX) ? ALARM_BIT(alarm) : 0;
+    }
+    uint64_t since_ms = facts->now_ms - paging->readiness_ms;
+    if (since_ms >= READINESS_EVERY_MS || since_ms >= facts->page_after.not_ready_ms / 2) {
+        paging->readiness_ms = facts->now_ms;
+    } else if ((alarms & ALARM_BIT(ALARM_NOT_READY)) != 0) {
+        incidents_skip(&paging->incidents, ALARM_NOT_READY);
+        alarms &= ~ALARM_BIT(ALARM_NOT_READY);
+    }
+    return alarms;
+}
+
+/* --- what is over --- */
+
+/* The incident has no cause here. Its key is that of all nodes, so an end from this node would also
+ * close what the other nodes still see. */
+static bool is_over(void *context, const struct incident_key *key) {
+    const struct look *look = context;
+    const struct api_facts *facts = look->facts;
+    uint64_t running_ms = facts->now_ms - look->node->began_ms;
+    if (alarm_judge(key->alarm) == ALARM_BY_ONE) {
+        return concerns_can_tell(facts, key->alarm, NONE_INDEX);
+    }
+    if (!facts->leads) {
+        enum leaders_word word = node_leaders_word(look->node, key, facts->now_ms);
+        if (word == LEADER_SAYS_OPEN || alarm_judge(key->alarm) == ALARM_BY_LEADER) {
+            return word == LEADER_SAYS_OVER;
+        }
+        if (word == LEADER_IS_SILENT && running_ms < HEARS_LEADER_MS) {
+            return false;
+        }
+    }
+    if ((look->alarms & ALARM_BIT(key->alarm)) == 0 ||
+        (!has_quorum(facts) && key->alarm != ALARM_DOWN)) {
+        return false;
+    }
+    if (key->alarm == ALARM_DOWN && has_quorum(facts) && running_ms >= HAS_PROBED_MS) {
+        return concerns_can_tell(facts, key->alarm, NONE_INDEX);
+    }
+    return text_starts_with(key->subject, INCIDENT_REGION_PREFIX)
+               ? can_tell_of_all(facts, key->alarm)
+               : concerns_can_tell(facts, key->alarm,
+                                   state_find_service(facts->state, key->subject));
+}
+
+static void end_stopped(struct noctuad *node) {
+    const struct incident stopped = {
+        {ALARM_STOPPED, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
+    pager_inherit(node->pager, &stopped);
+    pager_end(node->pager, &stopped.key);
+}
+
+/* Again and again: a second process that was started by mistake pages, too. */
+static void look_for_last_word(struct noctuad *node, uint64_t now_ms) {
+    if (now_ms - node->paging.last_word_ms >= RUNS_AGAIN_MS) {
+        node->paging.last_word_ms = now_ms;
+        if (node_take_last_word(&node->config)) {
+            end_stopped(node);
+        }
+    }
+}
+
+/* --- the round --- */
+
+void node_begin_alarms(struct noctuad *node) {
+    node_configure_alarms(node);
+    incidents_init(&node->paging.incidents, node->pager, node->began_ms);
+    node_prepare_last_word(&node->config);
+    node->paging.last_word_ms = node->began_ms;
+    node->paging.old_keys = OLD_ALARMS;
+    if (!node_recall_incidents(node)) {
+        node->paging.upgrade_ms = node->began_ms;
+        end_stopped(node); /* the version before kept no record of its last word */
+    }
 }
 
 void node_on_alarm_timer(uv_timer_t *timer) {
-    look(timer->data);
-}
-
-/* --- the last word --- */
-
-/* This process may hang in a disk access or have corrupt memory, and its links must break now. So
- * another process pages, and this one doesn't wait for it. */
-void node_spawn_last_word(const struct noctuad *node, const char *why) {
-    char text[ERROR_MESSAGE_MAX];
-    size_t length = strnlen(why, sizeof text - 1);
-    memcpy(text, why, length);
-    text[length] = '\0';
-    if (!config_has_alarm(&node->config)) {
-        return;
+    struct noctuad *node = timer->data;
+    struct api_facts facts;
+    node_facts(node, &facts);
+    struct look look = {node, &facts, choose_alarms(node, &facts)};
+    node_inherit_incidents(node, &facts);
+    concerns_of_alarms(&facts, look.alarms, note_concern, &look);
+    incidents_settle(&node->paging.incidents, facts.now_ms, is_over, &look);
+    note_old_keys(&look);
+    look_for_last_word(node, facts.now_ms);
+    pager_send(node->pager);
+    node_keep_incidents(node, &facts);
+    pager_set_well(node->pager, facts.caught_up && has_quorum(&facts) && !facts.state->halted);
+    if (facts.was_caught_up) {
+        node_note_waiting_steps(node, &facts);
     }
-    char *const arguments[] = {(char *)"noctuad",
-                               (char *)"--config",
-                               (char *)node->config_path,
-                               (char *)"--last-word",
-                               text,
-                               NULL};
-    pid_t pid;
-    int code = posix_spawn(&pid, "/proc/self/exe", NULL, NULL, arguments, environ);
-    if (code != 0) {
-        LOG_EVENT(ALARM_NOT_SENT, LOG_TEXT("alarm", "stopped"), LOG_TEXT("to", "anybody"),
-                  LOG_U64("status", 0), LOG_TEXT("why", strerror(code)), LOG_U64("again_ms", 0));
-    }
-}
-
-struct last_word {
-    struct pager *pager;
-    const struct clock *clock;
-    uint64_t end_ms;
-};
-
-static void on_last_look(uv_timer_t *timer) {
-    struct last_word *word = timer->data;
-    if (pager_is_told(word->pager) || clock_boottime_ms(word->clock) >= word->end_ms) {
-        uv_close((uv_handle_t *)timer, NULL);
-        pager_close(word->pager, NULL, NULL);
-    }
-}
-
-int node_say_last_word(const struct node_config *config, const char *why) {
-    struct pager_receivers receivers;
-    struct error error = {ERROR_OK, ""};
-    struct last_word word = {.clock = &clock_system};
-    uv_loop_t loop;
-    uv_timer_t timer;
-    (void)receivers_of(config, &receivers);
-    receivers.heartbeat_url[0] = '\0';
-    if (uv_loop_init(&loop) != 0) {
-        return EXIT_FAILURE;
-    }
-    if (pager_create(&loop, &clock_system, config->cluster, config->node, &word.pager, &error) !=
-        ERROR_OK) {
-        LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error.code)),
-                  LOG_TEXT("why", error.message));
-        return EXIT_FAILURE;
-    }
-    pager_configure(word.pager, &receivers);
-    /* pager_create takes `stopped` for told, and then nothing would be sent. */
-    pager_forget(word.pager, PAGER_STOPPED);
-    pager_set(word.pager, PAGER_STOPPED, true, why);
-    word.end_ms = clock_boottime_ms(word.clock) + LAST_WORD_MS;
-    (void)uv_timer_init(&loop, &timer);
-    timer.data = &word;
-    (void)uv_timer_start(&timer, on_last_look, 0, 100);
-    (void)uv_run(&loop, UV_RUN_DEFAULT);
-    (void)uv_loop_close(&loop);
-    return EXIT_SUCCESS;
+    node_look_at_messages(node, &facts);
 }

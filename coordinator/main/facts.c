@@ -104,6 +104,10 @@ static const char *run_trouble(const void *context, uint64_t number) {
     return runs_trouble(node->runs, number);
 }
 
+static bool is_paged(const void *context, enum alarm alarm, const char *service) {
+    return (incidents_alarms(context, service) & ALARM_BIT(alarm)) != 0;
+}
+
 static void fill_strangers(const struct noctuad *node, const struct replica_status *status,
                            struct api_facts *ret) {
     for (uint32_t p = 0; p < status->peer_count; p++) {
@@ -158,6 +162,8 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
     ret->page_after.not_ready_ms = node->config.alarm.not_ready_ms;
     ret->page_after.pause_forgotten_ms = node->config.alarm.pause_forgotten_ms;
     ret->page_after.primary_elsewhere_ms = node->config.alarm.primary_elsewhere_ms;
+    ret->is_paged = is_paged;
+    ret->paged_context = &node->paging.incidents;
     ret->leases = node->held;
     node_primaries(node, ret->primaries);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
@@ -182,12 +188,11 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
 }
 
 static void gather_alarms(const struct noctuad *node, struct api_facts *ret) {
-    _Static_assert((int)PAGER_ALARM_COUNT <= ALARM_FACTS_MAX, "room for every alarm");
-    for (unsigned a = 0; a < PAGER_ALARM_COUNT; a++) {
-        ret->alarms[a] = (struct alarm_facts){pager_alarm_word((enum pager_alarm)a),
-                                              pager_holds(node->pager, (enum pager_alarm)a)};
+    const struct incidents *incidents = &node->paging.incidents;
+    ret->group_alarms = incidents_alarms(incidents, "");
+    for (uint32_t s = 0; s < ret->state->spec.service_count; s++) {
+        ret->service_alarms[s] = incidents_alarms(incidents, ret->state->services[s].name);
     }
-    ret->alarm_count = PAGER_ALARM_COUNT;
     ret->alarms_told = pager_is_told(node->pager);
 }
 

@@ -145,6 +145,9 @@ static int make_directory(const struct node_config *config, bool bootstrap) {
         bootstrap ? replica_bootstrap(config->data, config->cluster, config->node, peers,
                                       config->peer_count, &error)
                   : replica_prepare_join(config->data, config->cluster, config->node, &error);
+    if (code == ERROR_OK) {
+        code = node_create_incidents(config, &error);
+    }
     if (code != ERROR_OK) {
         (void)fprintf(stderr, "noctuad: %s\n", error.message);
         return EXIT_FAILURE;

@@ -1,11 +1,13 @@
-# What the simulator runs as it is; the rest deals with processes, files and pages. The first knows nothing
+# What the simulator runs as it is; the rest deals with processes, files and messages. The first knows nothing
 # of the newest feature level (core/state.h): so the version after this one shares it.
 noctuad_simulated_sources = files(
-  'clocks.c',
+  'alarms.c',
   'drivers.c',
   'ending.c',
   'facts.c',
   'handing_over.c',
+  'incident_memory.c',
+  'incidents.c',
   'latching.c',
   'leasing.c',
   'node.c',
@@ -14,19 +16,19 @@ noctuad_simulated_sources = files(
   'reaching.c',
   'reporting.c',
   'restart.c',
-  'run_alarms.c',
-  'service_alarms.c',
   'supervisor.c',
   'waiting_steps.c',
   'watching.c',
 )
 noctuad_process_sources = files(
-  'alarms.c',
   'announce.c',
   'bound.c',
+  'incident_file.c',
+  'last_word.c',
   'main.c',
   'messages.c',
   'receiver_routes.c',
+  'receivers.c',
   'reload.c',
 )
 noctuad_dependencies = [

@@ -211,7 +211,12 @@ static void on_lease(void *context, const struct lease_answer *answer) {
 static void on_passed(void *context, uint64_t from, enum replica_passed kind, const uint8_t *bytes,
                       size_t size_bytes) {
     struct noctuad *node = context;
-    if (!node->stopping) {
+    if (node->stopping) {
+        return;
+    }
+    if (kind == REPLICA_INCIDENTS) {
+        node_hear_incidents(node, from, bytes, size_bytes);
+    } else {
         api_server_on_passed(node->server, from, kind == REPLICA_ANSWER, bytes, size_bytes);
     }
 }
@@ -556,7 +561,7 @@ static void begin(struct noctuad *node) {
     node->replay_end_log_index = status.last_log_index;
     node->logged_count = replica_state(node->replica)->event_count; /* the snapshot's */
     node->began_ms = clock_boottime_ms(node->clock);
-    node_configure_alarms(node);
+    node_begin_alarms(node);
     (void)uv_timer_start(&node->alarm_timer, node_on_alarm_timer, ALARM_EVERY_MS, ALARM_EVERY_MS);
     node_note_windows(node);
     node_configure_probes(node);
@@ -583,6 +588,8 @@ static void finish(struct noctuad *node) {
     free(node->notify);
     free(node->receiver_routes);
     route_watch_destroy(node->route_watch);
+    incidents_finish(&node->paging.incidents);
+    node_forget_incidents(node);
     tls_identity_unref(node->identity);
 }
 

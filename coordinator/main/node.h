@@ -24,6 +24,7 @@
 #include "executor/leases.h"
 #include "executor/route_watch.h"
 #include "executor/runs.h"
+#include "incidents.h"
 #include "mongo/client.h"
 #include "net/tls.h"
 #include "probe/control.h"
@@ -42,6 +43,25 @@ struct waiting_step {
     uint64_t epoch; /* 0: there is none */
     uint32_t step;
     uint64_t since_ms; /* CLOCK_BOOTTIME when this node saw it first */
+};
+
+/* alarms.c. Times are CLOCK_BOOTTIME. */
+struct paging {
+    struct incidents incidents;
+    uint64_t readiness_ms; /* of the last look at `not_ready` */
+    uint64_t last_word_ms; /* of the last look for one */
+    uint64_t upgrade_ms;   /* when the version before may last have paged; 0: it hasn't */
+    uint64_t old_keys;     /* alarms whose key of that version may be open, as bits */
+};
+
+/* incident_memory.c */
+struct incident_memory {
+    struct buffer saved, shared; /* the last texts */
+    uint64_t shared_ms;
+    bool fails;                 /* the last write */
+    struct incident_list heard; /* the leader's */
+    uint64_t heard_from;        /* its id; 0: nobody */
+    uint64_t heard_ms;
 };
 
 struct messenger; /* cloud/messenger.h */
@@ -80,6 +100,8 @@ struct noctuad {
     struct probe_mongo *sets;  /* the replica sets, watched */
     uint32_t roster_proposals; /* under way */
     struct pager *pager;
+    struct paging paging;
+    struct incident_memory incident_memory;
     struct messenger *messenger;
     struct errand *errands; /* messages.c: who is being told of moves, */
     struct notify *notify;  /* as the spec of this index says; NULL: not read yet */
@@ -89,13 +111,6 @@ struct noctuad {
     struct heir_memory heir_memory, reach_memory;
     /* By place in config.peers: CLOCK_BOOTTIME since when the link is down; 0: it is up. */
     uint64_t link_lost_ms[NODE_MAX];
-    uint64_t clocks_since_ms; /* CLOCK_BOOTTIME since when clocks differ; 0: they don't */
-    bool tells_of_clocks;     /* it leads, and has heard everybody */
-    bool tells_of_targets;    /* it leads, and has read them all */
-    uint64_t ready_ms;        /* CLOCK_BOOTTIME of the last look at readiness */
-    uint64_t ready_spec_index;
-    uint64_t unready_since_ms[SERVICE_MAX];   /* by place; 0: it is ready */
-    uint64_t elsewhere_since_ms[SERVICE_MAX]; /* by place; 0: its primary is where it serves */
     struct waiting_step waiting[SERVICE_MAX]; /* by place */
 
     uv_timer_t report_timer;  /* each second */
@@ -177,7 +192,7 @@ void node_tell_ready(struct noctuad *node);
 void node_tell_status(struct noctuad *node);
 void node_tell(const char *state);
 
-/* alarms.c */
+/* receivers.c */
 #define NODE_SECRET_MAX 4 /* texts of the configuration that may name one */
 struct node_secret {
     const char *key; /* "alarm.pagerduty" */
@@ -187,8 +202,47 @@ struct node_secret {
  * of such a one is empty. */
 uint32_t node_read_receivers(const struct node_config *config, struct pager_receivers *ret,
                              struct node_secret unread[NODE_SECRET_MAX]);
+/* The same; logs the secrets that can't be used, and returns the key of the first, or "". */
+const char *node_load_receivers(const struct node_config *config, struct pager_receivers *ret);
 void node_configure_alarms(struct noctuad *node);
+
+/* alarms.c */
+void node_begin_alarms(struct noctuad *node);
 void node_on_alarm_timer(uv_timer_t *timer);
+
+/* incident_memory.c */
+/* Inherits what the last process left open. False: that was of a version which kept no list. */
+bool node_recall_incidents(struct noctuad *node);
+void node_hear_incidents(struct noctuad *node, uint64_t from, const uint8_t *bytes,
+                         size_t size_bytes);
+/* Inherits the incidents of a leader whose office has ended. */
+void node_inherit_incidents(struct noctuad *node, const struct api_facts *facts);
+enum leaders_word { LEADER_IS_SILENT, LEADER_SAYS_OPEN, LEADER_SAYS_OVER };
+enum leaders_word node_leaders_word(const struct noctuad *node, const struct incident_key *key,
+                                    uint64_t now_ms);
+/* Saves the open incidents; a leader also sends them to the other nodes. */
+void node_keep_incidents(struct noctuad *node, const struct api_facts *facts);
+void node_forget_incidents(struct noctuad *node);
+
+/* incident_file.c */
+/* ERROR_NOT_FOUND: there is no file. */
+enum error_code node_read_incidents(const struct node_config *config, struct buffer *out,
+                                    struct error *error);
+enum error_code node_write_incidents(const struct node_config *config, const struct buffer *text,
+                                     struct error *error);
+/* An empty list, in a new data directory. */
+enum error_code node_create_incidents(const struct node_config *config, struct error *error);
+
+/* last_word.c */
+/* Makes the file for the mark while the disk has room. */
+void node_prepare_last_word(const struct node_config *config);
+/* Starts a process that pages for this one, which ends. */
+void node_spawn_last_word(const struct noctuad *node, const char *why);
+/* What that process does: pages that the node has stopped, and ends. */
+int node_say_last_word(const struct node_config *config, const char *why);
+/* Whether `stopped` was paged since the last call, also by an earlier process. */
+bool node_take_last_word(const struct node_config *config);
+
 /* messages.c */
 void node_look_at_messages(struct noctuad *node, const struct api_facts *facts);
 /* node->notify becomes that of the committed spec. False: there is none. */
@@ -210,19 +264,8 @@ bool node_try_messages(void *context, const char *service, api_tried_cb callback
 /* runs_options.tell */
 bool node_tell_for_run(void *context, const struct run *run, runs_told_cb on_told,
                        void *told_context);
-/* run_alarms.c */
-void node_look_at_runs(struct noctuad *node, const struct api_facts *facts);
-/* clocks.c */
-void node_look_at_clocks(struct noctuad *node, const struct api_facts *facts);
-/* service_alarms.c */
-void node_look_at_services(struct noctuad *node, const struct api_facts *facts);
-void node_look_at_targets(struct noctuad *node, const struct api_facts *facts);
 /* waiting_steps.c: for how long a step on a zone doesn't get on */
 void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts);
-/* Starts a process that pages for this one, which ends. */
-void node_spawn_last_word(const struct noctuad *node, const char *why);
-/* What that process does: pages that the node has stopped, and ends. */
-int node_say_last_word(const struct node_config *config, const char *why);
 
 /* leasing.c */
 /* Asks the leader for what was polled since the last ask; `switched`: for what was polled lately,

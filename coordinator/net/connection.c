@@ -30,7 +30,8 @@ enum connection_state {
 #define TYPES_UP                                                                                   \
     (FRAME_SET(FRAME_PING) | FRAME_SET(FRAME_PONG) | FRAME_SET(FRAME_RAFT) |                       \
      FRAME_SET(FRAME_SNAPSHOT) | FRAME_SET(FRAME_REPORT) | FRAME_SET(FRAME_NOTE) |                 \
-     FRAME_SET(FRAME_LEASE) | FRAME_SET(FRAME_PASSED) | FRAME_SET(FRAME_ANSWERED))
+     FRAME_SET(FRAME_LEASE) | FRAME_SET(FRAME_PASSED) | FRAME_SET(FRAME_ANSWERED) |                \
+     FRAME_SET(FRAME_INCIDENTS))
 
 struct waiting_report {
     bool present;
@@ -476,6 +477,7 @@ static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_b
     case FRAME_LEASE:
     case FRAME_PASSED:
     case FRAME_ANSWERED:
+    case FRAME_INCIDENTS:
         peers->callbacks.on_message(connection->link->numeric_id, (enum peers_message)type, payload,
                                     size_bytes, peers->context);
         break;

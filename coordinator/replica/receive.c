@@ -148,6 +148,25 @@ static void receive_lease(struct replica *replica, struct peer *peer, const uint
     }
 }
 
+static const struct {
+    enum peers_message type;
+    uint32_t feature_level; /* an older version would break the link */
+} passed_kinds[] = {
+    [REPLICA_REQUEST] = {PEERS_MESSAGE_PASSED, PEERS_PASSES_LEVEL},
+    [REPLICA_ANSWER] = {PEERS_MESSAGE_ANSWERED, PEERS_PASSES_LEVEL},
+    [REPLICA_INCIDENTS] = {PEERS_MESSAGE_INCIDENTS, PEERS_INCIDENTS_LEVEL},
+};
+
+static void receive_passed(struct replica *replica, uint64_t id, enum peers_message type,
+                           const uint8_t *payload, size_t size_bytes) {
+    for (size_t kind = 0; kind < sizeof passed_kinds / sizeof passed_kinds[0]; kind++) {
+        if (passed_kinds[kind].type == type && replica->callbacks.on_passed != NULL) {
+            replica->callbacks.on_passed(replica->callbacks.context, id, (enum replica_passed)kind,
+                                         payload, size_bytes);
+        }
+    }
+}
+
 void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *payload,
                         size_t size_bytes, void *context) {
     struct replica *replica = context;
@@ -171,12 +190,8 @@ void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *pay
         break;
     case PEERS_MESSAGE_PASSED:
     case PEERS_MESSAGE_ANSWERED:
-        if (replica->callbacks.on_passed != NULL) {
-            replica->callbacks.on_passed(replica->callbacks.context, id,
-                                         type == PEERS_MESSAGE_PASSED ? REPLICA_REQUEST
-                                                                      : REPLICA_ANSWER,
-                                         payload, size_bytes);
-        }
+    case PEERS_MESSAGE_INCIDENTS:
+        receive_passed(replica, id, type, payload, size_bytes);
         break;
     default:
         complain(replica, peer, "a kind of message that isn't used");
@@ -253,14 +268,11 @@ enum error_code replica_pass(struct replica *replica, uint64_t id, enum replica_
     if (peer == NULL || !peer->up || replica_is_mute(replica)) {
         return ERROR_UNAVAILABLE;
     }
-    if (peer->feature_level < PEERS_PASSES_LEVEL) {
+    if (peer->feature_level < passed_kinds[kind].feature_level) {
         return ERROR_UNSUPPORTED;
     }
     uv_buf_t part = uv_buf_init((char *)bytes, (unsigned)size_bytes);
-    replica->transport->send(replica->transport, id,
-                             kind == REPLICA_REQUEST ? PEERS_MESSAGE_PASSED
-                                                     : PEERS_MESSAGE_ANSWERED,
-                             &part, 1, NULL, NULL);
+    replica->transport->send(replica->transport, id, passed_kinds[kind].type, &part, 1, NULL, NULL);
     return ERROR_OK;
 }
 

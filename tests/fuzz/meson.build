@@ -40,6 +40,7 @@ fuzz_targets = {
   'frame': {},
   'hello': {},
   'http': {'dependencies': [api_dep, http_parser_dep]},
+  'incidents': {},
   'kubeconfig': {},
   'kubernetes': {'dependencies': jansson_dep},
   'latch': {},

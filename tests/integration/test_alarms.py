@@ -13,15 +13,17 @@ KEY = "0123456789abcdef0123456789abcdef"
 
 
 @pytest.fixture
-def paged(tmp_path, world, receiver):
-    """A group whose nodes page after a second without a quorum."""
+def paged(tmp_path, world, receiver, request):
+    """A group whose nodes page after a second without a quorum, unless the test names a time."""
+    no_quorum_after = getattr(request, "param", "1s")
+
     def prepare(group):
         for node in group.nodes.values():
             (node.directory / "secrets" / "pagerduty").write_text(KEY + "\n")
             with open(node.config, "a", encoding="utf-8") as config:
                 config.write(
                     f"alarm: {{pagerduty: file:pagerduty, pagerduty_url: {receiver.url}/v2/enqueue, "
-                    f"url: env:HOOK, no_quorum_after: 1s}}\n"
+                    f"url: env:HOOK, no_quorum_after: {no_quorum_after}}}\n"
                     f"heartbeat: {{url: {receiver.url}/beat/{node.name}, every: 1s}}\n"
                 )
             node.environment["HOOK"] = f"{receiver.url}/hook"
@@ -74,12 +76,12 @@ def test_no_quorum_is_paged_and_resolved(paged, receiver):
     assert KEY not in leader.process.text()
 
 
-def test_a_node_that_cannot_go_on_says_so_and_comes_back(paged, receiver):
+@pytest.mark.slow
+def test_a_node_that_cannot_go_on_says_so_once_and_comes_back(paged, receiver):
+    """systemd starts it again and again."""
     group = paged
     node = group.followers()[0]
     key = f"test/stopped/{node.name}"
-    noctua.wait_until(lambda: receiver.actions("/v2/enqueue", key) == ["resolve"], 20,
-                      "a start takes back what an earlier process may have said")
     node.terminate()
     secret = node.directory / "tls" / "node.key"
     good = secret.read_bytes()
@@ -90,9 +92,15 @@ def test_a_node_that_cannot_go_on_says_so_and_comes_back(paged, receiver):
                       "somebody else says it")
     told = [b for b in receiver.bodies("/v2/enqueue") if b["dedup_key"] == key][-1]
     assert "node.key" in told["payload"]["custom_details"]["detail"]
+    noctua.wait_until(lambda: (node.directory / "data" / "last-word").read_text() == "t", 20,
+                      "the node knows that it has paged")
+    for _ in range(2):
+        node.start()
+        assert node.process.wait() == 1
     secret.write_bytes(good)
     node.start()
-    noctua.wait_until(lambda: receiver.actions("/v2/enqueue", key)[-1] == "resolve", 20, "it is back")
+    noctua.wait_until(lambda: receiver.actions("/v2/enqueue", key)[-1] == "resolve", 40, "it is back")
+    assert receiver.actions("/v2/enqueue", key) == ["trigger", "resolve"]
 
 
 def test_certificate_that_ends_soon(paged, receiver):
@@ -109,6 +117,7 @@ def test_certificate_that_ends_soon(paged, receiver):
                       "it is over")
 
 
+@pytest.mark.parametrize("paged", ["60s"], indirect=True)
 def test_what_does_not_page(paged, receiver):
     """One node down, and a change of leaders: nobody is woken."""
     group = paged
@@ -122,12 +131,7 @@ def test_what_does_not_page(paged, receiver):
         20, "everybody is well",
     )
     assert second.running()
-    keys = {(b["event_action"], b["dedup_key"]) for b in receiver.bodies("/v2/enqueue")}
-    taken_back = {("resolve", f"test/stopped/{n.name}") for n in group.nodes.values()}
-    leaders = {("resolve", f"test/{a}")
-               for a in ("foreign_change", "records_elsewhere", "not_ready", "primary_elsewhere",
-                         "capacity", "run_late", "backup_missing")}
-    assert keys - leaders == taken_back
+    assert receiver.bodies("/v2/enqueue") == []
 
 
 @pytest.mark.parametrize("text, good", [

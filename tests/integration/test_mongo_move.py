@@ -328,7 +328,7 @@ def test_a_refused_step_pages_while_the_move_goes_on(paged_group, receiver, tmp_
         for member in replica_set.members[:2]:
             member.kill()
         page = noctua.wait_until(lambda: [b for b in receiver.bodies("/hook")
-                                          if b["key"] == "test/move_stopped" and
+                                          if b["key"] == "test/move_stopped/nocturnal" and
                                           b["action"] == "trigger"], 60, "it is paged")[0]
         assert "step prefer is refused; noctuactl status nocturnal" in page["summary"]
         world.remove_fault(hung)

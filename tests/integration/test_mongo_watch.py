@@ -220,14 +220,14 @@ def test_a_set_that_comes_later_has_no_fence(paged_group, receiver, tmp_path, ve
         gone = "the fence is gone, not this service's: noctuactl adopt nocturnal"
         noctua.wait_until(lambda: fence() == ("FAIL", gone), 20, "it is told, with its cure")
         paged = noctua.wait_until(lambda: [b for b in receiver.bodies("/hook")
-                                           if b["key"] == "test/foreign_change" and
+                                           if b["alarm"] == "foreign_change" and
                                            b["action"] == "trigger"], 20, "it is paged")
         assert "replica set: the fence is gone" in paged[0]["summary"]
         assert "noctuactl adopt nocturnal" in paged[0]["summary"]
         group.adopt()
         noctua.wait_until(lambda: fence()[0] == "pass", 20, "adopted again")
         assert "as it should be" in fence()[1]
-        noctua.wait_until(lambda: receiver.actions("/hook", "test/foreign_change")[-1] == "resolve",
+        noctua.wait_until(lambda: receiver.actions("/hook", paged[0]["key"])[-1] == "resolve",
                           20, "it is over")
 
 

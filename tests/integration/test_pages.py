@@ -1,10 +1,13 @@
 """What is paged about services, and what isn't (the list: docs/alarms.md)."""
 
+import contextlib
+import json
 import signal
 
 import noctua
 import pytest
-from conftest import serve
+import released
+from conftest import running_group, serve
 
 HOME = "us-east-1"
 OTHER = "us-west-2"
@@ -17,14 +20,14 @@ def group(paged_group):
 
 def paged(receiver, alarm):
     """By any node: "trigger" and "resolve" in order, without repetitions (one key, one incident)."""
-    actions = receiver.actions("/hook", f"test/{alarm}")
+    actions = receiver.actions("/hook", f"test/{alarm}/nocturnal")
     return [a for i, a in enumerate(actions) if i == 0 or a != actions[i - 1]]
 
 
 def wait_for(receiver, alarm, action="trigger"):
     noctua.wait_until(lambda: paged(receiver, alarm)[-1:] == [action], 30,
                       f"{alarm} {action}: {receiver.got[-5:]}")
-    return next(b for b in reversed(receiver.bodies("/hook")) if b["key"] == f"test/{alarm}")
+    return next(b for b in reversed(receiver.bodies("/hook")) if b["key"] == f"test/{alarm}/nocturnal")
 
 
 @pytest.mark.sanitizers
@@ -45,6 +48,11 @@ def test_an_approval(group, world, receiver):
     world.region(HOME, "refuse")
     page = wait_for(receiver, "approval_wanted")
     assert "noctuactl approve nocturnal" in page["summary"]
+    assert (page["service"], page["services"], page["region"]) == ("nocturnal", ["nocturnal"], None)
+    samples = ['noctua_alarm{alarm="approval_wanted"} 1',
+               'noctua_alarm{alarm="approval_wanted",service="nocturnal"} 1']
+    noctua.wait_until(lambda: all(s in group.nodes[page["node"]].get("/metrics")[1] for s in samples),
+                      20, "the metrics show it")
     group.ctl("approve", "nocturnal", "--to", OTHER)
     wait_for(receiver, "approval_wanted", "resolve")
     group.wait_for_active(OTHER)
@@ -74,7 +82,7 @@ def test_a_pause_that_is_forgotten(group, receiver):
     shorten(group, "pause_forgotten_after")
     group.ctl("pause", "nocturnal", "--reason", "lunch")
     page = wait_for(receiver, "pause_forgotten")
-    assert "nocturnal by alice: lunch; noctuactl resume" in page["summary"]
+    assert "nocturnal: by alice" in page["summary"] and '"lunch"; noctuactl resume' in page["summary"]
     group.ctl("resume", "nocturnal")
     wait_for(receiver, "pause_forgotten", "resolve")
 
@@ -120,10 +128,9 @@ def test_a_new_leader_goes_on_with_what_the_old_one_paged(group, world, receiver
     group.ctl("transfer-leader", "--reason", "test")
     new = group.wait_for_leader(besides=[old.name])
     noctua.wait_until(
-        lambda: any(b["node"] == new.name and b["key"] == "test/foreign_change"
+        lambda: any(b["node"] == new.name and b["alarm"] == "foreign_change"
                     for b in receiver.bodies("/hook")), 20, "the new leader has read it, too")
-    # The first leader takes back whatever an earlier one may have said; then it is one incident.
-    assert paged(receiver, "foreign_change") == ["resolve", "trigger"]
+    assert paged(receiver, "foreign_change") == ["trigger"]
     world.edit({"set": {**record, "Values": [noctua.ADDRESSES[HOME]]}})
     wait_for(receiver, "foreign_change", "resolve")
 
@@ -151,5 +158,84 @@ def test_what_is_not_paged(group, world, receiver, why):
     group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes", "--skip", "vetoed", "--skip",
               "target_healthy", "--reason", "test", "--wait", "30")
     wait_for(receiver, "moving", "resolve")
-    keys = {b["key"] for b in receiver.bodies("/hook") if b["action"] == "trigger"}
-    assert keys == {"test/moving"}
+    assert {b["key"] for b in receiver.bodies("/hook")} == {"test/moving/nocturnal"}
+
+
+def knows_incident(node, line):
+    return line in (node.directory / "data" / "incidents").read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("restarted", [False, True])
+def test_an_incident_ends_though_its_leader_is_dead(group, world, receiver, restarted):
+    """The trouble ends while nobody can page: only the other nodes' memory, or disks, know of it."""
+    serve(group)
+    record = {"Name": f"{noctua.DOMAIN}.", "Type": "A", "TTL": 60, "Values": ["198.51.100.7"]}
+    world.edit({"set": record})
+    leader = group.nodes[wait_for(receiver, "foreign_change")["node"]]
+    others = [node for node in group.nodes.values() if node is not leader]
+    noctua.wait_until(lambda: all(knows_incident(n, "foreign_change nocturnal") for n in others), 20,
+                      "the leader has told the other nodes")
+    for node in [leader, *(others if restarted else [])]:
+        node.kill()
+    world.edit({"set": {**record, "Values": [noctua.ADDRESSES[HOME]]}})
+    for node in others if restarted else []:
+        node.start()
+    assert wait_for(receiver, "foreign_change", "resolve")["node"] != leader.name
+    assert {b["alarm"] for b in receiver.bodies("/hook")} == {"foreign_change"}
+
+
+@pytest.mark.slow
+def test_a_region_takes_many_services(group, world, receiver):
+    """They are one incident; the one that nobody approves gets its own."""
+    names = [f"s{i}" for i in range(7)]
+    check = {"url": {r: world.service_url(r) for r in (HOME, OTHER)}, "interval": "500ms", "timeout": "400ms"}
+    service = {"mode": "advise", "home": HOME, "targets": [OTHER], "checks": {"api": check},
+               "policy": {"confirm": "2s"}}
+    regions = {HOME: {}, OTHER: {}, "eu-west-1": {"role": "witness"}}
+    group.apply_spec(json.dumps({"version": 1, "regions": regions, "services": dict.fromkeys(names, service)}))
+    for name in names:
+        group.adopt(name)
+        group.wait_for_health(name=name)
+    world.region(HOME, "refuse")
+
+    def asking():
+        return {b["key"].split("/")[2]: b for b in receiver.bodies("/hook") if b["alarm"] == "approval_wanted"}
+
+    together = f"region:{HOME}"
+    noctua.wait_until(lambda: sorted(asking().get(together, {}).get("services", [])) == names, 40, "one incident")
+    for name in names[1:]:
+        group.ctl("approve", name, "--to", OTHER)
+    noctua.wait_until(lambda: "s0" in asking() and asking()[together]["action"] == "resolve", 60, "s0 is left")
+    assert asking()["s0"]["action"] == "trigger"
+
+
+@pytest.mark.slow
+def test_an_upgrade_takes_the_old_keys_back(tmp_path, world, receiver, monkeypatch):
+    def prepare(group):
+        for node in group.nodes.values():
+            with open(node.config, "a", encoding="utf-8") as config:
+                config.write(f"alarm: {{url: {receiver.url}/hook}}\n")
+
+    old = ["test/approval_wanted", "test/foreign_change", "test/suspect"]
+
+    def last_actions():
+        return [receiver.actions("/hook", key)[-1:] for key in old]
+
+    with contextlib.ExitStack() as stack:
+        with monkeypatch.context() as patch:
+            patch.setattr(noctua, "NOCTUAD", released.noctuad())
+            group = stack.enter_context(running_group(tmp_path / "group", world, prepare, inspect="200ms"))
+        serve(group, mode="advise")
+        world.region(HOME, "refuse")
+        noctua.wait_until(lambda: last_actions()[0] == ["trigger"], 30, "the old version asks")
+        world.edit({"set": {"Name": f"{noctua.DOMAIN}.", "Type": "A", "TTL": 60, "Values": ["198.51.100.7"]}})
+        noctua.wait_until(lambda: last_actions()[1] == ["trigger"], 30, "the old version pages")
+        for node in [*group.followers(), group.wait_for_leader()]:
+            assert node.terminate() == 0
+            node.program = noctua.NOCTUAD
+            node.start()
+            group.wait_for_leader()
+        wait_for(receiver, "suspect")
+        wait_for(receiver, "foreign_change")
+        noctua.wait_until(lambda: last_actions() == [["resolve"]] * len(old), 30, "the old keys are closed")

@@ -55,7 +55,7 @@ def test_a_record_that_somebody_else_changed(group, world, receiver):
     assert noctua.ADDRESSES[HOME] in row["value"]
     refused = group.ctl("ready", "nocturnal", check=False)
     assert refused.returncode == 3 and "could not be moved" in refused.stderr
-    key = "test/foreign_change"
+    key = "test/foreign_change/nocturnal"
     noctua.wait_until(lambda: "trigger" in receiver.actions("/hook", key), 20, "paged")
     set_record(world, noctua.ADDRESSES[HOME])
     wait_for(group, zone(), "pass")

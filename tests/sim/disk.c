@@ -235,6 +235,7 @@ static void empty(struct sim_disk *disk) {
     disk->vote = 0;
     memset(disk->files, 0, sizeof disk->files);
     disk->routes[0] = '\0';
+    disk->incidents[0] = '\0';
 }
 
 bool disk_wipe(struct sim_disk *disk) {

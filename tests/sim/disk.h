@@ -48,6 +48,7 @@ struct sim_disk {
     bool has_meta;
     uint64_t files[DISK_FILE_COUNT][SLOTS_WORD_MAX];
     char routes[DISK_ROUTES_SIZE]; /* a text */
+    char incidents[4096];          /* the file's text; "": as `bootstrap` leaves it */
     /* of this life: in order */
     struct disk_request *requests;
     struct disk_request *stuck; /* a snapshot that there was no room for: it never ends */

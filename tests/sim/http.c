@@ -1,6 +1,6 @@
 /* cloud/http_client.h and cloud/aws_http.h, defined here instead: requests go to the simulated DNS
  * provider (target.h), to the cluster of a region (clusters.h), whose address needs no login, or to
- * where users go (runbooks.h). */
+ * where users go (runbooks.h) or to the receiver of pages (pages.h). */
 #include "cloud/aws_http.h"
 
 #include <stdio.h>
@@ -95,7 +95,6 @@ static struct call *add_call(struct http_client *http, http_response_cb on_respo
 void http_client_send(struct http_client *http, const struct http_request *request,
                       http_response_cb on_response, void *context) {
     struct sim *sim = http->node->sim;
-    sim_crash_point();
     struct call *call = add_call(http, on_response, context);
     struct sim_request sent = {.method = request->method,
                                .url = request->url,
@@ -103,6 +102,12 @@ void http_client_send(struct http_client *http, const struct http_request *reque
                                .headers = request->headers,
                                .body_bytes = request->body_size_bytes,
                                .effect = request->effect};
+    if (text_starts_with(request->url, PAGES_URL)) {
+        /* A real request leaves in a later turn of the loop, after the node has noted it. */
+        pages_send(sim->pages, http->node, &sent, on_reply, call);
+        return;
+    }
+    sim_crash_point();
     if (text_starts_with(request->url, CLUSTER_URL)) {
         uint64_t deadline_ms = request->deadline_boottime_ms;
         bool late = deadline_ms != 0 && clock_boottime_ms(&http->node->clock) >= deadline_ms;

@@ -809,6 +809,11 @@ MUTANTS = {
           "            return CORE_IN_PROGRESS;\n        }\n    }\n    if (!service->suspect.open")],
         options=("--runbooks",),
     ),
+    "undecided-unpaged": Mutant(
+        "an outage that the group can't confirm pages nobody",
+        ["no silent outage (30)"],
+        [("coordinator/api/concerns.c", "NOW,  DOWN, ", "NOW,  NONE, ")],
+    ),
     "slot-again": Mutant(
         "a slot whose run has ended begins another one",
         ["each slot begins one run (29)"],

@@ -8,7 +8,6 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cloud/messenger.h"
-#include "cloud/pager.h"
 #include "http_private.h"
 #include "world.h"
 
@@ -168,72 +167,6 @@ bool parts_ask(struct sim_node *node, bool is_public, const struct http_request 
     return true;
 }
 
-/* --- cloud/pager.h: nobody is paged --- */
-
-enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
-                             const char *node, struct pager **ret_pager, struct error *error) {
-    (void)loop;
-    (void)clock;
-    (void)cluster;
-    (void)node;
-    (void)error;
-    *ret_pager = NULL;
-    return ERROR_OK;
-}
-
-void pager_configure(struct pager *pager, const struct pager_receivers *receivers) {
-    (void)pager;
-    (void)receivers;
-}
-
-void pager_set(struct pager *pager, enum pager_alarm alarm, bool holds, const char *detail) {
-    (void)pager;
-    (void)alarm;
-    (void)holds;
-    (void)detail;
-}
-
-void pager_forget(struct pager *pager, enum pager_alarm alarm) {
-    (void)pager;
-    (void)alarm;
-}
-
-void pager_take_over(struct pager *pager, enum pager_alarm alarm) {
-    (void)pager;
-    (void)alarm;
-}
-
-void pager_hand_over(struct pager *pager, enum pager_alarm alarm) {
-    (void)pager;
-    (void)alarm;
-}
-
-void pager_set_well(struct pager *pager, bool well) {
-    (void)pager;
-    (void)well;
-}
-
-bool pager_holds(const struct pager *pager, enum pager_alarm alarm) {
-    (void)pager;
-    (void)alarm;
-    return false;
-}
-
-bool pager_is_told(const struct pager *pager) {
-    (void)pager;
-    return true;
-}
-
-const char *pager_alarm_word(enum pager_alarm alarm) {
-    (void)alarm;
-    return "alarm";
-}
-
-void pager_close(struct pager *pager, void (*on_closed)(void *context), void *context) {
-    (void)pager;
-    close_later(on_closed, context);
-}
-
 /* --- cloud/messenger.h and main's messages.c: nobody is told --- */
 
 enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets,
@@ -251,6 +184,11 @@ void messenger_close(struct messenger *messenger, void (*on_closed)(void *contex
     close_later(on_closed, context);
 }
 
+void node_look_at_messages(struct noctuad *node, const struct api_facts *facts) {
+    (void)node;
+    (void)facts;
+}
+
 bool node_try_messages(void *context, const char *service, api_tried_cb callback,
                        void *callback_context) {
     (void)context;
@@ -260,20 +198,9 @@ bool node_try_messages(void *context, const char *service, api_tried_cb callback
     return false;
 }
 
-/* --- main's alarms.c, bound.c and reload.c --- */
+/* --- main's bound.c, last_word.c and reload.c --- */
 
 void node_bound_end(void) {
-}
-
-void node_configure_alarms(struct noctuad *node) {
-    (void)node;
-}
-
-void node_on_alarm_timer(uv_timer_t *timer) {
-    struct noctuad *node = timer->data;
-    struct api_facts facts;
-    node_facts(node, &facts);
-    node_look_at_clocks(node, &facts);
 }
 
 void node_spawn_last_word(const struct noctuad *node, const char *why) {

@@ -1,6 +1,6 @@
 /* The edges of a node that the simulator plays: the operators' API, the thread and the sockets of
- * the HTTP endpoints, pages, certificates, the log. api/server.h, most of api/http_endpoints.h,
- * driver/pager.h and parts of net/tls.h and main are defined here instead. */
+ * the HTTP endpoints, messages, certificates, the log. api/server.h, most of api/http_endpoints.h,
+ * cloud/messenger.h and parts of net/tls.h and main are defined here instead. */
 #ifndef SIM_PARTS_H
 #define SIM_PARTS_H
 

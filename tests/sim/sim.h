@@ -129,7 +129,8 @@ void sim_at_node(struct sim_node *node, uint64_t time_us, sim_function function,
     X(PROGRAM_MISSING, "program-missing")                                                          \
     X(PROGRAM_FAILS, "program-fails")                                                              \
     X(PROGRAM_HANGS, "program-hangs")                                                              \
-    X(PROGRAM_LOST, "program-lost")
+    X(PROGRAM_LOST, "program-lost")                                                                \
+    X(LONG_OUTAGE, "long-outage")
 
 enum sim_fault {
 #define X(name, text) SIM_##name,

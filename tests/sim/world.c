@@ -468,6 +468,7 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     chance_seed(&sim->poll_chance, options->seed ^ (uint64_t)options->salt << 48 ^ POLL_SALT);
     chance_seed(&sim->plan_chance, options->seed ^ (uint64_t)options->salt << 48 ^ PLAN_SALT);
     sim->judged = judged_create();
+    sim->pages = pages_create(sim);
     sim->target = target_create(sim);
     set_begin(sim);
     sim->clusters = options->month ? NULL : clusters_create(sim);
@@ -518,6 +519,7 @@ void world_run(struct sim *sim) {
         node_start(&sim->nodes[i]);
     }
     on_look(sim);
+    judge_outages_begin(sim);
     if (!sim->options.month) {
         pollers_begin(sim);
     }
@@ -556,6 +558,9 @@ void world_run(struct sim *sim) {
              !(rounds >= HEALING_ROUNDS_MIN && is_quiet(sim) && judge_is_over(sim, &why)));
     judge_end(sim);
     last_failure(sim);
+    if (!sim->options.month) {
+        long_outage(sim);
+    }
 }
 
 void world_destroy(struct sim *sim) {
@@ -566,6 +571,7 @@ void world_destroy(struct sim *sim) {
     set_destroy(sim->set);
     clusters_destroy(sim->clusters);
     runbooks_destroy(sim->runbooks);
+    pages_destroy(sim->pages);
     judged_destroy(sim->judged);
     queue_finish(&sim->queue);
 }

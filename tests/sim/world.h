@@ -8,6 +8,7 @@
 #include "judge.h"
 #include "last_failure.h"
 #include "node.h"
+#include "pages.h"
 #include "probe/engine.h"
 #include "queue.h"
 #include "ready.h"
@@ -118,6 +119,8 @@ struct sim {
     struct sim_set *set;           /* service 0's replica set; NULL: it has none */
     struct sim_clusters *clusters; /* NULL: services have no capacity */
     struct sim_runbooks *runbooks; /* NULL: they have no runbooks */
+    struct sim_pages *pages;
+    struct sim_outage outages[WORLD_SERVICE_MAX];
     struct judged *judged;
 
     /* what this world is like: for each kind of fault, how often; 0: never */

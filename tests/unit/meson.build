@@ -10,6 +10,7 @@ foreach module : [
   'driver',
   'executor',
   'api',
+  'main',
   'client',
   'alloc',
 ]

@@ -34,11 +34,6 @@ static bool answer(void *context, const struct stub_request *request, struct buf
     struct received *received = context;
     json_t *body = json_loads(request->body, 0, NULL);
     const json_t *payload = json_object_get(body, "payload");
-    if (strstr(request->body, "\"resolve\"") != NULL) { /* of an earlier process's end */
-        json_decref(body);
-        stub_reply(reply, 202, "{}");
-        return true;
-    }
     const json_t *from = payload != NULL ? payload : body;
     const char *summary = json_string_value(json_object_get(from, "summary"));
     assert_non_null(summary);
@@ -61,8 +56,8 @@ static void on_closed(void *context) {
 /* A page whose text ends in half a character is no JSON that anybody reads: it would be lost, and
  * count as told. */
 static void a_long_detail_is_cut_between_characters(void **state) {
-    static const enum pager_alarm alarms[] = {PAGER_NO_QUORUM, PAGER_SUSPECT, PAGER_BLOCKED,
-                                              PAGER_MOVING};
+    static const enum alarm alarms[] = {ALARM_NO_QUORUM, ALARM_SUSPECT, ALARM_BLOCKED,
+                                        ALARM_MOVING};
     (void)state;
     uv_loop_t loop;
     struct stub_server server;
@@ -83,7 +78,7 @@ static void a_long_detail_is_cut_between_characters(void **state) {
             memcpy(detail + used, ROCKET, sizeof ROCKET);
             used += strlen(ROCKET);
         }
-        pager_set(pager, alarms[i], true, detail);
+        pager_begin(pager, &(struct incident_key){alarms[i], ""}, detail, NULL);
     }
     run_until(&loop, &received.all);
     pager_close(pager, on_closed, &received.closed);

@@ -211,7 +211,6 @@ static struct played_request *begin_with_a_set(struct looking *looking, struct s
     (void)TEXT_COPY(set->fence, fence == NULL ? "" : fence);
     begin(looking, scene);
     scene_answer(scene, scene_read(scene));
-    assert_false(inspector_has_read_all(looking->inspector));
     while (scene->request_count == 0) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);
     }
@@ -229,9 +228,6 @@ static void test_the_fence_of_a_replica_set(void **state) {
     scene_answer(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE));
     assert_int_equal(found_of_set(&looking)->result, INSPECTION_RIGHT);
     assert_int_equal(found(&looking)->result, INSPECTION_RIGHT);
-    while (!inspector_has_read_all(looking.inspector)) {
-        (void)uv_run(&scene->loop, UV_RUN_ONCE);
-    }
     end(&looking);
 }
 
@@ -242,8 +238,6 @@ static void test_a_replica_set_without_a_fence(void **state) {
     scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
     assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
     assert_string_equal(found_of_set(&looking)->remedy, "adopt");
-    assert_ptr_equal(inspector_first(looking.inspector, INSPECTION_FOREIGN),
-                     found_of_set(&looking));
     end(&looking);
 }
 

@@ -14,7 +14,6 @@
 
 /* A quorum seen longer ago is not "recently" any more: /readyz says 503. */
 #define QUORUM_RECENT_MS 10000
-#define ALARM_FACTS_MAX 24
 
 /* This process's link to one node, by that node's place in state->nodes. */
 struct link_facts {
@@ -151,12 +150,9 @@ struct api_facts {
     /* By the spec's place. The call NULL: this node reads nothing. */
     void (*latch)(const void *context, uint32_t service, struct latch_facts *ret);
     const void *trouble_context; /* of all five */
-    /* What this node pages about by itself. */
-    struct alarm_facts {
-        const char *word;
-        bool holds;
-    } alarms[ALARM_FACTS_MAX];
-    uint32_t alarm_count;
+    /* The alarms that hold on this node, as bits: of the group, and of each service by its place.
+     * For what a view shows; elsewhere none. */
+    uint64_t group_alarms, service_alarms[SERVICE_MAX];
     bool alarms_told; /* every receiver knows everything */
     /* How long these conditions last before they page, by this node's configuration. */
     struct {

@@ -76,14 +76,9 @@ void inspector_poke(struct inspector *inspector);
 /* What was found last about a service's zone, or INSPECTION_SET; NULL: nothing yet. */
 const struct inspection *inspector_find(const struct inspector *inspector, const char *service,
                                         const char *zone);
-/* One with this result, or NULL. */
-const struct inspection *inspector_first(const struct inspector *inspector,
-                                         enum inspection_result result);
 /* The newest epoch that the fences of each service name, of this incarnation; 0: none was read. One
  * above the service's own: the group lost what it knew of the epochs between (core/policy.h). */
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]);
-/* This node leads, and has read all once. */
-bool inspector_has_read_all(const struct inspector *inspector);
 /* on_closed fires when the read under way has come back; then it is freed. */
 void inspector_close(struct inspector *inspector, void (*on_closed)(void *context), void *context);
 

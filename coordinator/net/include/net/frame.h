@@ -45,6 +45,7 @@ enum {
     /* A user's request, passed on to the leader, and the leader's answer. */                      \
     X(PASSED, 21, FRAME_REQUEST_MAX_BYTES + FRAME_PASSED_HEAD_BYTES)                               \
     X(ANSWERED, 22, FRAME_RESPONSE_MAX_BYTES + FRAME_PASSED_HEAD_BYTES)                            \
+    X(INCIDENTS, 23, FRAME_REPORT_MAX_BYTES)  /* what the leader has paged */                      \
     X(REQUEST, 32, FRAME_REQUEST_MAX_BYTES)   /* client API: from the client */                    \
     X(RESPONSE, 33, FRAME_RESPONSE_MAX_BYTES) /* client API: an answer, or one of a series */
 
@@ -61,7 +62,7 @@ enum frame_type {
      FRAME_SET(FRAME_REFUSED) | FRAME_SET(FRAME_PING) | FRAME_SET(FRAME_PONG) |                    \
      FRAME_SET(FRAME_RAFT) | FRAME_SET(FRAME_SNAPSHOT) | FRAME_SET(FRAME_REPORT) |                 \
      FRAME_SET(FRAME_NOTE) | FRAME_SET(FRAME_LEASE) | FRAME_SET(FRAME_PASSED) |                    \
-     FRAME_SET(FRAME_ANSWERED))
+     FRAME_SET(FRAME_ANSWERED) | FRAME_SET(FRAME_INCIDENTS))
 #define FRAME_SET_API (FRAME_SET(FRAME_REQUEST) | FRAME_SET(FRAME_RESPONSE))
 
 struct frame_parser {

@@ -76,6 +76,7 @@ const char *peers_refusal_text(enum peers_refusal refusal);
 
 /* The least feature_level in a hello of a node that knows PASSED and ANSWERED. */
 #define PEERS_PASSES_LEVEL 2
+#define PEERS_INCIDENTS_LEVEL 3 /* ... and the leader's list of incidents */
 
 /* The messages that owners exchange; values are of enum frame_type. Limits: net/frame.h. */
 enum peers_message {
@@ -86,7 +87,8 @@ enum peers_message {
     PEERS_MESSAGE_LEASE = 20,
     /* Only to a peer whose hello has PEERS_PASSES_LEVEL: another would break the link. */
     PEERS_MESSAGE_PASSED = 21,
-    PEERS_MESSAGE_ANSWERED = 22
+    PEERS_MESSAGE_ANSWERED = 22,
+    PEERS_MESSAGE_INCIDENTS = 23 /* likewise, PEERS_INCIDENTS_LEVEL */
 };
 
 struct peers_callbacks {

@@ -50,8 +50,8 @@ struct replica_peer {
 /* Raft's id of a node: the first 63 bits of SHA-256 over cluster and name; never 0. */
 uint64_t replica_node_id(const char *cluster, const char *name);
 
-/* What nodes hand to each other for the users who ask them. */
-enum replica_passed { REPLICA_REQUEST, REPLICA_ANSWER };
+/* What nodes hand to each other: for the users who ask them; and what the leader has paged. */
+enum replica_passed { REPLICA_REQUEST, REPLICA_ANSWER, REPLICA_INCIDENTS };
 
 struct replica_callbacks {
     void *context;

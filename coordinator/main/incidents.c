@@ -1,0 +1,325 @@
+#include "incidents.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+
+#define OUTAGE_GAP_MS 10000 /* an outage goes on through so long a time without a concern */
+#define JUST_STARTED_MS 20000
+#define NAMES_MAX_BYTES 560 /* in a page's text; `services` has all names */
+
+enum watch_phase {
+    WATCH_WAITS,   /* for page_after_ms, or for more services of its region */
+    WATCH_ALONE,   /* has its own incident */
+    WATCH_GROUPED, /* is a part of its region's incident */
+};
+
+/* One alarm of one service, for as long as it has a cause. The watch with ALARM_NONE stands for the
+ * service's outage as a whole: it is WATCH_ALONE once any alarm was paged for the outage. */
+struct watch {
+    TAILQ_ENTRY(watch) link;
+    struct incident_key key;
+    enum watch_phase phase;
+    char region[NAME_SIZE];
+    bool is_noted, is_due; /* in this look */
+    bool is_crowded;
+    bool is_only_page;   /* of an outage that a person has decided about */
+    uint64_t since_ms;   /* the cause holds */
+    uint64_t noted_ms;   /* last */
+    uint64_t due_ms;     /* first; 0: not yet */
+    uint64_t grouped_ms; /* its region's incident began */
+    uint64_t few_ms;     /* its region's incident has had few services since; 0: it has many */
+    char line[PAGER_DETAIL_SIZE];
+};
+
+void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t now_ms) {
+    incidents->pager = pager;
+    incidents->began_ms = now_ms;
+    TAILQ_INIT(&incidents->watches);
+}
+
+static void remove_watch(struct incidents *incidents, struct watch *watch) {
+    TAILQ_REMOVE(&incidents->watches, watch, link);
+    free(watch);
+}
+
+void incidents_finish(struct incidents *incidents) {
+    struct watch *next;
+    for (struct watch *watch = TAILQ_FIRST(&incidents->watches); watch != NULL; watch = next) {
+        next = TAILQ_NEXT(watch, link);
+        remove_watch(incidents, watch);
+    }
+}
+
+static struct watch *find_watch(const struct incidents *incidents, enum alarm alarm,
+                                const char *service) {
+    struct watch *watch;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->key.alarm == alarm && text_equal(watch->key.subject, service)) {
+            break;
+        }
+    }
+    return watch;
+}
+
+/* NULL: no memory; the next look tries again. */
+static struct watch *note_watch(struct incidents *incidents, enum alarm alarm, const char *service,
+                                uint64_t now_ms) {
+    struct watch *watch = find_watch(incidents, alarm, service);
+    if (watch == NULL) {
+        watch = calloc(1, sizeof *watch);
+        if (watch == NULL) {
+            return NULL;
+        }
+        watch->key.alarm = alarm;
+        (void)TEXT_COPY(watch->key.subject, service);
+        watch->since_ms = now_ms;
+        TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
+    }
+    watch->is_noted = true;
+    watch->noted_ms = now_ms;
+    return watch;
+}
+
+/* Whether a person has decided about the cause's outage, and its one page is out. */
+static bool was_told(struct incidents *incidents, const struct incident_cause *cause,
+                     uint64_t now_ms) {
+    struct watch *outage = note_watch(incidents, ALARM_NONE, cause->service, now_ms);
+    if (outage == NULL || !cause->told_once) {
+        return false;
+    }
+    if (outage->since_ms == now_ms && now_ms - incidents->began_ms < JUST_STARTED_MS) {
+        outage->phase = WATCH_ALONE; /* the outage and the decision are older than this process */
+    }
+    const struct watch *own = find_watch(incidents, cause->alarm, cause->service);
+    return outage->phase == WATCH_ALONE && (own == NULL || !own->is_only_page);
+}
+
+void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
+                    uint64_t now_ms) {
+    if (cause->region[0] != '\0' && was_told(incidents, cause, now_ms)) {
+        return;
+    }
+    struct watch *watch = note_watch(incidents, cause->alarm, cause->service, now_ms);
+    if (watch == NULL || watch->is_due) {
+        return;
+    }
+    watch->is_due = watch->phase != WATCH_WAITS ||
+                    now_ms - watch->since_ms >= cause->page_after_ms ||
+                    pager_is_open(incidents->pager, &watch->key);
+    if (!watch->is_due) {
+        return;
+    }
+    if (watch->phase == WATCH_GROUPED && !text_equal(watch->region, cause->region)) {
+        watch->phase = WATCH_WAITS;
+    }
+    if (watch->phase == WATCH_WAITS) {
+        watch->is_only_page = cause->told_once;
+    }
+    watch->due_ms = watch->due_ms == 0 ? now_ms : watch->due_ms;
+    watch->is_crowded = cause->is_crowded;
+    (void)TEXT_COPY(watch->region, cause->region);
+    (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
+}
+
+void incidents_skip(struct incidents *incidents, enum alarm alarm) {
+    struct watch *watch;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        watch->is_noted = watch->is_noted || watch->key.alarm == alarm;
+    }
+}
+
+/* --- the incidents of regions --- */
+
+/* The services that have one alarm because of one region. */
+struct crowd {
+    struct incident_key key;
+    const char *region;
+    uint32_t grouped_count, waiting_count;
+    uint64_t grouped_ms;                /* when the incident began; valid with grouped_count */
+    uint64_t first_due_ms, last_due_ms; /* of those that wait */
+};
+
+static bool belongs(const struct watch *watch, const struct crowd *crowd) {
+    return watch->is_due && watch->phase != WATCH_ALONE && watch->key.alarm == crowd->key.alarm &&
+           text_equal(watch->region, crowd->region);
+}
+
+static struct crowd crowd_of(const struct incidents *incidents, const struct watch *one) {
+    struct crowd crowd = {
+        .key.alarm = one->key.alarm, .region = one->region, .first_due_ms = UINT64_MAX};
+    const struct watch *watch;
+    (void)snprintf(crowd.key.subject, sizeof crowd.key.subject, INCIDENT_REGION_PREFIX "%s",
+                   one->region);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (belongs(watch, &crowd) && watch->phase == WATCH_GROUPED) {
+            crowd.grouped_count++;
+            crowd.grouped_ms = watch->grouped_ms;
+        } else if (belongs(watch, &crowd)) {
+            crowd.waiting_count++;
+            crowd.first_due_ms =
+                watch->due_ms < crowd.first_due_ms ? watch->due_ms : crowd.first_due_ms;
+            crowd.last_due_ms =
+                watch->due_ms > crowd.last_due_ms ? watch->due_ms : crowd.last_due_ms;
+        }
+    }
+    return crowd;
+}
+
+/* Takes in those that wait, and pages: "us-east-1, 7 services: a, b, ...; noctuactl status". */
+static void begin_together(struct incidents *incidents, const struct crowd *crowd,
+                           uint64_t now_ms) {
+    struct buffer names, detail;
+    struct watch *watch;
+    uint32_t count = crowd->grouped_count + crowd->waiting_count;
+    uint32_t named_count = 0;
+    buffer_init(&names, 0);
+    buffer_init(&detail, 0);
+    buffer_append_format(&detail, "%s, %u services:", crowd->region, count);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (!belongs(watch, crowd)) {
+            continue;
+        }
+        watch->phase = WATCH_GROUPED;
+        watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
+        buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
+        if (detail.size_bytes < NAMES_MAX_BYTES) {
+            buffer_append_format(&detail, "%s %s", named_count++ == 0 ? "" : ",",
+                                 watch->key.subject);
+        }
+    }
+    if (named_count < count) {
+        buffer_append_format(&detail, " and %u more", count - named_count);
+    }
+    buffer_append_format(&detail, "; %s", ADVICE(status));
+    pager_begin(incidents->pager, &crowd->key, detail.failed ? crowd->region : detail.data,
+                names.failed ? NULL : names.data);
+    buffer_finish(&names);
+    buffer_finish(&detail);
+}
+
+/* Gives a due watch its incident, unless more services of its region may follow. */
+static void place(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    if (watch->region[0] == '\0' || pager_is_open(incidents->pager, &watch->key)) {
+        watch->phase = WATCH_ALONE;
+        return;
+    }
+    struct crowd crowd = crowd_of(incidents, watch);
+    bool is_inherited = crowd.grouped_count == 0 && pager_is_open(incidents->pager, &crowd.key);
+    bool is_young =
+        crowd.grouped_count > 0 && crowd.first_due_ms < crowd.grouped_ms + INCIDENTS_JOIN_MS;
+    bool is_together = is_young || crowd.waiting_count > INCIDENTS_ALONE_MAX;
+    bool gathers = (watch->is_crowded || is_together) && !is_inherited &&
+                   now_ms - crowd.last_due_ms < INCIDENTS_GATHER_MS &&
+                   now_ms - crowd.first_due_ms < INCIDENTS_GATHER_MAX_MS;
+    if (gathers) {
+        return;
+    }
+    if (is_together || is_inherited) {
+        begin_together(incidents, &crowd, now_ms);
+    } else {
+        watch->phase = WATCH_ALONE;
+    }
+}
+
+static void look_whether_behind(const struct incidents *incidents, struct watch *watch,
+                                uint64_t now_ms) {
+    if (crowd_of(incidents, watch).grouped_count > INCIDENTS_ALONE_MAX) {
+        watch->few_ms = 0;
+    } else if (watch->few_ms == 0) {
+        watch->few_ms = now_ms;
+    } else if (now_ms - watch->few_ms >= INCIDENTS_BEHIND_MS) {
+        watch->phase = WATCH_ALONE;
+    }
+}
+
+/* --- the end of a look --- */
+
+static void forget_what_is_gone(struct incidents *incidents, uint64_t now_ms) {
+    struct watch *next;
+    for (struct watch *watch = TAILQ_FIRST(&incidents->watches); watch != NULL; watch = next) {
+        next = TAILQ_NEXT(watch, link);
+        bool lingers = watch->key.alarm == ALARM_NONE && now_ms - watch->noted_ms < OUTAGE_GAP_MS;
+        /* A cause that ends while its region's services gather is paged all the same. */
+        watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0);
+        if (!watch->is_noted && !watch->is_due && !lingers) {
+            remove_watch(incidents, watch);
+        }
+    }
+}
+
+static void page(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    if (watch->phase == WATCH_WAITS) {
+        place(incidents, watch, now_ms);
+    } else if (watch->phase == WATCH_GROUPED) {
+        look_whether_behind(incidents, watch, now_ms);
+    }
+    if (watch->phase == WATCH_ALONE) {
+        pager_begin(incidents->pager, &watch->key, watch->line, NULL);
+    }
+    struct watch *outage = watch->phase == WATCH_WAITS || watch->region[0] == '\0'
+                               ? NULL
+                               : find_watch(incidents, ALARM_NONE, watch->key.subject);
+    if (outage != NULL) {
+        outage->phase = WATCH_ALONE;
+    }
+}
+
+static bool has_cause(const struct incidents *incidents, const struct incident_key *key) {
+    if (!text_starts_with(key->subject, INCIDENT_REGION_PREFIX)) {
+        return find_watch(incidents, key->alarm, key->subject) != NULL;
+    }
+    const struct watch *watch;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->key.alarm == key->alarm && watch->phase == WATCH_GROUPED &&
+            text_equal(watch->region, key->subject + strlen(INCIDENT_REGION_PREFIX))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct ending {
+    const struct incidents *incidents;
+    bool (*is_over)(void *context, const struct incident_key *key);
+    void *context;
+};
+
+static void end_if_over(void *context, const struct incident *incident) {
+    const struct ending *ending = context;
+    if (incident->holds && !has_cause(ending->incidents, &incident->key) &&
+        ending->is_over(ending->context, &incident->key)) {
+        pager_end(ending->incidents->pager, &incident->key);
+    }
+}
+
+void incidents_settle(struct incidents *incidents, uint64_t now_ms,
+                      bool (*is_over)(void *context, const struct incident_key *key),
+                      void *context) {
+    struct ending ending = {incidents, is_over, context};
+    struct watch *watch;
+    forget_what_is_gone(incidents, now_ms);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->is_due) {
+            page(incidents, watch, now_ms);
+        }
+    }
+    pager_each(incidents->pager, end_if_over, &ending);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        watch->is_noted = watch->is_due = false;
+    }
+}
+
+uint64_t incidents_alarms(const struct incidents *incidents, const char *service) {
+    const struct watch *watch;
+    uint64_t alarms = 0;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->phase != WATCH_WAITS && text_equal(watch->key.subject, service)) {
+            alarms |= ALARM_BIT(watch->key.alarm);
+        }
+    }
+    return alarms & ~ALARM_BIT(ALARM_NONE);
+}

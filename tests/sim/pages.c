@@ -1,0 +1,211 @@
+#include "pages.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "world.h"
+
+#define KEY_MAX 128
+#define ANSWER_US (50 * SIM_MS)
+#define NO_ANSWER_US (3 * SIM_SECOND)
+/* A retry after a minute; or a node that has just started waits for its probes. */
+#define ENDS_WITHIN_US (70 * SIM_SECOND)
+
+struct received {
+    char key[KEY_MAX], service[NAME_SIZE];
+    enum alarm alarm;
+    bool is_open;
+    uint32_t senders;  /* bits of the nodes that have sent its beginning since it was last closed */
+    uint64_t begun_us; /* when the last beginning arrived; 0: none has */
+    uint64_t held_us;  /* when a node last held its alarm, or faults were on */
+};
+
+struct sim_pages {
+    struct sim *sim;
+    struct received received[ALARM_COUNT * (WORLD_SERVICE_MAX + SIM_NODE_MAX)];
+    uint32_t count;
+};
+
+struct sim_pages *pages_create(struct sim *sim) {
+    struct sim_pages *pages = calloc(1, sizeof *pages);
+    if (pages == NULL) {
+        abort();
+    }
+    pages->sim = sim;
+    return pages;
+}
+
+void pages_destroy(struct sim_pages *pages) {
+    free(pages);
+}
+
+bool pages_are_reached(const struct sim_node *node) {
+    return node->sim->now_us >= node->sim->region_cut_until_us[world_region_of(node)];
+}
+
+static const char *text_of(const json_t *body, const char *key) {
+    const char *text = json_string_value(json_object_get(body, key));
+    return text == NULL ? "" : text;
+}
+
+static struct received *find(struct sim_pages *pages, const char *key) {
+    for (uint32_t i = 0; i < pages->count; i++) {
+        if (text_equal(pages->received[i].key, key)) {
+            return &pages->received[i];
+        }
+    }
+    return NULL;
+}
+
+static struct received *add(struct sim_pages *pages, const json_t *body) {
+    if (pages->count == ARRAY_LENGTH(pages->received)) {
+        abort();
+    }
+    struct received *received = &pages->received[pages->count++];
+    (void)TEXT_COPY(received->key, text_of(body, "key"));
+    (void)TEXT_COPY(received->service, text_of(body, "service"));
+    received->alarm = ALARM_NONE + 1;
+    while (!text_equal(alarm_word(received->alarm), text_of(body, "alarm"))) {
+        received->alarm++;
+    }
+    return received;
+}
+
+/* A node knows only that it has tried to send a beginning, so a try counts as one. */
+static void receive(struct sim_pages *pages, const struct sim_node *node, const json_t *body) {
+    struct sim *sim = pages->sim;
+    struct received *received = find(pages, text_of(body, "key"));
+    bool begins = text_equal(text_of(body, "action"), "trigger");
+    bool is_old_key = sim->oldest_level < 3 && text_of(body, "service")[0] == '\0';
+    if (received == NULL && !begins && !is_old_key) {
+        sim_broken(sim, "no end of an alarm that never began", "%s ends %s", node->name,
+                   text_of(body, "key"));
+    }
+    received = received == NULL ? add(pages, body) : received;
+    if (!pages_are_reached(node)) {
+        return;
+    }
+    sim_say(sim, "pages", "%s %s: %s", text_of(body, "action"), received->key,
+            text_of(body, "summary"));
+    received->is_open = begins;
+    received->senders = begins ? received->senders | UINT32_C(1) << node->place : 0;
+    received->begun_us = begins ? sim->now_us : received->begun_us;
+    received->held_us = sim->now_us;
+}
+
+struct answer {
+    bool has_arrived;
+    sim_reply_function function;
+    void *context;
+};
+
+static void on_answer(void *context) {
+    const struct answer answer = *(struct answer *)context;
+    struct sim_reply reply = {.body = "", .etag = ""};
+    free(context);
+    if (answer.has_arrived) {
+        reply.sent = true;
+        reply.status = 202;
+    } else {
+        (void)error_set(&reply.error, ERROR_TIMEOUT, "no connection");
+    }
+    answer.function(answer.context, &reply);
+}
+
+void pages_send(struct sim_pages *pages, struct sim_node *node, const struct sim_request *request,
+                sim_reply_function function, void *context) {
+    json_t *body = json_loadb(request->body, request->body_bytes, 0, NULL);
+    struct answer *answer = malloc(sizeof *answer);
+    if (body == NULL || answer == NULL) {
+        abort();
+    }
+    receive(pages, node, body);
+    json_decref(body);
+    *answer = (struct answer){pages_are_reached(node), function, context};
+    sim_at_node(node, pages->sim->now_us + (answer->has_arrived ? ANSWER_US : NO_ANSWER_US),
+                on_answer, answer, true);
+}
+
+uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_t since_us) {
+    uint64_t alarms = 0;
+    for (uint32_t i = 0; i < pages->count; i++) {
+        const struct received *received = &pages->received[i];
+        bool is_recent = received->begun_us != 0 && received->begun_us >= since_us;
+        if (text_equal(received->service, service) && (received->is_open || is_recent)) {
+            alarms |= ALARM_BIT(received->alarm);
+        }
+    }
+    return alarms;
+}
+
+/* Limits (docs/alarms.md): nobody ends what only a node that is gone for good has seen; and a
+ * leader tells nodes of an older version nothing. */
+static bool may_stay_open(const struct sim *sim, const struct received *received) {
+    bool has_sender = false;
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        const struct sim_node *node = &sim->nodes[n];
+        if (node_state(node) != NULL &&
+            (incidents_alarms(&node->daemon->paging.incidents, received->service) &
+             ALARM_BIT(received->alarm)) != 0) {
+            return true;
+        }
+        has_sender = has_sender ||
+                     ((received->senders >> n & 1) != 0 && node->wanted && !node->has_lost_storage);
+    }
+    return !has_sender ||
+           (sim->oldest_level < 3 && alarm_judge(received->alarm) == ALARM_BY_LEADER);
+}
+
+void pages_judge_ends(struct sim_pages *pages) {
+    struct sim *sim = pages->sim;
+    bool is_calm = !sim->faults_on && people_leader(sim) != NULL;
+    for (uint32_t i = 0; i < pages->count; i++) {
+        struct received *received = &pages->received[i];
+        if (!received->is_open || !is_calm || may_stay_open(sim, received)) {
+            received->held_us = sim->now_us;
+        } else if (sim->now_us - received->held_us > ENDS_WITHIN_US) {
+            sim_broken(sim, "every alarm ends", "%s is open, and no node has held it for %llu s",
+                       received->key, (unsigned long long)(ENDS_WITHIN_US / SIM_SECOND));
+        }
+    }
+}
+
+/* --- main's receivers.c, incident_file.c and last_word.c --- */
+
+void node_configure_alarms(struct noctuad *node) {
+    static const struct pager_receivers receivers = {.webhook_url = PAGES_URL};
+    pager_configure(node->pager, &receivers);
+}
+
+enum error_code node_read_incidents(const struct node_config *config, struct buffer *out,
+                                    struct error *error) {
+    const char *text = disk_own()->incidents;
+    (void)config, (void)error;
+    if (text[0] == '\0') { /* a new directory */
+        codec_begin_incidents(out);
+        codec_end_incidents(out);
+    } else {
+        buffer_append_text(out, text);
+    }
+    return ERROR_OK;
+}
+
+enum error_code node_write_incidents(const struct node_config *config, const struct buffer *text,
+                                     struct error *error) {
+    (void)config, (void)error;
+    if (!TEXT_COPY(disk_own()->incidents, text->data)) {
+        abort();
+    }
+    return ERROR_OK;
+}
+
+void node_prepare_last_word(const struct node_config *config) {
+    (void)config;
+}
+
+bool node_take_last_word(const struct node_config *config) {
+    (void)config;
+    return false;
+}

@@ -1,0 +1,49 @@
+/* The receiver of pages, a webhook that every node reaches unless its region is cut off; and
+ * invariant 30, judged by what that receiver has got. */
+#ifndef SIM_PAGES_H
+#define SIM_PAGES_H
+
+#include "base/alarm.h"
+#include "target.h"
+
+#define PAGES_URL "http://pages.sim/"
+
+/* --- pages.c --- */
+
+struct sim_pages *pages_create(struct sim *sim);
+void pages_destroy(struct sim_pages *pages);
+void pages_send(struct sim_pages *pages, struct sim_node *node, const struct sim_request *request,
+                sim_reply_function function, void *context);
+bool pages_are_reached(const struct sim_node *node);
+/* The alarms about the service whose incidents are open, or were begun since then, as bits. */
+uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_t since_us);
+/* Once a second: without faults, an incident that no node holds any more must end. */
+void pages_judge_ends(struct sim_pages *pages);
+
+/* --- judge_outages.c --- */
+
+/* A service whose users have no service, as the world knows it. */
+struct sim_outage {
+    uint64_t since_us;    /* 0: there is none */
+    uint64_t since_index; /* of the last entry before it */
+    uint32_t region;
+    uint64_t steps, progress_us;         /* a digest of its move, and when that changed last */
+    uint64_t seen_us[SIM_NODE_MAX];      /* since when each node could have paged; 0: it can't */
+    uint64_t seen_in_life[SIM_NODE_MAX]; /* of that node */
+    uint64_t shown_us;                   /* when `status` last said all that it must */
+    char status[512];                    /* its last summary */
+};
+
+/* Judges from now on. */
+void judge_outages_begin(struct sim *sim);
+/* Somebody has been asked for help, and `status` says why. */
+bool judge_outage_is_told(struct sim *sim, uint32_t service);
+/* How long a node may see an outage before that must be so. */
+uint64_t judge_outage_within_us(const struct sim *sim);
+
+/* --- long_outage.c --- */
+
+/* The end of a world: an active region fails, and something keeps its services there. */
+void long_outage(struct sim *sim);
+
+#endif

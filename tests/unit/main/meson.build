@@ -1,0 +1,12 @@
+# The real pager, over an HTTP client that the test plays.
+test(
+  'main-incidents',
+  executable(
+    'test-main-incidents',
+    'test_incidents.c',
+    '../../../coordinator/main/incidents.c',
+    include_directories: include_directories('../../../coordinator/main'),
+    dependencies: [base_dep, cloud_dep, uv_dep, jansson_dep, cmocka_dep],
+  ),
+  suite: 'unit',
+)
