@@ -409,6 +409,7 @@ void view_plan(const json_t *document, FILE *out) {
         }
     }
     print_list(json_object_get(document, "choices"), "Choices:\n  ", out);
+    print_list(json_object_get(document, "warnings"), "WARNING:\n  ", out);
     print_list(json_object_get(json_object_get(document, "forced"), "sentences"),
                "FORCED RECONFIGURATION:\n  ", out);
 }

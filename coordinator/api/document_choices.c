@@ -148,8 +148,7 @@ static void say_nobody(const struct stuck *stuck, uint32_t region) {
         &line, "%s has no member to promote: ", document_region_name(stuck->facts->state, region));
     for (uint32_t i = 0; i < set->member_count; i++) {
         const struct mongo_member *member = &set->members[i];
-        if (member->region == region && member->votes && member->priority_milli > 0 &&
-            !member->hidden && !member->arbiter && member->delay_s == 0) {
+        if (member->region == region && mongo_member_is_electable(member)) {
             buffer_append_format(&line, "%s%s to %s", any ? " or " : "wait for ", member->host,
                                  member->answers ? "become a secondary" : "answer");
             any = true;
@@ -260,6 +259,9 @@ bool document_choose_of_set(const struct api_facts *facts, const struct move_pre
         return false;
     }
     begin_stuck(&stuck, facts, move->service, choices);
+    if (document_choose_of_old_side(facts, move->service, &stuck.view, choices)) {
+        return true;
+    }
     bool lost = majority_is_lost(&stuck);
     if (!lost && (calm || !set_holds(facts, move))) {
         return false;

@@ -4,6 +4,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/mongo_count.h"
 
 static bool has(uint32_t bits, uint32_t place) {
     return (bits >> place & 1) != 0;
@@ -94,6 +95,17 @@ static void end_sentence(json_t *sentences, struct buffer *text) {
     buffer_clear(text);
 }
 
+/* Survivors that have a vote now, and none in the forced config. */
+static uint32_t find_losing_votes(const struct mongo_view *view) {
+    uint32_t bits = 0;
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        bool keeps = mongo_survivor_votes(member, mongo_premise_of(view, view->dead));
+        bits |= member->votes && !keeps ? UINT32_C(1) << i : 0;
+    }
+    return bits & ~view->dead;
+}
+
 static json_t *sentences_of(const struct api_facts *facts, const struct move_preview *preview,
                             const struct mongo_verdict *verdict) {
     const struct mongo_view *view = &preview->mongo;
@@ -107,6 +119,13 @@ static json_t *sentences_of(const struct api_facts *facts, const struct move_pre
     buffer_append_format(&text, ": %" PRIu32 " voter%s left", verdict->voters,
                          verdict->voters == 1 ? " is" : "s are");
     end_sentence(sentences, &text);
+    uint32_t losing_votes = find_losing_votes(view);
+    if (losing_votes != 0) {
+        buffer_append_text(&text, "Members that can't acknowledge writes in time lose their vote "
+                                  "until you readmit them: ");
+        append_hosts(set, losing_votes, &text);
+        end_sentence(sentences, &text);
+    }
     if (preview->pinned != NONE_INDEX) {
         buffer_append_format(&text,
                              "%s gets the new config once, and never again: if the result can't be "
@@ -156,4 +175,26 @@ json_t *document_forced(const struct api_facts *facts, const struct move_preview
                  primary_known ? document_number(view->facts.primary_age_ms) : NULL);
     document_set(object, "sentences", sentences_of(facts, preview, &verdict));
     return object;
+}
+
+bool document_choose_of_old_side(const struct api_facts *facts, uint32_t service,
+                                 const struct mongo_view *view, json_t *choices) {
+    const struct service *s = &facts->state->services[service];
+    if (!mongo_is_old_side(s, view)) {
+        return false;
+    }
+    document_append(choices,
+                    document_format("the members that answer were left out by the forced config of "
+                                    "epoch %" PRIu64 ", and lack all later writes: stop them, and "
+                                    "bring the members of the new set back",
+                                    s->forced_epoch));
+    uint32_t region =
+        view->primary == NONE_INDEX ? NONE_INDEX : view->facts.members[view->primary].region;
+    if (region != NONE_INDEX) {
+        document_append(
+            choices,
+            document_format("the new set is lost for good, give those writes up: %s",
+                            ADVICE(adopt_to, s->name, document_region_name(facts->state, region))));
+    }
+    return true;
 }

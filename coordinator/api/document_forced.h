@@ -25,6 +25,11 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
 bool document_choose_of_set(const struct api_facts *facts, const struct move_preview *move,
                             bool calm, json_t *choices);
 
+/* Appends what a person can do when the nodes see only the members that a forced config left out.
+ * False: `view` shows no old side. */
+bool document_choose_of_old_side(const struct api_facts *facts, uint32_t service,
+                                 const struct mongo_view *view, json_t *choices);
+
 /* After a forced reconfiguration with an unknown result: appends where a person must look, and how
  * to continue in either case. False: the service's last move had none. */
 bool document_choose_after_force(const struct api_facts *facts, uint32_t service, json_t *choices);

@@ -108,18 +108,22 @@ json_t *document_loss(const struct api_facts *facts, const struct move_preview *
     return object;
 }
 
-/* The cell for a forced move. "none known" promises nothing; "0" does. */
+/* "none known" promises nothing; "0" does. */
 static json_t *lost_text(const struct move *move) {
     char lag[DURATION_TEXT_SIZE];
     char writes[WRITES_TEXT_SIZE];
+    const char *risk = move->wrote_alone ? "; w:1 only" : "";
+    if (move->set_case != MONGO_CASE_FORCED) {
+        return document_format("0%s", risk);
+    }
     if (move->lost_ms == UINT64_MAX) {
-        return document_text("?");
+        return document_format("?%s", risk);
     }
     if (move->lost_ms == 0) {
-        return document_text("none known");
+        return document_format("none known%s", risk);
     }
-    return document_format("~%s%s", document_duration(rounded_up(move->lost_ms), lag),
-                           writes_text(move->lost_writes, writes));
+    return document_format("~%s%s%s", document_duration(rounded_up(move->lost_ms), lag),
+                           writes_text(move->lost_writes, writes), risk);
 }
 
 void document_fill_lost(const struct move *move, json_t *row) {
@@ -127,7 +131,8 @@ void document_fill_lost(const struct move *move, json_t *row) {
     bool any = forced || move->set_case == MONGO_CASE_THERE ||
                move->set_case == MONGO_CASE_HANDOVER || move->set_case == MONGO_CASE_ELECTION;
     document_set(row, "case", any ? document_text(mongo_case_text(move->set_case)) : NULL);
-    document_set(row, "lost", forced ? lost_text(move) : any ? document_text("0") : NULL);
+    document_set(row, "lost", any ? lost_text(move) : NULL);
+    document_set(row, "wrote_alone", any ? document_bool(move->wrote_alone) : NULL);
     document_set(row, "lost_ms", any ? document_known(move->lost_ms) : NULL);
     document_set(row, "lost_writes", any ? document_known(move->lost_writes) : NULL);
 }

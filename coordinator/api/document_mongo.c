@@ -1,8 +1,10 @@
 #include "document_mongo.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
+#include "core/mongo_count.h"
 
 void document_view_set(const struct api_facts *facts, uint32_t service, struct mongo_view *ret) {
     struct policy_input own;
@@ -21,28 +23,19 @@ uint64_t document_set_lag_ms(const struct api_facts *facts, uint32_t service, ui
     return verdict.lag_ms;
 }
 
+struct mongo_count document_count_without(const struct mongo_facts *facts, uint32_t lost) {
+    return mongo_count(
+        facts, (struct mongo_premise){.all_are_well = true, .lost = mongo_members_of(facts, lost)});
+}
+
 bool document_set_depends_on(const struct mongo_facts *facts, uint32_t lost) {
-    uint32_t voters = 0;
-    uint32_t left = 0;
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        voters += facts->members[i].votes;
-        left += facts->members[i].votes && facts->members[i].region != lost;
-    }
-    return voters > 0 && left <= voters / 2;
+    struct mongo_count count = document_count_without(facts, lost);
+    return count.voters > 0 && count.voters_alive < count.need;
 }
 
 bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost) {
-    uint32_t voters = 0;
-    uint32_t with_data = 0;
-    uint32_t left = 0;
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        const struct mongo_member *member = &facts->members[i];
-        voters += member->votes;
-        with_data += member->votes && !member->arbiter;
-        left += member->votes && !member->arbiter && member->region != lost;
-    }
-    uint32_t majority = voters / 2 + 1;
-    return left < (with_data < majority ? with_data : majority);
+    struct mongo_count count = document_count_without(facts, lost);
+    return count.data_alive < count.data_need;
 }
 
 /* Words of mongo/result.h. */
@@ -143,6 +136,24 @@ static void take_seeds(const struct api_facts *facts, uint32_t service, struct m
     }
 }
 
+bool document_set_is_none(const struct api_facts *facts, uint32_t service, char *text,
+                          size_t size) {
+    struct mongo_view view;
+    document_view_set(facts, service, &view);
+    if (!facts->state->spec.services[service].mongo.used || view.facts.member_total > 0) {
+        return false;
+    }
+    take_seeds(facts, service, &view);
+    for (uint32_t i = 0; i < view.facts.member_count; i++) {
+        const char *what = mongo_stranger_text(view.facts.members[i].trouble);
+        if (what == NULL) {
+            return false;
+        }
+        (void)snprintf(text, size, "%s %s", view.facts.members[i].host, what);
+    }
+    return view.facts.member_count > 0;
+}
+
 json_t *document_set_of(const struct api_facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     struct mongo_view view;
@@ -179,6 +190,7 @@ json_t *document_set_of(const struct api_facts *facts, uint32_t service) {
     struct mongo_verdict verdict;
     mongo_judge(&state->spec.services[service].mongo, &view, NONE_INDEX, &verdict);
     document_set(set, "voters", document_number(verdict.voters));
+    document_set(set, "write_majority", document_number(verdict.data_need));
     document_set(set, "voters_answering", document_number(verdict.voters_alive));
     document_set(set, "majority", document_bool(verdict.voters_alive >= verdict.need));
     document_set(set, "member_total", document_number(view.facts.member_total));

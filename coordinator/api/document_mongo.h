@@ -2,6 +2,8 @@
 #ifndef API_DOCUMENT_MONGO_H
 #define API_DOCUMENT_MONGO_H
 
+#include "base/buffer.h"
+#include "core/mongo_count.h"
 #include "document_parts.h"
 
 /* What all nodes know of the set, if this node leads; else what this node knows. */
@@ -14,6 +16,10 @@ uint64_t document_set_lag_ms(const struct api_facts *facts, uint32_t service, ui
 /* The set and its members; null where the service has none. */
 json_t *document_set_of(const struct api_facts *facts, uint32_t service);
 
+/* Whether all servers that `uri` names are no members of the set; `text` says what one of them is.
+ */
+bool document_set_is_none(const struct api_facts *facts, uint32_t service, char *text, size_t size);
+
 /* Whether the member's old config may have a newer term than the set's next ones. Then the old
  * config wins when the member comes back, and the old set is restored. Never before 4.4. */
 bool document_would_impose(const struct left_out *left_out, const struct mongo_view *view);
@@ -24,8 +30,22 @@ bool document_is_left_out(const struct mongo_facts *facts, const char *host);
  * nobody. */
 json_t *document_loss(const struct api_facts *facts, const struct move_preview *preview);
 
-/* Sets `case`, `lost`, `lost_ms` and `lost_writes` of a row of history. */
+/* Whether the move would prove its primary by a w:1 write (mongo_writes_alone). */
+bool document_writes_alone(const struct api_facts *facts, const struct move_preview *preview);
+
+/* Sentences on how the application's writes fare after the move; an empty array: as before. */
+json_t *document_write_warnings(const struct api_facts *facts, const struct move_preview *preview);
+
+/* Appends why writes that name no concern can't succeed with `count`, and how to change that.
+ * False: they can, and nothing was appended. */
+bool document_append_unmet_concern(const struct mongo_facts *facts, const struct mongo_count *count,
+                                   struct buffer *text);
+
+/* Sets `case`, `lost`, `lost_ms`, `lost_writes` and `wrote_alone` of a row of history. */
 void document_fill_lost(const struct move *move, json_t *row);
+
+/* The set without the members of region `lost`, all others being well. */
+struct mongo_count document_count_without(const struct mongo_facts *facts, uint32_t lost);
 
 /* Whether its voters outside of `lost` are no majority. */
 bool document_set_depends_on(const struct mongo_facts *facts, uint32_t lost);

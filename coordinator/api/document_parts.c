@@ -297,7 +297,9 @@ void document_gate_value(enum gate gate, const struct gate_reading *reading,
         word = reading->value == 0 ? "has a primary" : NULL;
         break;
     case GATE_MONGO_CONFIG:
-        word = pass ? "committed" : "not committed";
+        word = pass                                        ? "committed"
+               : reading->value == GATE_CONFIG_OF_OLD_SIDE ? "the old side is up"
+                                                           : "not committed";
         break;
     case GATE_MONGO_VERSIONS:
         word = pass ? "of one kind" : "some before 4.4, some not";

@@ -34,6 +34,12 @@ static json_t *text_then(const struct api_facts *facts, const struct move_previe
     const struct state *state = facts->state;
     char fence[EID_SIZE];
     enum step_kind kind = preview->plan.steps[i].kind;
+    if (kind == STEP_WRITE && document_writes_alone(facts, preview)) {
+        return document_text("w:1");
+    }
+    if (step_kinds[kind].then != NULL) {
+        return document_text(step_kinds[kind].then);
+    }
     if (step_kinds[kind].target == TARGET_COPIES) {
         return document_copies_then(facts, preview->service, kind,
                                     preview->plan.steps[i].zone - PLACE_OF_CAPACITY);
@@ -68,8 +74,7 @@ static json_t *plan_steps(const struct api_facts *facts, const struct move_previ
                                           preview->to));
         document_set(row, "now",
                      kind->now != NULL ? document_text(kind->now) : text_now(facts, preview, i));
-        document_set(row, "then",
-                     kind->then != NULL ? document_text(kind->then) : text_then(facts, preview, i));
+        document_set(row, "then", text_then(facts, preview, i));
         document_set(row, "needs", needs);
         document_append(rows, row);
     }
@@ -122,6 +127,7 @@ json_t *document_plan(const struct api_facts *facts, const struct move_preview *
     document_set(object, "failing", document_gate_words(preview->failing));
     document_set(object, "loss", document_loss(facts, preview));
     document_set(object, "skipped", document_gate_words(preview->skipped_gates));
+    document_set(object, "warnings", document_write_warnings(facts, preview));
     document_set(object, "forced", document_forced(facts, preview));
     return object;
 }

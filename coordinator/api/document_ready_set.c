@@ -10,12 +10,21 @@
 static bool has_electable(const struct mongo_facts *facts, uint32_t region) {
     for (uint32_t i = 0; i < facts->member_count; i++) {
         const struct mongo_member *member = &facts->members[i];
-        if (member->region == region && member->votes && member->priority_milli > 0 &&
-            !member->hidden && !member->arbiter && member->delay_s == 0) {
+        if (member->region == region && mongo_member_is_electable(member)) {
             return true;
         }
     }
     return false;
+}
+
+/* How to mend a set whose voters can't all acknowledge a write. */
+static const char *cure_for_stalls(const struct mongo_facts *set) {
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        if (set->members[i].votes && set->members[i].delay_s > 0) {
+            return "A delayed member acknowledges too late: give its vote to another member";
+        }
+    }
+    return "Use a member with data for each arbiter";
 }
 
 /* Where members stand, whatever happens to be alive now. */
@@ -39,13 +48,11 @@ static void add_places(struct ready *ready, const struct mongo_facts *set) {
                                 document_region_name(state, r)),
                 "any region may go", READY_WARNING);
         } else if (document_set_stalls_without(set, r)) {
-            ready_add(
-                ready, "mongo majority",
-                document_format("without %s too few members with data are left for majority "
-                                "writes, and a person must approve the move. Use a member with "
-                                "data for each arbiter",
-                                document_region_name(state, r)),
-                "any region may go", READY_WARNING);
+            ready_add(ready, "mongo majority",
+                      document_format("without %s too few members with data are left for majority "
+                                      "writes, and a person must approve the move. %s",
+                                      document_region_name(state, r), cure_for_stalls(set)),
+                      "any region may go", READY_WARNING);
         }
     }
 }
@@ -86,16 +93,10 @@ static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
 
 /* In mongosh; what holds without it stays so. */
 static void name_concern(const struct mongo_facts *set, char *command, size_t size) {
-    uint32_t voters = 0;
-    uint32_t arbiters = 0;
-    for (uint32_t i = 0; i < set->member_count; i++) {
-        voters += set->members[i].votes;
-        arbiters += set->members[i].votes && set->members[i].arbiter;
-    }
-    bool is_majority = arbiters == 0 || voters - arbiters > voters / 2 + 1;
+    struct mongo_count count = mongo_count(set, (struct mongo_premise){0});
     (void)snprintf(command, size,
                    "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: %s}})",
-                   is_majority ? "\"majority\"" : "1");
+                   mongo_implies_majority(&count) ? "\"majority\"" : "1");
 }
 
 /* A config is forced when there is no primary left to set it at. */
@@ -133,6 +134,36 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
     }
 }
 
+/* Of the regions whose loss leaves too few members for the default write concern, the active one,
+ * else the first. */
+static void add_default_concern(struct ready *ready, const struct mongo_facts *set) {
+    const struct state *state = ready->facts->state;
+    bool warned = false;
+    for (uint32_t i = 0; i <= state->spec.region_count && !warned; i++) {
+        uint32_t lost = i == 0 ? state->services[ready->service].active : i - 1;
+        struct mongo_count count = document_count_without(set, lost);
+        struct buffer text;
+        buffer_init(&text, 0);
+        buffer_append_format(&text, "without %s ", document_region_name(state, lost));
+        warned = count.copies > 0 && document_append_unmet_concern(set, &count, &text);
+        if (warned) {
+            ready_add(ready, "mongo default writes", document_line(&text), "any region may go",
+                      READY_WARNING);
+        }
+        buffer_finish(&text);
+    }
+}
+
+static void add_config(struct ready *ready, const struct mongo_facts *set) {
+    char why[REASON_SIZE];
+    json_t *value = set->member_total > 0 ? document_format("%s, %" PRIu32 " members",
+                                                            set->set_name, set->member_total)
+                    : document_set_is_none(ready->facts, ready->service, why, sizeof why)
+                        ? document_text(why)
+                        : document_text("never read");
+    ready_add(ready, "mongo config", value, "read", ready_pass_if(set->member_total > 0));
+}
+
 void ready_add_set(struct ready *ready) {
     const struct api_facts *facts = ready->facts;
     const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
@@ -142,12 +173,7 @@ void ready_add_set(struct ready *ready) {
     }
     document_view_set(facts, ready->service, &view);
     const char *login = document_set_login_trouble(facts, ready->service);
-    ready_add(ready, "mongo config",
-              view.facts.member_total > 0
-                  ? document_format("%s, %" PRIu32 " members", view.facts.set_name,
-                                    view.facts.member_total)
-                  : document_text("never read"),
-              "read", ready_pass_if(view.facts.member_total > 0));
+    add_config(ready, &view.facts);
     if (login[0] != '\0') {
         ready_add(ready, "mongo login",
                   document_text(text_equal(login, "auth")
@@ -161,6 +187,7 @@ void ready_add_set(struct ready *ready) {
         add_places(ready, &view.facts);
         add_kept_out(ready, &view);
         add_write_concern(ready, &view.facts);
+        add_default_concern(ready, &view.facts);
     }
     if (mongo->write_check[0] == '\0') {
         ready_add(ready, "mongo write_check", document_text("none"), "a collection", READY_WARNING);

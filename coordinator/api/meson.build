@@ -31,6 +31,7 @@ api_dep = declare_dependency(
     'document_runs.c',
     'document_service.c',
     'document_status.c',
+    'document_writes.c',
     'heir.c',
     'heir_reach.c',
     'http_connection.c',

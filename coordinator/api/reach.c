@@ -1,6 +1,7 @@
 #include "api/reach.h"
 
 #include "base/text.h"
+#include "core/mongo_count.h"
 #include "document_parts.h"
 
 const struct report *reach_report(const struct api_facts *facts, uint32_t node) {
@@ -80,15 +81,16 @@ bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t serv
         if (!member->answers || (lost != NONE_INDEX && member->region == lost)) {
             continue;
         }
-        bool is_electable = member->region == to && member->priority_milli > 0;
+        bool is_electable = member->region == to && mongo_member_is_electable(member);
         bool is_reached = reach_member_trouble(facts, node, service, member) == NULL;
         by_any.voters += member->votes;
         by_any.electable += is_electable;
         by_node.voters += member->votes && is_reached;
         by_node.electable += is_electable && is_reached;
     }
+    uint32_t need = mongo_vote_majority(voters);
     return (by_any.electable > 0 && by_node.electable == 0) ||
-           (by_any.voters > voters / 2 && by_node.voters <= voters / 2);
+           (by_any.voters >= need && by_node.voters < need);
 }
 
 static bool lacks_zone(const struct report *report, uint32_t service, uint32_t to) {

@@ -6,7 +6,7 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
-#include "document_parts.h"
+#include "document_mongo.h"
 #include "server_private.h"
 
 #define WORD_MAX (REGION_MAX + MONGO_MEMBER_MAX)
@@ -211,6 +211,11 @@ bool api_declared_take(struct api_request *request, const struct api_facts *fact
     if ((move->n_dead > 0 || readmits) && !state->spec.services[service].mongo.used) {
         api_request_fail(request, EXIT_CODE_USAGE, "NO_MEMBER", "%s has no replica set in its spec",
                          state->spec.services[service].name);
+        return false;
+    }
+    char why[REASON_SIZE];
+    if (kind == EXECUTION_ADOPT && document_set_is_none(facts, service, why, sizeof why)) {
+        api_request_fail(request, EXIT_CODE_REFUSED, "NO_MEMBER", "%s", why);
         return false;
     }
     if (move->n_dead > 0 && !take_dead(&d, kind)) {

@@ -141,6 +141,8 @@ static const struct bind_row mongo_facts_rows[] = {
     ROW_ANY(struct mongo_facts, primary_age_ms),
     ROW_INDEX(struct mongo_facts, primary_term),
     ROW_ANY(struct mongo_facts, write_rate_milli),
+    ROW_ANY(struct mongo_facts, default_w),
+    ROW_INDEX(struct mongo_facts, fence_epoch),
 };
 const struct bind_table mongo_facts_table =
     BIND_TABLE(struct mongo_facts, noctua__mongo_facts__descriptor, mongo_facts_rows);
@@ -152,6 +154,7 @@ static const struct bind_row mongo_view_rows[] = {
     ROW_ANY(struct mongo_view, head_age_ms),
     ROW_ANY(struct mongo_view, dead),
     ROW_TEXT(struct mongo_view, readmit),
+    ROW_ANY(struct mongo_view, feature_level),
 };
 const struct bind_table mongo_view_table =
     BIND_TABLE(struct mongo_view, noctua__mongo_view__descriptor, mongo_view_rows);

@@ -209,6 +209,7 @@ static const struct bind_row move_rows[] = {
     ROW_ENUM(struct move, set_case, MONGO_CASE_COUNT),
     ROW_ANY(struct move, lost_ms),
     ROW_ANY(struct move, lost_writes),
+    ROW_BOOL(struct move, wrote_alone),
 };
 const struct bind_table move_table =
     BIND_TABLE(struct move, noctua__move_row__descriptor, move_rows);

@@ -57,8 +57,11 @@ static void move_keep_loss(const struct state *state, uint32_t service, struct m
     if (!may_have_promoted(execution)) {
         return;
     }
-    mongo_judge(&state->spec.services[service].mongo, &execution->mongo, execution->to, &verdict);
+    const struct spec_mongo *mongo = &state->spec.services[service].mongo;
+    mongo_judge(mongo, &execution->mongo, execution->to, &verdict);
     move->set_case = verdict.kind;
+    move->wrote_alone =
+        mongo_writes_alone(mongo, &execution->mongo, execution->to, execution->skipped_gates);
     if (verdict.kind == MONGO_CASE_FORCED) {
         struct mongo_loss loss = mongo_loss(&execution->mongo, verdict.member);
         move->lost_ms = loss.lag_ms;

@@ -192,7 +192,10 @@ static enum core_error check_automatic_gates(const struct apply *a) {
             return CORE_GATE;
         }
     }
-    if (c->mongo.dead != 0 || c->mongo.readmit[0] != '\0' ||
+    bool has_old_rules =
+        spec->mongo.used && state->feature_level >= 3 && c->mongo.feature_level < 3;
+    if (c->mongo.dead != 0 || c->mongo.readmit[0] != '\0' || has_old_rules ||
+        mongo_is_old_side(service, &c->mongo) ||
         !set_may_move(state, c->service, c->to, 0, &c->mongo)) {
         return CORE_GATE;
     }

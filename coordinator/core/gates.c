@@ -283,8 +283,13 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     struct mongo_view seen;
     if (view == NULL) {
         policy_view_set(state, input, service, &seen);
+        view = &seen;
     }
-    mongo_read_gates(&spec->mongo, view == NULL ? &seen : view, to, gates);
+    mongo_read_gates(&spec->mongo, view, to, gates);
+    if (mongo_is_old_side(s, view)) {
+        gates[GATE_MONGO_CONFIG] = reading(false, GATE_CONFIG_OF_OLD_SIDE, 1);
+        skip &= ~GATE_BIT(GATE_MONGO_CONFIG); /* no step changes an old side */
+    }
     gates[GATE_DEBTS] = reading(s->debt_count < DEBT_MAX, s->debt_count, DEBT_MAX - 1);
     gates[GATE_CLOCK] = read_clock(state, input);
     if (policy_lacks_history(state, input, service)) {

@@ -13,6 +13,7 @@ core_sources = files(
   'lease.c',
   'message.c',
   'mongo.c',
+  'mongo_count.c',
   'mongo_judge.c',
   'mongo_loss.c',
   'mongo_view.c',

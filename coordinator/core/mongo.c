@@ -1,11 +1,26 @@
 #include "core/mongo.h"
 
+#include "base/text.h"
+
 const char *mongo_state_text(enum mongo_state state) {
     static const char *const texts[] = {"UNKNOWN",    "STARTUP",  "PRIMARY",    "SECONDARY",
                                         "RECOVERING", "STARTUP2", "ARBITER",    "DOWN",
                                         "ROLLBACK",   "REMOVED",  "UNINITIATED"};
     _Static_assert(sizeof texts / sizeof texts[0] == MONGO_STATE_COUNT, "one text a state");
     return (unsigned)state < MONGO_STATE_COUNT ? texts[state] : "?";
+}
+
+const char *mongo_stranger_text(const char *trouble) {
+    if (text_equal(trouble, MONGO_TROUBLE_STANDALONE)) {
+        return "is a standalone server: it runs without --replSet";
+    }
+    if (text_equal(trouble, MONGO_TROUBLE_MONGOS)) {
+        return "is a mongos: `uri` must name the members of one replica set";
+    }
+    if (text_equal(trouble, MONGO_TROUBLE_OTHER_SET)) {
+        return "belongs to another replica set than `replicaSet` in `uri` names";
+    }
+    return NULL;
 }
 
 bool mongo_member_fell_silent_in_rollback(const struct mongo_member *member) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/mongo_count.h"
 
 /* From here on the order of configs is (term, version), and one voter changes at a time. */
 #define SAFE_RECONFIG_VERSION 404
@@ -28,29 +29,6 @@ uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime
     return (seconds + 1) * 1000;
 }
 
-static bool votes_in(enum mongo_state state) {
-    switch (state) {
-    case MONGO_PRIMARY:
-    case MONGO_SECONDARY:
-    case MONGO_RECOVERING:
-    case MONGO_STARTUP2:
-    case MONGO_ROLLBACK:
-    case MONGO_ARBITER:
-        return true;
-    default:
-        return false;
-    }
-}
-
-static bool has_data(const struct mongo_member *member) {
-    return member->answers && (member->state == MONGO_PRIMARY || member->state == MONGO_SECONDARY);
-}
-
-static bool is_electable(const struct mongo_member *member, uint32_t region) {
-    return member->region == region && member->votes && member->priority_milli > 0 &&
-           !member->hidden && !member->arbiter && member->delay_s == 0;
-}
-
 static bool is_better(const struct mongo_member *a, const struct mongo_member *b) {
     int order = mongo_optime_compare(&a->optime, &b->optime);
     if (order == 0 && a->priority_milli != b->priority_milli) {
@@ -74,13 +52,8 @@ static bool declaration_holds(const struct spec_mongo *mongo, const struct mongo
     return silent == view->dead;
 }
 
-static void count_member(const struct mongo_view *view, const struct mongo_member *member,
-                         struct mongo_verdict *ret) {
-    bool alive = member->answers && votes_in(member->state);
-    ret->voters += member->votes;
-    ret->data_voters += member->votes && !member->arbiter;
-    ret->voters_alive += member->votes && alive;
-    ret->data_alive += member->votes && !member->arbiter && has_data(member);
+static void note_member(const struct mongo_view *view, const struct mongo_member *member,
+                        struct mongo_verdict *ret) {
     ret->silent += !member->answers;
     ret->rolling_back += member->answers && member->state == MONGO_ROLLBACK;
     if (member->answers && member->version != 0) {
@@ -88,7 +61,7 @@ static void count_member(const struct mongo_view *view, const struct mongo_membe
         ret->oldest = first || member->version < ret->oldest ? member->version : ret->oldest;
         ret->newest = member->version > ret->newest ? member->version : ret->newest;
     }
-    if (has_data(member) && member->delay_s == 0) {
+    if (mongo_member_has_data(member) && member->delay_s == 0) {
         uint64_t lag = mongo_lag_ms(&view->head, &member->optime);
         ret->worst_lag_ms = lag > ret->worst_lag_ms ? lag : ret->worst_lag_ms;
     }
@@ -120,16 +93,21 @@ static void count_members(const struct mongo_view *view, uint32_t to, uint32_t l
         if ((left_out >> i & 1) != 0) {
             continue;
         }
-        count_member(view, member, ret);
-        bool electable = is_electable(member, to);
+        note_member(view, member, ret);
+        bool electable = member->region == to && mongo_member_is_electable(member);
         ret->electable += electable;
-        if (electable && has_data(member) &&
+        if (electable && mongo_member_has_data(member) &&
             (ret->member == NONE_INDEX || is_better(member, &view->facts.members[ret->member]))) {
             ret->member = i;
         }
     }
-    ret->need = ret->voters / 2 + 1;
-    ret->data_need = ret->data_voters < ret->need ? ret->data_voters : ret->need;
+    struct mongo_count count = mongo_count(&view->facts, mongo_premise_of(view, left_out));
+    ret->voters = count.voters;
+    ret->need = count.need;
+    ret->voters_alive = count.voters_alive;
+    ret->data_voters = count.data_voters;
+    ret->data_need = count.data_need;
+    ret->data_alive = count.data_alive;
 }
 
 void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
@@ -159,6 +137,20 @@ void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, 
         ret->lag_ms = mongo_lag_ms(&view->head, &member->optime);
         ret->age_ms = age == MONGO_AGE_NEVER ? UINT64_MAX : age;
     }
+}
+
+bool mongo_writes_alone(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
+                        uint32_t skipped_gates) {
+    struct mongo_verdict verdict;
+    mongo_judge(mongo, view, to, &verdict);
+    return view->feature_level >= 3 && (skipped_gates & GATE_BIT(GATE_MONGO_DATA)) != 0 &&
+           verdict.data_alive < verdict.data_need;
+}
+
+bool mongo_is_old_side(const struct service *service, const struct mongo_view *view) {
+    const struct fence fence = {.epoch = view->facts.fence_epoch};
+    return view->feature_level >= 3 && fence.epoch != 0 &&
+           fence_is_of_old_side(&fence, service->forced_epoch);
 }
 
 static struct gate_reading at_least(uint64_t value, uint64_t limit) {
@@ -231,6 +223,32 @@ static bool was_left_out(const struct service *service, const char *host) {
     return false;
 }
 
+/* Whether majority writes go on when the member at this place has its vote. */
+static bool writes_go_on_with_vote(const struct mongo_view *view, uint32_t place) {
+    struct mongo_facts after = view->facts;
+    after.members[place].votes = true;
+    struct mongo_count count = mongo_count(&after, mongo_premise_of(view, 0));
+    return count.data_alive >= count.data_need;
+}
+
+static const char *vote_refusal(const struct spec_mongo *mongo, const struct mongo_view *view,
+                                uint32_t place) {
+    const struct mongo_member *member = &view->facts.members[place];
+    bool counts_delay = view->feature_level >= 3;
+    if (!member->answers || member->state != MONGO_SECONDARY) {
+        return "it is no secondary yet: it has to catch up, or to be looked at, first";
+    }
+    uint64_t max_lag_ms = mongo->max_lag_ms + (counts_delay ? UINT64_C(1000) * member->delay_s : 0);
+    if (mongo_lag_ms(&view->head, &member->optime) > max_lag_ms ||
+        member->optime_age_ms > mongo->max_lag_age_ms) {
+        return "it is behind by more than max_lag: it has to catch up first";
+    }
+    if (counts_delay && member->delay_s > 0 && !writes_go_on_with_vote(view, place)) {
+        return "it is delayed, and majority writes would wait for it: readmit the others first";
+    }
+    return NULL;
+}
+
 const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
                                   const struct mongo_view *view) {
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
@@ -255,10 +273,5 @@ const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
     if (member == NULL) {
         return NULL; /* whether it answers, the driver asks */
     }
-    if (!member->answers || member->state != MONGO_SECONDARY) {
-        return "it is no secondary yet: it has to catch up, or to be looked at, first";
-    }
-    bool close = mongo_lag_ms(&view->head, &member->optime) <= mongo->max_lag_ms &&
-                 member->optime_age_ms <= mongo->max_lag_age_ms;
-    return close ? NULL : "it is behind by more than max_lag: it has to catch up first";
+    return vote_refusal(mongo, view, (uint32_t)(member - facts->members));
 }

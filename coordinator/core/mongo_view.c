@@ -119,6 +119,10 @@ static void merge(struct mongo_facts *into, const struct mongo_facts *from, uint
                        from->config_term == into->config_term && from->member_total != 0;
     into->config_committed = into->config_committed || (same_config && from->config_committed);
     into->oplog_window_s = into->oplog_window_s == 0 ? from->oplog_window_s : into->oplog_window_s;
+    into->default_w = into->default_w == 0 ? from->default_w : into->default_w;
+    if (same_config && into->fence_epoch == 0) {
+        into->fence_epoch = from->fence_epoch;
+    }
 }
 
 /* A node whose next report is overdue vouches for no member that another has found silent
@@ -244,4 +248,5 @@ void policy_view_set(const struct state *state, const struct policy_input *input
     doubt_overdue(state, input, service, facts);
     struct mongo_facts together = *facts;
     mongo_view_of(&together, mongo_fresh_ms(&state->spec.services[service].mongo), ret);
+    ret->feature_level = state->feature_level >= 3 ? state->feature_level : 0;
 }

@@ -173,8 +173,9 @@ static bool is_hopeless(struct task *task, uint32_t service, enum error_code cod
     enum target_kind kind = step_target_kind(executor_state(task->executor), service, task->step);
     task->missing = code == ERROR_DENIED ? task->missing + 1 : 0;
     return code == ERROR_NOT_FOUND || (kind == KIND_LATCH && task->missing >= LATCH_DENIED_MAX) ||
-           (kind != KIND_MONGO && (code == ERROR_CONFLICT || code == ERROR_INVALID ||
-                                   code == ERROR_UNSUPPORTED || code == ERROR_LIMIT));
+           code == ERROR_INVALID ||
+           (kind != KIND_MONGO &&
+            (code == ERROR_CONFLICT || code == ERROR_UNSUPPORTED || code == ERROR_LIMIT));
 }
 
 static void on_read_for_intent(void *context, const struct error *read_error,
@@ -187,6 +188,9 @@ static void on_read_for_intent(void *context, const struct error *read_error,
     }
     if (read_error != NULL && !is_hopeless(task, service, read_error->code)) {
         task_end_in_trouble(task, read_error->message);
+        return;
+    }
+    if (read_error == NULL && task_waits_for_set(task, service, reading)) {
         return;
     }
     struct error error = {ERROR_OK, ""};

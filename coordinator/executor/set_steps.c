@@ -131,7 +131,9 @@ void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
     const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
-    target_of_set(state, service, state->services[service].execution.to, &target);
+    if (!target_of_step(state, service, write, &target)) {
+        return;
+    }
     step_eid(state, service, write, eid);
     task_begin(task);
     driver_look(task->executor->options.drivers[KIND_MONGO], &target, DRIVER_WRITTEN, eid,
@@ -153,4 +155,29 @@ static void on_unfrozen(void *context, const struct driver_sent *sent) {
 
 void task_end_preferred(struct task *task, uint32_t service) {
     act_towards(task, service, DRIVER_UNFROZEN, executor_now(task->executor), on_unfrozen);
+}
+
+bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading) {
+    enum step_kind kind = task_step(task, service)->kind;
+    uint64_t now_ms = executor_now(task->executor);
+    const char *why = reading->against_passes ? reading->against : NULL;
+    if (!step_is_of_set(executor_state(task->executor), service, task->step) ||
+        step_is(kind, CLASS_BURN)) {
+        return false;
+    }
+    if (kind == STEP_ADOPT && !reading->has_primary) {
+        why = "the replica set has no primary";
+    }
+    if (why == NULL) {
+        return false;
+    }
+    task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
+    /* Without `prefer`, the set would move its primary back when the old one returns. */
+    if (kind != STEP_PREFER && now_ms - task->first_ms >= SET_WAITS_MS) {
+        task_propose_outcome(task, service, STEP_REFUSED, why);
+    } else {
+        task->delay_ms = task->delay_ms < SET_LOOKS_MS ? task->delay_ms : SET_LOOKS_MS;
+        task_end_in_trouble(task, why);
+    }
+    return true;
 }

@@ -339,12 +339,9 @@ static void send_fence(struct task *task, uint32_t service, enum step_action act
     }
 }
 
-/* What a zone's step was closed for says more than how the burn went. */
+/* What a step was closed for says more than how the burn went. */
 static const char *why_refused(const struct task *task, uint32_t service, const char *why) {
     const struct step *step = task_step(task, service);
-    if (step_is_of_set(executor_state(task->executor), service, task->step)) {
-        return task->trouble;
-    }
     return step->phase == STEP_CLOSING ? step->detail : why;
 }
 
@@ -429,9 +426,15 @@ static bool is_late(struct task *task, uint32_t service) {
 
 /* The target refuses what the change says, again and again, and yet all is as before: it would go
  * on so until somebody cancelled it. A new epoch looks at everything anew. */
-static bool is_refused_for_good(const struct task *task, uint32_t service) {
-    return task->refusals >= REFUSAL_MAX &&
-           !step_is_of_set(executor_state(task->executor), service, task->step);
+static bool is_refused_for_good(const struct task *task) {
+    return task->refusals >= REFUSAL_MAX;
+}
+
+/* The touch of a readmission gives the priority, after the vote has landed (target/mongo.h). When
+ * that doesn't succeed, the step is done without it: the same command can give it later. */
+static bool ends_without_priority(struct task *task, uint32_t service) {
+    return task_step(task, service)->kind == STEP_READMIT && task->sending == ACTION_TOUCH &&
+           (is_refused_for_good(task) || is_cancelled(task, service) || is_late(task, service));
 }
 
 static void on_read_to_resolve(void *context, const struct error *error,
@@ -478,8 +481,13 @@ static void on_read_to_resolve(void *context, const struct error *error,
     }
     const char *why = "";
     enum step_action action = step_after_read(state, service, task->step, &seen, &why);
-    if (action == ACTION_ATTEMPT && is_refused_for_good(task, service)) {
+    if (action == ACTION_ATTEMPT && is_refused_for_good(task)) {
         action = ACTION_CLOSE;
+    }
+    if (action == ACTION_TOUCH && ends_without_priority(task, service)) {
+        task_propose_outcome(task, service, STEP_DONE,
+                             "the member has its vote, but no priority: readmit it again");
+        return;
     }
     if (is_gone && action == ACTION_UNKNOWN) {
         why = error->message;

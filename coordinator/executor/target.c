@@ -7,6 +7,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/mongo_count.h"
 #include "core/pending.h"
 #include "core/policy.h"
 #include "target/latch.h"
@@ -127,6 +128,19 @@ static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct driv
     }
 }
 
+/* Also members without a vote by the facts: a forced config would give a newly added one its vote.
+ */
+static void fill_voteless(const struct mongo_view *view, struct driver_target *ret) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        if ((view->dead >> i & 1) == 0 &&
+            !mongo_survivor_votes(member, mongo_premise_of(view, view->dead))) {
+            (void)TEXT_COPY(ret->voteless[ret->voteless_count], member->host);
+            ret->voteless_count++;
+        }
+    }
+}
+
 /* Of one that the set's config doesn't name, as far as the decision knew. */
 static void fill_left_out(const struct service *service, struct driver_target *ret) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
@@ -151,10 +165,15 @@ static void fill_change(const struct state *state, uint32_t service, const struc
     case STEP_FORCE:
         ret->change = DRIVER_SET_FORCE;
         fill_hosts(view, view->dead, ret);
+        fill_voteless(view, ret);
         mongo_judge(&state->spec.services[service].mongo, view, execution->to, &verdict);
         if (verdict.member != NONE_INDEX) {
             (void)TEXT_COPY(ret->pinned, view->facts.members[verdict.member].host);
         }
+        break;
+    case STEP_WRITE:
+        ret->writes_alone =
+            mongo_writes_alone(&ret->set, view, execution->to, execution->skipped_gates);
         break;
     case STEP_READMIT:
         ret->change = DRIVER_SET_READMIT;

@@ -14,6 +14,8 @@
 #define TASK_ACT_AGAIN_MS 5000 /* an election takes its time: not asked for twice at once */
 #define FORCE_SHOWS_MS 60000   /* a forced config is seen by then, or a person must look */
 #define READMIT_TRIES_MS 30000 /* a readmission holds a failover up for no longer than that */
+#define SET_WAITS_MS 30000     /* for what keeps a replica set from taking a config to pass */
+#define SET_LOOKS_MS 2000      /* ... between two looks, at most */
 #define TASK_WAIT_MS 250       /* at least, between two looks at a change that is not in sync */
 #define SEND_DEADLINE_MS 5000  /* from the proposal of ATTEMPT to the first byte */
 /* Of zones: Route 53 takes one change of a zone at a time, and some a second in all. So many come
@@ -123,8 +125,12 @@ void task_await_capacity(struct task *task, uint32_t service);
 void task_look(struct task *task, uint32_t service);
 /* ATTEMPT was applied: sends. */
 void task_act(struct task *task, uint32_t service);
-/* Switches when a majority still holds the write of this move, by a look of its own. */
+/* Switches when the set still holds the write of this move, by a look of its own. */
 void task_switch_verified(struct task *task, uint32_t service, uint32_t write);
+
+/* Before INTENT. True: the round is over, since the replica set can't take a config now; the step
+ * waits, or has waited long enough and is refused. */
+bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading);
 
 /* The config prefers the region: whom this move has kept from standing meanwhile may do so again,
  * since they are all that the set could elect, should the region fall. Then the step is done. */

@@ -114,9 +114,13 @@ void node_report_sets(const struct noctuad *node, struct report *ret) {
         if (!probe_mongo_facts(node->sets, s, &ret->mongo[s])) {
             memset(&ret->mongo[s], 0, sizeof ret->mongo[s]);
         }
-        /* An older leader would refuse the report for it. */
+        /* An older leader would refuse the report for them. */
         for (uint32_t i = 0; level < 3 && i < ret->mongo[s].member_count; i++) {
             ret->mongo[s].members[i].unheard = 0;
+        }
+        if (level < 3) {
+            ret->mongo[s].default_w = 0;
+            ret->mongo[s].fence_epoch = 0;
         }
     }
 }

@@ -357,6 +357,7 @@ static void deliver_done(struct mongo_client *client) {
             .took_ms = (uint32_t)(now_ms() - job->begin_ms),
             .document = job->outcome.document,
             .detail = job->outcome.detail,
+            .is_anonymous = job->outcome.is_anonymous,
         };
         answer(job, &reply);
         free_job(job);

@@ -10,16 +10,19 @@
 #include "base/text.h"
 #include "codec/mongo_uri.h"
 #include "codec/secret.h"
+#include "mongo/reply.h"
 #include "net/pem.h"
 
 #define PATH_SIZE (MONGO_SECRETS_SIZE + URL_SIZE + 2)
 #define SECRET_SIZE 1024
 #define CODE_UNAUTHORIZED 13
 #define CODE_AUTHENTICATION_FAILED 18
+#define CODE_SHUTDOWN_IN_PROGRESS 91
 
 struct mongo_lane {
     struct mongo_target target;
     mongoc_client_t *client; /* NULL: connects anew */
+    bool is_anonymous;       /* the server holds no users: connects without a login */
 };
 
 static pthread_once_t library_once = PTHREAD_ONCE_INIT;
@@ -218,8 +221,9 @@ static bool set_login(mongoc_uri_t *uri, const struct mongo_uri *from,
 }
 
 /* NULL, with the outcome: it can't be made. */
-static mongoc_uri_t *make_uri(const struct mongo_target *target, uint32_t answer_ms,
+static mongoc_uri_t *make_uri(const struct mongo_lane *lane, uint32_t answer_ms,
                               struct mongo_outcome *ret) {
+    const struct mongo_target *target = &lane->target;
     struct mongo_uri from;
     char text[MONGO_HOST_SIZE + 32];
     if (mongo_uri_parse(target->uri, &from) != NULL) {
@@ -242,7 +246,7 @@ static mongoc_uri_t *make_uri(const struct mongo_target *target, uint32_t answer
         fail(ret, MONGO_RESULT_INTERNAL, "the connection's options can't be set");
     } else if (set_files(uri, &from, target, ret)) {
         struct error error = {ERROR_INVALID, "the login can't be set"};
-        if (set_login(uri, &from, target, &error)) {
+        if (lane->is_anonymous || set_login(uri, &from, target, &error)) {
             return uri;
         }
         fail(ret, MONGO_RESULT_CREDENTIALS, error.message);
@@ -254,7 +258,7 @@ static mongoc_uri_t *make_uri(const struct mongo_target *target, uint32_t answer
 static bool connect_lane(struct mongo_lane *lane, uint32_t answer_ms, struct mongo_outcome *ret) {
     bson_error_t error;
     disconnect(lane);
-    mongoc_uri_t *uri = make_uri(&lane->target, answer_ms, ret);
+    mongoc_uri_t *uri = make_uri(lane, answer_ms, ret);
     if (uri == NULL) {
         return false;
     }
@@ -279,6 +283,8 @@ struct mark {
  * (mongoc-topology-scanner.c). What isn't found here is shown as a reset. */
 static enum mongo_result result_of_text(const char *message) {
     static const struct mark marks[] = {
+        {"quiesce mode", MONGO_RESULT_SHUTTING_DOWN},
+        {"at shutdown", MONGO_RESULT_SHUTTING_DOWN},
         {"connection refused", MONGO_RESULT_REFUSED},
         {"connection timeout", MONGO_RESULT_TIMEOUT_CONNECT},
         {"Failed to resolve", MONGO_RESULT_DNS},
@@ -297,6 +303,16 @@ static enum mongo_result result_of_text(const char *message) {
     return MONGO_RESULT_RESET;
 }
 
+/* libmongoc reports whatever fails between connecting and the end of the login as a refused login:
+ * also a server that shuts down, and a connection that breaks. */
+static enum mongo_result result_of_login(const char *message) {
+    bool is_broken = strstr(message, "socket error") != NULL ||
+                     strstr(message, "Failed to send") != NULL ||
+                     strstr(message, "Failed to read") != NULL;
+    enum mongo_result result = result_of_text(message);
+    return is_broken || result == MONGO_RESULT_SHUTTING_DOWN ? result : MONGO_RESULT_AUTH;
+}
+
 static enum mongo_result result_of(const bson_error_t *error) {
     switch (error->domain) {
     case MONGOC_ERROR_SERVER:
@@ -304,7 +320,7 @@ static enum mongo_result result_of(const bson_error_t *error) {
                    ? MONGO_RESULT_AUTH
                    : MONGO_RESULT_SERVER;
     case MONGOC_ERROR_CLIENT:
-        return error->code == MONGOC_ERROR_CLIENT_AUTHENTICATE ? MONGO_RESULT_AUTH
+        return error->code == MONGOC_ERROR_CLIENT_AUTHENTICATE ? result_of_login(error->message)
                                                                : result_of_text(error->message);
     case MONGOC_ERROR_SASL:
     case MONGOC_ERROR_SCRAM:
@@ -365,10 +381,9 @@ static void ask_once(struct mongo_lane *lane, const char *database, const bson_t
     }
 }
 
-void mongo_lane_ask(struct mongo_lane *lane, const char *database, const bson_t *command,
-                    enum mongo_manner manner, uint32_t timeout_ms, struct mongo_outcome *ret) {
+static void ask(struct mongo_lane *lane, const char *database, const bson_t *command,
+                enum mongo_manner manner, uint32_t timeout_ms, struct mongo_outcome *ret) {
     uint32_t answer_ms = manner == MONGO_ONCE ? timeout_ms : lane->target.timeout_ms;
-    (void)pthread_once(&library_once, begin_library);
     uint64_t begin_ms = now_ms();
     bool kept = lane->client != NULL && manner == MONGO_REPEATABLE;
     if (!kept && !connect_lane(lane, answer_ms, ret)) {
@@ -386,6 +401,71 @@ void mongo_lane_ask(struct mongo_lane *lane, const char *database, const bson_t 
     if (manner == MONGO_ONCE) {
         disconnect(lane);
     }
+}
+
+static void set_anonymous(struct mongo_lane *lane, bool is_anonymous) {
+    if (lane->is_anonymous != is_anonymous) {
+        lane->is_anonymous = is_anonymous;
+        disconnect(lane);
+    }
+}
+
+static void clear_outcome(struct mongo_outcome *outcome) {
+    bson_destroy(outcome->document);
+    memset(outcome, 0, sizeof *outcome);
+}
+
+static bool holds_users(const bson_t *reply) {
+    struct mongo_hello hello;
+    mongo_read_hello(reply, &hello);
+    return hello.set_name[0] != '\0' && (hello.writable || hello.secondary);
+}
+
+/* The lane stays without a login for as long as the server holds no users: an arbiter would log a
+ * refused login every second. False, `ret` untouched: the server wants a login, or doesn't tell. */
+static bool ask_without_login(struct mongo_lane *lane, const char *database, const bson_t *command,
+                              struct mongo_outcome *ret) {
+    struct mongo_outcome outcome = {0};
+    bool was_anonymous = lane->is_anonymous;
+    set_anonymous(lane, true);
+    ask(lane, database, command, MONGO_REPEATABLE, 0, &outcome);
+    bool answered = outcome.result == MONGO_RESULT_OK;
+    bool is_too_old = outcome.result == MONGO_RESULT_SERVER; /* for hello: isMaster follows */
+    if (answered ? holds_users(outcome.document) : !was_anonymous && !is_too_old) {
+        clear_outcome(&outcome);
+        set_anonymous(lane, false);
+        return false;
+    }
+    clear_outcome(ret);
+    *ret = outcome;
+    ret->is_anonymous = answered;
+    return true;
+}
+
+static void ask_hello(struct mongo_lane *lane, const char *database, const bson_t *command,
+                      struct mongo_outcome *ret) {
+    bool was_anonymous = lane->is_anonymous;
+    if (!was_anonymous || !ask_without_login(lane, database, command, ret)) {
+        ask(lane, database, command, MONGO_REPEATABLE, 0, ret);
+    }
+    if (!was_anonymous && ret->result == MONGO_RESULT_AUTH) {
+        (void)ask_without_login(lane, database, command, ret);
+    }
+    if (ret->result == MONGO_RESULT_SERVER && ret->server_code == CODE_SHUTDOWN_IN_PROGRESS) {
+        ret->result = MONGO_RESULT_SHUTTING_DOWN;
+    }
+}
+
+void mongo_lane_ask(struct mongo_lane *lane, const char *database, const bson_t *command,
+                    enum mongo_manner manner, uint32_t timeout_ms, struct mongo_outcome *ret) {
+    (void)pthread_once(&library_once, begin_library);
+    if (manner == MONGO_REPEATABLE &&
+        (bson_has_field(command, "hello") || bson_has_field(command, "isMaster"))) {
+        ask_hello(lane, database, command, ret);
+        return;
+    }
+    set_anonymous(lane, false);
+    ask(lane, database, command, manner, timeout_ms, ret);
 }
 
 /* --- where to begin --- */

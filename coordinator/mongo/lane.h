@@ -12,6 +12,7 @@ struct mongo_outcome {
     bson_t *document; /* on the heap, where bson_t wants an alignment of its own; NULL: none */
     enum mongo_result result;
     int32_t server_code;
+    bool is_anonymous;
     char detail[MONGO_DETAIL_SIZE];
 };
 

@@ -4,6 +4,7 @@ mongo_dep = declare_dependency(
     'client.c',
     'field.c',
     'lane.c',
+    'newly_added.c',
     'replica_set.c',
     'reply.c',
     'result.c',

@@ -5,6 +5,8 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "core/mongo_count.h"
+#include "newly_added.h"
 
 #define CODE_NO_REPLICATION 76
 #define CODE_REMOVED 93
@@ -68,6 +70,9 @@ static void order_members(struct replica_set *set) {
         }
         set->members[at] = moving;
     }
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        set->members[i].unheard = 0; /* places may have changed */
+    }
 }
 
 /* A member that stays, by id and host, keeps what is known of it. */
@@ -83,7 +88,6 @@ static void take_config(struct replica_set *set, const struct mongo_config *conf
         if (known != NULL && known->config.id == from->id) {
             set->members[i] = *known;
             set->members[i].is_alike = false;
-            set->members[i].unheard = 0; /* places may change */
         }
         set->members[i].config = *from;
         set->members[i].region = region_of(set, from->tag);
@@ -136,6 +140,10 @@ static void take_words(struct replica_set *set, const struct mongo_status *statu
             of->config_term = word->config_term;
             of->config_ms = heard_ms;
         }
+        if (word->healthy && !word->self) {
+            of->heard_state = word->state;
+            of->heard_term = status->term;
+        }
         if (word->self) {
             (void)TEXT_COPY(of->sync_source, word->sync_source);
         }
@@ -161,16 +169,67 @@ static enum mongo_state state_of_hello(const struct mongo_hello *hello) {
                               : MONGO_UNKNOWN;
 }
 
+bool set_answer_take_hello(struct set_answer *answer, const bson_t *reply, bool is_anonymous) {
+    mongo_read_hello(reply, &answer->hello);
+    answer->is_anonymous = is_anonymous;
+    answer->status_result = is_anonymous ? MONGO_RESULT_AUTH : answer->status_result;
+    return !is_anonymous;
+}
+
+const char *set_answer_stranger(const struct set_answer *answer, const char *set_name) {
+    const struct mongo_hello *hello = &answer->hello;
+    if (answer->result != MONGO_RESULT_OK) {
+        return NULL;
+    }
+    if (hello->is_mongos) {
+        return MONGO_TROUBLE_MONGOS;
+    }
+    if (hello->set_name[0] != '\0') {
+        return text_equal(hello->set_name, set_name) ? NULL : MONGO_TROUBLE_OTHER_SET;
+    }
+    return hello->writable || answer->status_code == CODE_NO_REPLICATION ? MONGO_TROUBLE_STANDALONE
+                                                                         : NULL;
+}
+
+bool set_answer_is_uninitiated(const struct set_answer *answer) {
+    return answer->is_anonymous ? answer->hello.never_had_config
+                                : answer->status_code == CODE_UNINITIATED;
+}
+
+const char *set_answer_trouble(const struct set_answer *answer, const char *set_name) {
+    const char *stranger = set_answer_stranger(answer, set_name);
+    if (answer->result != MONGO_RESULT_OK) {
+        return mongo_result_text(answer->result);
+    }
+    return stranger != NULL                      ? stranger
+           : set_answer_is_uninitiated(answer)   ? "uninitiated"
+           : answer->status_code == CODE_REMOVED ? "removed"
+           : answer->is_anonymous                ? ""
+                                                 : mongo_result_text(answer->status_result);
+}
+
 static void take_refused_status(struct set_member *member, const struct set_answer *answer) {
     member->state = answer->status_code == CODE_UNINITIATED ? MONGO_UNINITIATED
                     : answer->status_code == CODE_REMOVED   ? MONGO_REMOVED
                                                             : state_of_hello(&answer->hello);
     bool is_state = member->state == MONGO_UNINITIATED || member->state == MONGO_REMOVED;
-    set_trouble(member, is_state ? ""
-                        : answer->status_code == CODE_NO_REPLICATION
-                            ? "no_replica_set"
-                            : mongo_result_text(answer->status_result));
+    set_trouble(member, is_state ? "" : mongo_result_text(answer->status_result));
     member->term = answer->hello.election_term;
+}
+
+/* hello doesn't tell the states between STARTUP and SECONDARY apart, nor the term: other members
+ * do. Heartbeats give both sides the same term. */
+static void take_anonymous(struct set_member *member, const struct set_answer *answer) {
+    enum mongo_state heard = member->heard_state;
+    bool is_between =
+        heard == MONGO_STARTUP2 || heard == MONGO_RECOVERING || heard == MONGO_ROLLBACK;
+    member->state = answer->hello.arbiter               ? MONGO_ARBITER
+                    : answer->hello.never_had_config    ? MONGO_UNINITIATED
+                    : answer->hello.set_name[0] == '\0' ? MONGO_REMOVED
+                    : is_between                        ? heard
+                                                        : MONGO_UNKNOWN;
+    member->term = member->heard_term;
+    set_trouble(member, "");
 }
 
 static void take_answer(struct replica_set *set, struct set_member *member,
@@ -184,14 +243,18 @@ static void take_answer(struct replica_set *set, struct set_member *member,
         set_trouble(member, mongo_result_text(answer->result));
         return;
     }
-    bool foreign = hello->set_name[0] != '\0' && !text_equal(hello->set_name, set->name);
-    member->answers = !foreign;
+    const char *stranger = set_answer_stranger(answer, set->name);
+    member->answers = stranger == NULL;
     member->answered_ms = answer->asked_ms;
     member->version = mongo_version_of_wire(hello->wire_version);
-    member->writable = hello->writable && !foreign;
-    if (foreign) {
+    member->writable = hello->writable && stranger == NULL;
+    if (stranger != NULL) {
         member->state = MONGO_UNKNOWN;
-        set_trouble(member, "other_set");
+        set_trouble(member, stranger);
+        return;
+    }
+    if (answer->is_anonymous) {
+        take_anonymous(member, answer);
         return;
     }
     if (answer->status_result != MONGO_RESULT_OK) {
@@ -231,6 +294,9 @@ bool replica_set_take(struct replica_set *set, const char *host, const struct se
     if (answer->result == MONGO_RESULT_OK && answer->status_result == MONGO_RESULT_OK &&
         text_equal(answer->status.set_name, set->name)) {
         take_words(set, &answer->status, answer->asked_ms);
+        if (newly_added_lose_votes(set, answer)) {
+            order_members(set);
+        }
     }
     return changed;
 }
@@ -349,7 +415,7 @@ static bool is_committed(const struct replica_set *set) {
         voters += member->config.votes;
         have += member->config.votes && has_newest(set, member);
     }
-    return have > voters / 2;
+    return have >= mongo_vote_majority(voters);
 }
 
 /* From its first entry to the newest that anybody has. */
@@ -378,6 +444,8 @@ void replica_set_facts(const struct replica_set *set, uint64_t now_ms, struct mo
     ret->write_age_ms = age(now_ms, set->write_ms);
     ret->write_took_ms = set->write_took_ms;
     ret->write_rate_milli = set->write_rate_milli;
+    ret->default_w = set->default_w != 0 ? set->default_w : set->config.default_w;
+    ret->fence_epoch = set->config.fence_epoch;
     (void)TEXT_COPY(ret->write_trouble, set->write_trouble);
     for (uint32_t i = 0; i < ret->member_count; i++) {
         tell_member(set, &set->members[i], now_ms, &ret->members[i]);

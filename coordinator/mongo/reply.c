@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/execution.h"
 #include "field.h"
 
 #define INDEX_MAX (UINT64_C(1) << 53) /* what a report can carry */
@@ -23,13 +24,13 @@ uint32_t mongo_version_of_wire(uint32_t wire_version) {
     static const struct {
         uint32_t wire, version;
     } rows[] = {{6, 306},  {7, 400},  {8, 402},  {9, 404},  {13, 500}, {14, 501}, {15, 502},
-                {16, 503}, {17, 600}, {18, 601}, {19, 602}, {20, 603}, {21, 700}, {25, 800}};
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        if (rows[i].wire == wire_version) {
-            return rows[i].version;
-        }
+                {16, 503}, {17, 600}, {18, 601}, {19, 602}, {20, 603}, {21, 700}, {22, 701},
+                {23, 702}, {24, 703}, {25, 800}, {26, 801}, {27, 802}, {28, 803}};
+    uint32_t version = 0;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows) && rows[i].wire <= wire_version; i++) {
+        version = rows[i].version;
     }
-    return 0;
+    return version;
 }
 
 /* Adds those of an array to the `count` that are there; how many there are then. */
@@ -64,6 +65,8 @@ static uint64_t term_of_election(const bson_t *reply) {
 
 void mongo_read_hello(const bson_t *reply, struct mongo_hello *ret) {
     uint64_t wire = 0;
+    uint64_t changes = 0;
+    char message[MONGO_TROUBLE_SIZE];
     memset(ret, 0, sizeof *ret);
     ret->writable = field_true(reply, "isWritablePrimary") || field_true(reply, "ismaster");
     ret->secondary = field_true(reply, "secondary");
@@ -73,9 +76,15 @@ void mongo_read_hello(const bson_t *reply, struct mongo_hello *ret) {
     (void)field_number(reply, "maxWireVersion", 10000, &wire);
     ret->wire_version = (uint32_t)wire;
     ret->election_term = term_of_election(reply);
-    ret->host_count = read_hosts(reply, "hosts", ret->hosts, 0);
-    ret->host_count = read_hosts(reply, "passives", ret->hosts, ret->host_count);
-    ret->host_count = read_hosts(reply, "arbiters", ret->hosts, ret->host_count);
+    field_text(reply, "msg", message, sizeof message);
+    ret->is_mongos = text_equal(message, "isdbgrid");
+    (void)field_number(reply, "setVersion", INDEX_MAX, &ret->config_version);
+    (void)field_number(reply, "topologyVersion.counter", INDEX_MAX, &changes);
+    ret->never_had_config = field_true(reply, "isreplicaset") && changes == 0 &&
+                            mongo_version_of_wire(ret->wire_version) >= MONGO_TERM_FIRST_VERSION;
+    ret->passives_from = read_hosts(reply, "hosts", ret->hosts, 0);
+    ret->passives_to = read_hosts(reply, "passives", ret->hosts, ret->passives_from);
+    ret->host_count = read_hosts(reply, "arbiters", ret->hosts, ret->passives_to);
 }
 
 /* {ts, t} of protocol version 1. A member that is down shows ts 0 and t -1. */
@@ -105,6 +114,7 @@ static void read_status_member(const bson_t *from, uint64_t date_ms,
     ret->self = field_true(from, "self");
     ret->healthy = field_real(from, "health", &health) && health > 0;
     read_optime(from, "optime", &ret->optime);
+    read_optime(from, "optimeDurable", &ret->durable);
     ret->optime.wall_ms =
         ret->optime.seconds == 0 ? 0 : field_date(from, "lastAppliedWallTime"); /* 5.0 */
     (void)field_number(from, "configVersion", INDEX_MAX, &ret->config_version);
@@ -131,6 +141,9 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret) {
     read_optime(reply, "optimes.durableOpTime", &ret->durable);
     ret->heartbeat_ms =
         field_number(reply, "heartbeatIntervalMillis", UINT32_MAX, &number) ? (uint32_t)number : 0;
+    ret->voter_count = field_number(reply, "votingMembersCount", MONGO_SET_MEMBER_MAX, &number)
+                           ? (uint32_t)number
+                           : 0;
     uint64_t date_ms = field_date(reply, "date");
     if (!field_inner(reply, "members", &members) || !bson_iter_init(&iter, &members)) {
         return;
@@ -192,6 +205,26 @@ static bool read_config_member(const bson_t *from, const char *tag,
     return true;
 }
 
+/* Of whichever group wrote the fence; 0: the member carries none. */
+static uint64_t read_fence_epoch(const bson_t *member) {
+    char text[FENCE_SIZE];
+    struct fence fence;
+    field_text(member, "tags." MONGO_FENCE_TAG, text, sizeof text);
+    char *eid = strchr(text, '/');
+    text[strcspn(text, ")")] = '\0'; /* void(group/eid) */
+    return eid != NULL && eid_parse(eid + 1, &fence) && fence.epoch <= INDEX_MAX ? fence.epoch : 0;
+}
+
+static uint32_t read_w(const bson_t *document, const char *path) {
+    uint64_t number = 0;
+    char mode[NAME_SIZE];
+    if (field_number(document, path, MONGO_SET_MEMBER_MAX, &number)) {
+        return (uint32_t)number;
+    }
+    field_text(document, path, mode, sizeof mode);
+    return mode[0] == '\0' || text_equal(mode, "majority") ? 0 : MONGO_W_BY_TAGS;
+}
+
 static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, uint32_t from, uint32_t to) {
     for (uint32_t i = from; i < to; i++) {
         hash = (hash ^ bytes[i]) * UINT64_C(0x100000001b3);
@@ -229,6 +262,7 @@ bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config
     field_text(&config, "_id", ret->set_name, sizeof ret->set_name);
     (void)field_number(&config, "term", INDEX_MAX, &ret->term); /* -1: forced */
     ret->content = read_content(&config);
+    ret->default_w = read_w(&config, "settings.getLastErrorDefaults.w");
     if (field_number(&config, "settings.electionTimeoutMillis", UINT32_MAX, &number)) {
         ret->election_timeout_ms = (uint32_t)number;
     }
@@ -245,6 +279,8 @@ bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config
         bson_iter_document(&iter, &size, &bytes);
         if (bson_init_static(&member, bytes, size) &&
             read_config_member(&member, tag, &ret->members[ret->member_count])) {
+            uint64_t epoch = read_fence_epoch(&member);
+            ret->fence_epoch = epoch > ret->fence_epoch ? epoch : ret->fence_epoch;
             ret->member_count++;
         }
     }
@@ -327,6 +363,11 @@ bool mongo_read_oplog_term(const bson_t *reply, uint64_t *ret_term) {
            (field_real(&entry, "t", &term) && term < 0);
 }
 
+bool mongo_read_none(const bson_t *reply) {
+    bson_t batch;
+    return field_inner(reply, "cursor.firstBatch", &batch) && bson_empty(&batch);
+}
+
 bool mongo_read_writes(const bson_t *reply, uint64_t *ret_count) {
     uint64_t inserts = 0;
     uint64_t updates = 0;
@@ -346,6 +387,10 @@ enum mongo_concern mongo_read_concern(const bson_t *reply) {
     return text_equal(source, "global")     ? MONGO_CONCERN_SET
            : text_equal(source, "implicit") ? MONGO_CONCERN_UNSET
                                             : MONGO_CONCERN_UNKNOWN;
+}
+
+uint32_t mongo_read_default_w(const bson_t *reply) {
+    return read_w(reply, "defaultWriteConcern.w");
 }
 
 void mongo_read_seeds(const bson_t *reply, struct mongo_seeds *ret) {

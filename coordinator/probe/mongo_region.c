@@ -9,6 +9,7 @@ enum probe_result_code mongo_region_code(enum mongo_result result) {
         [MONGO_RESULT_TIMEOUT_CONNECT] = PROBE_TIMEOUT_CONNECT,
         [MONGO_RESULT_REFUSED] = PROBE_REFUSED,
         [MONGO_RESULT_RESET] = PROBE_RESET,
+        [MONGO_RESULT_SHUTTING_DOWN] = PROBE_NO_MEMBER,
         [MONGO_RESULT_DNS] = PROBE_DNS,
         [MONGO_RESULT_TLS] = PROBE_TLS,
         [MONGO_RESULT_AUTH] = PROBE_AUTH,

@@ -14,6 +14,7 @@
 enum {
     JITTER_DIVISOR = 10,
     CODE_COMMAND_NOT_FOUND = 59,
+    DEFAULT_CONCERN_FIRST_VERSION = 404,
 };
 
 /* --- who is asked --- */
@@ -101,7 +102,8 @@ static enum probe_result_code unread_code(const struct watched_set *set) {
         enum mongo_result result = link->answer.result != MONGO_RESULT_OK
                                        ? link->answer.result
                                        : link->answer.status_result;
-        code = mongo_result_is_login(result) ? mongo_region_code(result) : code;
+        bool is_login = mongo_result_is_login(result) && !link->answer.is_anonymous;
+        code = is_login ? mongo_region_code(result) : code;
     }
     return code;
 }
@@ -166,10 +168,8 @@ static void end_round(struct watched_set *set) {
 static void note_trouble(struct watched_link *link) {
     const struct set_answer *answer = &link->answer;
     const struct set_member *member = replica_set_find(&link->set->state, link->host);
-    const char *trouble = member != NULL ? member->trouble
-                          : answer->result != MONGO_RESULT_OK
-                              ? mongo_result_text(answer->result)
-                              : mongo_result_text(answer->status_result);
+    const char *trouble =
+        member != NULL ? member->trouble : set_answer_trouble(answer, link->set->state.name);
     if (!text_equal(link->trouble, trouble)) {
         LOG_EVENT(MONGO_MEMBER, LOG_TEXT("service", link->set->service_name),
                   LOG_TEXT("host", link->host), LOG_TEXT("trouble", trouble),
@@ -252,6 +252,22 @@ static void after_config(struct watched_link *link) {
     }
 }
 
+static void on_default_concern(void *context, const struct mongo_reply *reply) {
+    struct watched_link *link = context;
+    if (reply->result == MONGO_RESULT_CANCELLED) {
+        return;
+    }
+    if (reply->result == MONGO_RESULT_OK) {
+        link->set->state.default_w = mongo_read_default_w(reply->document);
+    }
+    after_config(link);
+}
+
+static bool knows_default_concern(const struct mongo_hello *hello) {
+    return (hello->writable || hello->secondary) &&
+           mongo_version_of_wire(hello->wire_version) >= DEFAULT_CONCERN_FIRST_VERSION;
+}
+
 static void on_config(void *context, const struct mongo_reply *reply) {
     struct watched_link *link = context;
     if (reply->result == MONGO_RESULT_CANCELLED) {
@@ -263,7 +279,11 @@ static void on_config(void *context, const struct mongo_reply *reply) {
     } else if (reply->result == MONGO_RESULT_AUTH) {
         link->answer.status_result = MONGO_RESULT_AUTH; /* it may see less than it must */
     }
-    after_config(link);
+    if (link->answer.has_config && knows_default_concern(&link->answer.hello)) {
+        ask(link, "getDefaultRWConcern", on_default_concern);
+    } else {
+        after_config(link);
+    }
 }
 
 /* By what the member says of itself, the known config may be another than its own. */
@@ -326,8 +346,11 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
         finish_member(link);
         return;
     }
-    mongo_read_hello(reply->document, &answer->hello);
-    ask(link, "replSetGetStatus", on_status);
+    if (set_answer_take_hello(answer, reply->document, reply->is_anonymous)) {
+        ask(link, "replSetGetStatus", on_status);
+    } else {
+        finish_member(link);
+    }
 }
 
 /* --- the beginning --- */

@@ -26,6 +26,7 @@ target_dep = declare_dependency(
     'mongo/mongo_config_change.c',
     'mongo/mongo_force.c',
     'mongo/mongo_promote.c',
+    'mongo/mongo_refusal.c',
     'mongo/mongo_scan.c',
     'route53/route53.c',
     'route53/route53_budget.c',

@@ -266,6 +266,10 @@ static void come_back(struct driver_blob *state, const struct mongo_config_membe
     bool has_vote = readmit(state, left_out->host, &is_in) == ERROR_OK;
     assert(has_vote || was->arbiter || !can_be_kept(left_out));
     if (has_vote && can_be_kept(left_out)) {
+        if (mongo_config_owes_priority(state, left_out->host)) { /* beside an arbiter */
+            code = readmit(state, left_out->host, &is_in);
+            assert(code == ERROR_OK || code == ERROR_LIMIT);
+        }
         read_state(state, &now);
         check_role(was, find(&now, left_out->host));
         assert(!find(&now, left_out->host)->kept_out);

@@ -72,6 +72,19 @@ class Member:
     def start(self):
         self.process.start()
 
+    def start_and_wait(self):
+        def answers():
+            with contextlib.suppress(pymongo.errors.PyMongoError):
+                return self.command("isMaster")
+
+        self.start()
+        noctua.wait_until(answers, 60, f"{self.host} answers")
+
+    def empty(self):
+        """Empties the data directory of a server that has ended."""
+        shutil.rmtree(self.directory)
+        self.directory.mkdir()
+
     def client(self, **login):
         return pymongo.MongoClient("127.0.0.1", self.port, directConnection=True,
                                    serverSelectionTimeoutMS=5000, **self.connection, **login)
@@ -149,6 +162,7 @@ class ReplicaSet:
                  connection=None, priorities=None, arbiters=()):
         self.directory = Path(directory)
         self.login = None
+        self.others = []
         arguments = list(arguments)
         self.directory.mkdir(parents=True)
         if key is not None:
@@ -169,7 +183,7 @@ class ReplicaSet:
                 "--mongo", f"{SET}:{release}:{len(regions)}", "--mongo-fresh")).start()
             self.members = [WorldMember(self.world, i) for i in range(len(regions))]
             return
-        mongod = program(version)
+        mongod = self.program = program(version)
         ports = noctua.free_ports(len(regions))
         self.members = [Member(mongod, self.directory / str(port), port, arguments, connection or {})
                         for port in ports]
@@ -203,6 +217,25 @@ class ReplicaSet:
         noctua.wait_until(self.members[0].says_writable, 40, "a primary")
         return self
 
+    def add_server(self, arguments=(), command=None):
+        """Starts a server that no config names, and ends it with the set. `command` changes its command line."""
+        port = noctua.free_ports(1)[0]
+        server = Member(self.program, self.directory / str(port), port, arguments, {})
+        if command is not None:
+            server.process.arguments = command(server)
+        self.others.append(server)
+        server.start_and_wait()
+        return server
+
+    def add_standalone(self):
+        return self.add_server(command=lambda s: [a for a in s.process.arguments if a not in ("--replSet", SET)])
+
+    def add_mongos(self):
+        """This set is its config server."""
+        return self.add_server(command=lambda server: [
+            "setsid", str(self.program.resolve().with_name("mongos")), "--port", str(server.port),
+            "--bind_ip", "127.0.0.1", "--nounixsocket", "--configdb", f"{SET}/{self.members[0].host}"])
+
     def primary(self, besides=()):
         return next((m for m in self.members
                      if m not in besides and m.says_writable(self.login)), None)
@@ -220,7 +253,7 @@ class ReplicaSet:
         noctua.wait_until(added, 20, f"user {name}")
 
     def end(self):
-        for member in self.members:
+        for member in self.members + self.others:
             member.end()
         if self.world is not None:
             self.world.process.terminate()

@@ -10,7 +10,8 @@
 /* What becomes of one member. Zero: it stays as it is. */
 struct member_rewrite {
     double priority;
-    const char *was; /* of the tag MONGO_WAS_TAG; NULL: without it */
+    const char *was;        /* of the tag MONGO_WAS_TAG; NULL: without it */
+    const char *delay_name; /* the field of its delay gets this name; NULL: it keeps its name */
     int32_t votes;
     bool left_out;
     bool sets_priority, sets_votes, sets_was;
@@ -41,6 +42,8 @@ bool config_view_inner(const bson_iter_t *iter, bson_t *ret);
 const char *config_text(const bson_t *document, const char *key);
 const char *config_tag(const bson_t *member, const char *name); /* NULL: none */
 bool config_is_arbiter(const bson_t *member);
+/* slaveDelay before 5.0, secondaryDelaySecs from then on: each server refuses the other name. */
+bool config_is_delay_name(const char *key);
 double config_priority(const bson_t *member);
 int32_t config_votes(const bson_t *member);
 

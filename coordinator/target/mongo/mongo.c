@@ -6,7 +6,9 @@
 
 #include "base/text.h"
 #include "cloud/allocate.h"
+#include "core/mongo_count.h"
 #include "mongo_op.h"
+#include "mongo_refusal.h"
 
 /* 4.4 answers ok when a majority has the config, a heartbeat (2 s) later or two; before that it
  * asks every member, and one that hangs costs it 32 to 64 s. Asking again would begin that anew. */
@@ -50,15 +52,19 @@ static void leave(struct mongo_op *op) {
     uv_close((uv_handle_t *)&op->timer, on_timer_closed);
 }
 
+static void answer_sent(struct mongo_op *op, struct driver_sent *sent) {
+    if (sent->reply == DRIVER_REPLY_ACCEPTED) {
+        (void)snprintf(sent->change_id, sizeof sent->change_id, "version %" PRIu64, op->version);
+    }
+    leave(op);
+    op->on_sent(op->context, sent);
+}
+
 void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool retry_later,
                           const char *message) {
     struct driver_sent sent = {.reply = reply, .retry_later = retry_later};
     (void)snprintf(sent.message, sizeof sent.message, "%s", message);
-    if (reply == DRIVER_REPLY_ACCEPTED) {
-        (void)snprintf(sent.change_id, sizeof sent.change_id, "version %" PRIu64, op->version);
-    }
-    leave(op);
-    op->on_sent(op->context, &sent);
+    answer_sent(op, &sent);
 }
 
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
@@ -109,20 +115,13 @@ static enum driver_reply reply_of(enum mongo_result result) {
     }
 }
 
-/* Another reconfiguration is under way, or the last one isn't on a majority yet; a shutdown. */
-static bool is_passing(int32_t code) {
-    return code == 109 || code == 308 || code == 117 || code == 91 || code == 50;
-}
-
 void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
-    char message[256];
-    if (reply->result == MONGO_RESULT_CANCELLED) {
-        return;
+    struct driver_sent sent = {.reply = reply_of(reply->result)};
+    if (reply->result != MONGO_RESULT_CANCELLED) {
+        mongo_refusal_explain(op->host, reply, &sent);
+        answer_sent(op, &sent);
     }
-    (void)snprintf(message, sizeof message, "%.40s: %.195s (%" PRId32 ")", op->host,
-                   reply->result == MONGO_RESULT_OK ? "ok" : reply->detail, reply->server_code);
-    mongo_op_answer_sent(op, reply_of(reply->result), is_passing(reply->server_code), message);
 }
 
 static struct mongo_link *open_link(const struct mongo_op *op) {
@@ -198,6 +197,33 @@ void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t 
 
 /* --- the fence and the config --- */
 
+/* From 4.4 on a primary takes a new config only when a majority has its writes. Until then it
+ * would keep each request, also after the sender has given up. */
+static void find_stalled_writes(const struct mongo_op *op, const struct scan_member *primary,
+                                struct driver_reading *ret) {
+    struct mongo_view view;
+    mongo_op_view(op, &view);
+    struct mongo_count count = mongo_count(&view.facts, (struct mongo_premise){0});
+    if (count.data_alive < count.data_need && !scan_commits_in_its_term(primary) &&
+        mongo_version_of_wire(primary->answer.hello.wire_version) >= MONGO_TERM_FIRST_VERSION) {
+        (void)snprintf(ret->against, sizeof ret->against,
+                       "the set takes no new config until majority writes work again: %u of the %u "
+                       "members that they need can acknowledge",
+                       count.data_alive, count.data_need);
+        ret->against_passes = true;
+    }
+}
+
+/* A readmission beside an arbiter takes two configs (mongo_config_readmit). The first one carries
+ * the fence. Until the second one is there, the fence is not in sync, and its touch is that second
+ * config. */
+static bool lacks_second_config(const struct mongo_op *op, const struct driver_reading *reading) {
+    struct fence fence;
+    return op->target.change == DRIVER_SET_READMIT && reading->fence_present &&
+           fence_parse(reading->fence, op->driver->cluster, &fence) && !fence.burnt &&
+           mongo_config_owes_priority(&reading->state, op->target.hosts[0]);
+}
+
 static enum error_code read_config(const struct mongo_op *op, struct driver_reading *ret,
                                    struct error *error) {
     memset(ret, 0, sizeof *ret);
@@ -214,10 +240,18 @@ static enum error_code read_config(const struct mongo_op *op, struct driver_read
     (void)snprintf(ret->summary, sizeof ret->summary, "%.60s config %" PRIu64 ", primary %.120s",
                    op->scan.set.name, op->scan.set.config.version,
                    primary == NULL ? "none" : primary->host);
+    ret->has_primary = primary != NULL;
     if (op->target.change == DRIVER_SET_READMIT) {
-        mongo_op_find_against_return(op, primary, ret->against, sizeof ret->against);
+        mongo_op_find_against_return(op, primary, ret);
     }
-    return mongo_config_split(config, ret, error);
+    if (op->kind == OP_READ && primary != NULL && ret->against[0] == '\0') {
+        find_stalled_writes(op, primary, ret);
+    }
+    enum error_code code = mongo_config_split(config, ret, error);
+    if (code == ERROR_OK && lacks_second_config(op, ret)) {
+        ret->sync = DRIVER_SYNC_NOT_ASKED;
+    }
+    return code;
 }
 
 static void after_scan_to_read(struct mongo_op *op) {
@@ -285,6 +319,18 @@ static void send_config(struct mongo_op *op, const struct driver_blob *state, co
     bson_destroy(&config);
 }
 
+static void send_second_config(struct mongo_op *op, const struct driver_blob *state,
+                               const char *host) {
+    struct driver_blob wanted;
+    struct error error;
+    char diff[REASON_SIZE];
+    if (mongo_driver_desired(&op->target, state, &wanted, diff, sizeof diff, &error) != ERROR_OK) {
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    send_config(op, &wanted, host);
+}
+
 static void after_scan_to_send(struct mongo_op *op) {
     struct driver_reading reading;
     struct error error;
@@ -299,10 +345,12 @@ static void after_scan_to_send(struct mongo_op *op) {
     if (code != ERROR_OK) {
         mongo_op_answer_error(op, &error);
     } else if (op->has_states && reading.against[0] != '\0') { /* a burn brings nobody in */
-        mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, false, reading.against);
+        mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, reading.against_passes, reading.against);
     } else if (!is_as_expected(op, &reading)) {
         mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, false,
                              "the fence or the config has changed: nothing was sent");
+    } else if (text_equal(op->fence_before, op->fence_after) && lacks_second_config(op, &reading)) {
+        send_second_config(op, &reading.state, primary->host);
     } else {
         send_config(op, op->has_states ? op->after : &reading.state,
                     forces ? op->target.pinned : primary->host);
@@ -438,16 +486,29 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
     return ERROR_OK;
 }
 
+static enum error_code desire_forced(const struct driver_target *target,
+                                     const struct driver_blob *as_read, struct driver_blob *ret,
+                                     char *diff, size_t diff_size, struct error *error) {
+    struct mongo_hosts dead = {.count = target->host_count};
+    struct mongo_hosts voteless = {.count = target->voteless_count};
+    struct driver_blob changed;
+    memcpy(dead.hosts, target->hosts, sizeof dead.hosts);
+    memcpy(voteless.hosts, target->voteless, sizeof voteless.hosts);
+    enum error_code code = mongo_config_take_votes(as_read, &voteless, &changed, error);
+    return code != ERROR_OK
+               ? code
+               : mongo_config_force(&changed, &dead, target->set.region_tag,
+                                    target->regions[target->to], ret, diff, diff_size, error);
+}
+
 enum error_code mongo_driver_desired(const struct driver_target *target,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error) {
     const char *tag = target->set.region_tag;
     const char *region = target->regions[target->to];
-    struct mongo_hosts dead = {.count = target->host_count};
     switch (target->change) {
     case DRIVER_SET_FORCE:
-        memcpy(dead.hosts, target->hosts, sizeof dead.hosts);
-        return mongo_config_force(as_read, &dead, tag, region, ret, diff, diff_size, error);
+        return desire_forced(target, as_read, ret, diff, diff_size, error);
     case DRIVER_SET_READMIT:
         return mongo_config_readmit(as_read, target->hosts[0], &target->left_out, tag, region, ret,
                                     diff, diff_size, error);

@@ -72,6 +72,10 @@ bool config_is_arbiter(const bson_t *member) {
            bson_iter_as_bool(&iter);
 }
 
+bool config_is_delay_name(const char *key) {
+    return text_equal(key, "slaveDelay") || text_equal(key, "secondaryDelaySecs");
+}
+
 double config_priority(const bson_t *member) {
     bson_iter_t iter;
     double priority = find_number(member, "priority", &iter) ? bson_iter_as_double(&iter) : 1;
@@ -142,6 +146,8 @@ static bool write_member(const bson_t *member, const struct rewrite *how,
         } else if (text_equal(key, "votes") && change->sets_votes) {
             had_votes = true;
             ok = BSON_APPEND_INT32(to, "votes", change->votes);
+        } else if (config_is_delay_name(key) && change->delay_name != NULL) {
+            ok = bson_append_iter(to, change->delay_name, -1, &iter);
         } else {
             ok = bson_append_iter(to, NULL, -1, &iter);
         }

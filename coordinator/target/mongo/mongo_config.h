@@ -14,7 +14,6 @@
 #include "target/driver.h"
 #include "mongo/reply.h"
 
-#define MONGO_FENCE_TAG "noctua"
 /* Names of members. */
 struct mongo_hosts {
     uint32_t count;
@@ -47,6 +46,12 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
                                    struct driver_blob *ret, char *diff, size_t diff_size,
                                    struct error *error);
 
+/* The same state in which these members have neither vote nor priority. Those that had a vote get
+ * the tag MONGO_WAS_TAG, so that a readmission gives both back. */
+enum error_code mongo_config_take_votes(const struct driver_blob *state,
+                                        const struct mongo_hosts *hosts, struct driver_blob *ret,
+                                        struct error *error);
+
 /* The documents of the dead in it. */
 enum error_code mongo_config_left_out(const struct driver_blob *state,
                                       const struct mongo_hosts *dead,
@@ -55,12 +60,17 @@ enum error_code mongo_config_left_out(const struct driver_blob *state,
 
 /* The same state with one that was left out again: behind the others, without vote and priority,
  * what it had in the tag MONGO_WAS_TAG (an arbiter with its vote: servers take none without). When
- * it is there already (left_out has no bytes), with what that tag says, and without the tag. The
- * members of one region stay first. ERROR_NOT_FOUND: neither a document nor a tag tells what it
- * had; ERROR_CONFLICT: it has come in by another way. */
+ * it is there already (left_out has no bytes), with what that tag says, and without the tag. But
+ * the second voter with data beside an arbiter gets its vote alone, and the next call gives the
+ * rest: from 5.0 on servers refuse both in one config. The members of one region stay first.
+ * ERROR_NOT_FOUND: neither a document nor a tag tells what it had; ERROR_CONFLICT: it has come in
+ * by another way. */
 enum error_code mongo_config_readmit(const struct driver_blob *state, const char *host,
                                      const struct left_out *left_out, const char *region_tag,
                                      const char *region, struct driver_blob *ret, char *diff,
                                      size_t diff_size, struct error *error);
+
+/* Whether the member has its vote back, and still carries the tag MONGO_WAS_TAG. */
+bool mongo_config_owes_priority(const struct driver_blob *state, const char *host);
 
 #endif

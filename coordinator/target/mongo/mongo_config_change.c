@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "config_rewrite.h"
 
-enum { FIRST_PRIORITY = 10 };
+enum { FIRST_PRIORITY = 10, WAS_SIZE = 32 };
 
 /* --- who comes first --- */
 
@@ -171,6 +171,42 @@ enum error_code mongo_config_force(const struct driver_blob *state, const struct
                : prefer_in(&survivors, region_tag, region, ret, diff, diff_size, error);
 }
 
+/* Takes vote and priority from a member with data. `was` holds its tag. */
+static void take_vote(const bson_t *member, char was[WAS_SIZE], struct member_rewrite *ret) {
+    int32_t votes = config_votes(member);
+    double priority = config_priority(member);
+    bool has_tag = config_tag(member, MONGO_WAS_TAG) != NULL; /* left out again before its vote */
+    (void)snprintf(was, WAS_SIZE, "%" PRId32 "/%g", votes, priority);
+    ret->sets_votes = true;
+    ret->sets_priority = true;
+    ret->sets_was = (votes != 0 || priority > 0) && !has_tag;
+    ret->was = was;
+}
+
+enum error_code mongo_config_take_votes(const struct driver_blob *state,
+                                        const struct mongo_hosts *hosts, struct driver_blob *ret,
+                                        struct error *error) {
+    bson_t config;
+    bson_t members;
+    bson_iter_t iter;
+    struct member_rewrite wanted[CONFIG_MEMBER_MAX];
+    char was[CONFIG_MEMBER_MAX][WAS_SIZE];
+    memset(wanted, 0, sizeof wanted);
+    if (!config_view_state(state, &config) || !config_view_members(&config, &members) ||
+        !bson_iter_init(&iter, &members)) {
+        return config_is_none(error);
+    }
+    for (uint32_t place = 0; place < CONFIG_MEMBER_MAX && bson_iter_next(&iter); place++) {
+        bson_t member;
+        if (config_view_inner(&iter, &member) && !config_is_arbiter(&member) &&
+            is_one_of(config_text(&member, "host"), hosts)) {
+            take_vote(&member, was[place], &wanted[place]);
+        }
+    }
+    const struct rewrite how = {.keeps_fence = true, .keeps_term = true, .members = wanted};
+    return rewrite_state(&config, &how, ret, error);
+}
+
 enum error_code mongo_config_left_out(const struct driver_blob *state,
                                       const struct mongo_hosts *dead,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
@@ -213,6 +249,53 @@ static bool parse_was(const char *text, int32_t *ret_votes, double *ret_priority
     return end != text + 2 && *end == '\0' && *ret_priority >= 0 && *ret_priority <= 1000;
 }
 
+/* Whether one voter with data stands beside an arbiter. */
+static bool has_lone_writer(const bson_t *members) {
+    bson_iter_t iter;
+    uint32_t writers = 0;
+    uint32_t arbiters = 0;
+    bool ok = bson_iter_init(&iter, members);
+    while (ok && bson_iter_next(&iter)) {
+        bson_t member;
+        if (config_view_inner(&iter, &member) && config_votes(&member) != 0) {
+            arbiters += config_is_arbiter(&member);
+            writers += !config_is_arbiter(&member);
+        }
+    }
+    return writers == 1 && arbiters > 0;
+}
+
+bool mongo_config_owes_priority(const struct driver_blob *state, const char *host) {
+    bson_t config;
+    bson_t members;
+    bson_iter_t iter;
+    bool ok = config_view_state(state, &config) && config_view_members(&config, &members) &&
+              bson_iter_init(&iter, &members);
+    while (ok && bson_iter_next(&iter)) {
+        bson_t member;
+        const char *there = config_view_inner(&iter, &member) ? config_text(&member, "host") : NULL;
+        if (there != NULL && text_equal(there, host)) {
+            return config_votes(&member) != 0 && config_tag(&member, MONGO_WAS_TAG) != NULL;
+        }
+    }
+    return false;
+}
+
+/* The name that the set's servers give a member's delay today; NULL: they don't say. The set may
+ * have been upgraded while a member was left out. */
+static const char *find_delay_name(const bson_t *members) {
+    bson_iter_t iter;
+    bson_t first;
+    bool ok = bson_iter_init(&iter, members) && bson_iter_next(&iter) &&
+              config_view_inner(&iter, &first) && bson_iter_init(&iter, &first);
+    while (ok && bson_iter_next(&iter)) {
+        if (config_is_delay_name(bson_iter_key(&iter))) {
+            return bson_iter_key(&iter);
+        }
+    }
+    return NULL;
+}
+
 /* One that is in the config gets back what its tag says. True: it is there. */
 static bool give_back(const bson_t *members, const char *host,
                       struct member_rewrite wanted[CONFIG_MEMBER_MAX], bool *ret_known) {
@@ -227,33 +310,28 @@ static bool give_back(const bson_t *members, const char *host,
         struct member_rewrite *change = &wanted[place];
         if (there != NULL && text_equal(there, host)) {
             found = true;
-            change->sets_votes = true;
-            change->sets_priority = true;
-            change->sets_was = true; /* taken out */
             *ret_known =
                 parse_was(config_tag(&member, MONGO_WAS_TAG), &change->votes, &change->priority);
+            bool vote_first =
+                config_votes(&member) == 0 && change->priority > 0 && has_lone_writer(members);
+            change->sets_votes = true;
+            change->sets_priority = !vote_first;
+            change->sets_was = !vote_first; /* taken out */
         }
     }
     return found;
 }
 
 /* How one that is not in the config comes into it. */
-static bool come_in(const struct left_out *left_out, bson_t *member, char was[32],
+static bool come_in(const struct left_out *left_out, bson_t *member, char was[WAS_SIZE],
                     struct member_rewrite *ret) {
     if (!bson_init_static(member, left_out->document, left_out->size_bytes) ||
         !bson_validate(member, BSON_VALIDATE_NONE, NULL)) {
         return false;
     }
-    int32_t votes = config_votes(member);
-    double priority = config_priority(member);
-    bool has_tag = config_tag(member, MONGO_WAS_TAG) != NULL; /* left out again before its vote */
     memset(ret, 0, sizeof *ret);
     if (!config_is_arbiter(member)) {
-        (void)snprintf(was, 32, "%" PRId32 "/%g", votes, priority);
-        ret->sets_votes = true;
-        ret->sets_priority = true;
-        ret->sets_was = (votes != 0 || priority > 0) && !has_tag;
-        ret->was = was;
+        take_vote(member, was, ret);
     }
     return true;
 }
@@ -269,7 +347,7 @@ enum error_code mongo_config_readmit(const struct driver_blob *state, const char
     struct member_rewrite wanted[CONFIG_MEMBER_MAX];
     struct member_rewrite coming;
     struct driver_blob changed;
-    char was[32];
+    char was[WAS_SIZE];
     bool known = false;
     diff[0] = '\0';
     memset(wanted, 0, sizeof wanted);
@@ -289,6 +367,7 @@ enum error_code mongo_config_readmit(const struct driver_blob *state, const char
         note(diff, diff_size, host, "has its vote back");
     } else if (comes_in && come_in(left_out, &member, was, &coming)) {
         known = BSON_APPEND_DOCUMENT(&others, "0", &member);
+        coming.delay_name = find_delay_name(&members);
         how.others = &others;
         how.others_rewrite = &coming;
         note(diff, diff_size, host, config_is_arbiter(&member) ? "in" : "in without a vote");

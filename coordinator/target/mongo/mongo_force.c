@@ -8,7 +8,11 @@
 
 #include "base/text.h"
 #include "config_rewrite.h"
+#include "core/mongo_count.h"
 #include "mongo_op.h"
+
+#define NO_LOGIN                                                                                   \
+    "refuses Noctua's login, so its old writes can't be checked. Empty its data directory first"
 
 static bool is_left_out(const struct mongo_op *op, const char *host) {
     for (uint32_t i = 0; i < op->target.host_count; i++) {
@@ -21,7 +25,8 @@ static bool is_left_out(const struct mongo_op *op, const char *host) {
 
 static bool answers(const struct mongo_op *op, const char *host) {
     const struct scan_member *member = scan_find(&op->scan, host);
-    return member != NULL && member->answer.result == MONGO_RESULT_OK;
+    return member != NULL && member->answer.result == MONGO_RESULT_OK &&
+           set_answer_stranger(&member->answer, op->scan.set.name) == NULL;
 }
 
 /* What stands against forcing it now; "": nothing. */
@@ -72,10 +77,15 @@ enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver
 
 /* --- who comes back --- */
 
-static bool names(const struct mongo_config *config, const char *host) {
+/* Whether the member's config names the host. Without a login only hello tells. */
+static bool names(const struct scan_member *member, const char *host) {
+    const struct set_answer *answer = &member->answer;
     bool named = false;
-    for (uint32_t i = 0; i < config->member_count; i++) {
-        named = named || strcasecmp(config->members[i].host, host) == 0;
+    for (uint32_t i = 0; answer->has_config && i < answer->config.member_count; i++) {
+        named = named || strcasecmp(answer->config.members[i].host, host) == 0;
+    }
+    for (uint32_t i = 0; answer->is_anonymous && i < answer->hello.host_count; i++) {
+        named = named || strcasecmp(answer->hello.hosts[i], host) == 0;
     }
     return named;
 }
@@ -89,13 +99,12 @@ static const char *find_partner(const struct mongo_op *op, const struct scan_mem
     uint32_t there = 0;
     for (uint32_t i = 0; coming->answer.has_config && i < config->member_count; i++) {
         const struct scan_member *member = scan_find(&op->scan, config->members[i].host);
-        bool runs = config->members[i].votes && member != NULL && member->answer.has_config &&
-                    names(&member->answer.config, coming->host);
+        bool runs = config->members[i].votes && member != NULL && names(member, coming->host);
         voters += config->members[i].votes;
         there += runs;
         partner = runs && member != coming ? member->host : partner;
     }
-    return there > voters / 2 ? partner : NULL;
+    return there >= mongo_vote_majority(voters) ? partner : NULL;
 }
 
 /* Optimes are ordered by term before time, and one of a term is taken for the same entry wherever
@@ -107,24 +116,30 @@ static const char *find_partner(const struct mongo_op *op, const struct scan_mem
  * run together may elect a primary in a newer term, whose writes would win against what the set has
  * acknowledged. */
 static void find_against_coming(const struct mongo_op *op, const struct scan_member *primary,
-                                char *words, size_t size) {
+                                struct driver_reading *ret) {
     const char *host = op->target.hosts[0];
+    char *words = ret->against;
+    const size_t size = sizeof ret->against;
+    bool has_data = !mongo_driver_is_arbiter(&op->target.left_out);
     const struct scan_member *member = scan_find(&op->scan, host);
     uint64_t without = op->target.left_out.term;
     uint64_t term = primary->answer.status.term;
     const char *partner = find_partner(op, member);
     term = without != 0 && without < term ? without : term;
-    if (!member->tells_oplog) {
+    if (has_data && !member->tells_oplog && member->answer.is_anonymous) {
+        (void)snprintf(words, size, "%.120s " NO_LOGIN, host);
+    } else if (has_data && !member->tells_oplog) {
         (void)snprintf(words, size, "%.120s doesn't report the end of its oplog (local.oplog.rs)",
                        host);
-    } else if (member->oplog_term >= term) {
+        ret->against_passes = true; /* it may be starting */
+    } else if (has_data && member->oplog_term >= term) {
         (void)snprintf(words, size,
                        "%.100s has writes of term %" PRIu64 ", and the set was in term %" PRIu64
                        " without it: they can't be told apart. Empty its data directory first",
                        host, member->oplog_term, term);
     } else if (partner != NULL) {
         (void)snprintf(words, size,
-                       "%.100s runs with the old config as well: with %.100s it can elect a "
+                       "%.85s runs with the old config as well: with %.85s it can elect a "
                        "primary. Stop it first",
                        partner, host);
     }
@@ -142,19 +157,30 @@ static bool gives_a_vote(const struct mongo_op *op) {
            mongo_driver_is_arbiter(left_out);
 }
 
-void mongo_op_find_against_return(const struct mongo_op *op, const struct scan_member *primary,
-                                  char *words, size_t size) {
+static void say_why_silent(const struct mongo_op *op, struct driver_reading *ret) {
     const char *host = op->target.hosts[0];
-    words[0] = '\0';
-    if (!answers(op, host)) {
-        (void)snprintf(words, size, "%.120s doesn't answer: start it first", host);
-    } else if (primary != NULL && op->target.left_out.size_bytes > 0) {
-        find_against_coming(op, primary, words, size);
+    const struct scan_member *member = scan_find(&op->scan, host);
+    const char *trouble =
+        member == NULL ? "" : set_answer_trouble(&member->answer, op->scan.set.name);
+    const char *why = mongo_stranger_text(trouble);
+    if (why == NULL && member != NULL && member->answer.result == MONGO_RESULT_AUTH) {
+        why = NO_LOGIN;
     }
-    if (words[0] == '\0' && primary != NULL && gives_a_vote(op) &&
+    (void)snprintf(ret->against, sizeof ret->against, "%.120s %s", host,
+                   why != NULL ? why : "doesn't answer: start it first");
+}
+
+void mongo_op_find_against_return(const struct mongo_op *op, const struct scan_member *primary,
+                                  struct driver_reading *ret) {
+    if (!answers(op, op->target.hosts[0])) {
+        say_why_silent(op, ret);
+    } else if (primary != NULL && op->target.left_out.size_bytes > 0) {
+        find_against_coming(op, primary, ret);
+    }
+    if (ret->against[0] == '\0' && primary != NULL && gives_a_vote(op) &&
         !scan_commits_hold(&op->scan, primary)) {
-        (void)snprintf(words, size,
-                       "no majority of the voters has all acknowledged writes yet: try again once "
-                       "they have caught up");
+        (void)TEXT_COPY(ret->against, "no majority of the voters has all acknowledged writes yet: "
+                                      "try again once they have caught up");
+        ret->against_passes = true;
     }
 }

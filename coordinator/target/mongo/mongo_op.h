@@ -76,11 +76,12 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply);
 /* mongo_force.c: the newest config that any member has, and what stands against forcing another. */
 enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver_reading *ret,
                                         struct error *error);
-/* ... what stands against one coming back; "": nothing. primary: the set's; NULL: none. */
+/* ... what stands against one coming back, in ret->against. primary: the set's; NULL: none. */
 void mongo_op_find_against_return(const struct mongo_op *op, const struct scan_member *primary,
-                                  char *words, size_t size);
+                                  struct driver_reading *ret);
 
 /* mongo_promote.c: after the scan */
+void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret);
 void mongo_op_look(struct mongo_op *op);
 void mongo_op_act(struct mongo_op *op);
 /* The set has no primary that could take a config. Whoever would lead in the region may be frozen

@@ -43,7 +43,9 @@ static void write_id(const struct mongo_op *op, char id[NAME_SIZE + EID_SIZE]) {
     (void)snprintf(id, NAME_SIZE + EID_SIZE, "%s/%s", op->driver->cluster, op->eid);
 }
 
-/* {cursor: {firstBatch: [{_id, eid}]}}, by readConcern majority */
+#define WRITTEN_ALONE "w:1 only: no majority has the new primary's writes"
+
+/* {cursor: {firstBatch: [{_id, eid}]}} */
 static void on_found(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
     bson_iter_t iter;
@@ -60,8 +62,8 @@ static void on_found(void *context, const struct mongo_reply *reply) {
     bool holds = bson_iter_init(&iter, reply->document) &&
                  bson_iter_find_descendant(&iter, "cursor.firstBatch.0.eid", &at) &&
                  BSON_ITER_HOLDS_UTF8(&at) && text_equal(bson_iter_utf8(&at, NULL), op->eid);
-    mongo_op_answer_look(op, holds,
-                         holds ? "a majority has the write" : "the write isn't there yet");
+    const char *proof = op->target.writes_alone ? WRITTEN_ALONE : "a majority has the write";
+    mongo_op_answer_look(op, holds, holds ? proof : "the write isn't there yet");
 }
 
 static void find_write(struct mongo_op *op) {
@@ -79,19 +81,12 @@ static void find_write(struct mongo_op *op) {
     BSON_APPEND_INT32(&question, "limit", 1);
     BSON_APPEND_BOOL(&question, "singleBatch", true);
     BSON_APPEND_DOCUMENT_BEGIN(&question, "readConcern", &inner);
-    BSON_APPEND_UTF8(&inner, "level", "majority");
+    BSON_APPEND_UTF8(&inner, "level", op->target.writes_alone ? "local" : "majority");
     bson_append_document_end(&question, &inner);
     BSON_APPEND_INT32(&question, "maxTimeMS", (int32_t)op->scan.target.timeout_ms);
     mongo_link_ask(op->sender, database, &question, MONGO_REPEATABLE, WRITE_TIMEOUT_MS, on_found,
                    op);
     bson_destroy(&question);
-}
-
-/* A new primary writes an entry of its own term at once: a majority has it when the commit point
- * is of that term. */
-static bool commits_in_its_term(const struct scan_member *primary) {
-    const struct mongo_status *status = &primary->answer.status;
-    return status->term != 0 && status->committed.term == status->term;
 }
 
 /* Those that a forced config left out elect and write among themselves: what was written since then
@@ -127,11 +122,14 @@ void mongo_op_look(struct mongo_op *op) {
         return;
     }
     /* Also beside a write: an earlier primary may have taken that one. */
-    bool commits = commits_in_its_term(primary);
-    if (!commits || op->target.set.write_check[0] == '\0') {
-        mongo_op_answer_look(op, commits,
-                             commits ? "a majority follows the new primary"
-                                     : "no majority follows the new primary yet");
+    if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {
+        mongo_op_answer_look(op, false, "no majority follows the new primary yet");
+        return;
+    }
+    if (op->target.set.write_check[0] == '\0') {
+        mongo_op_answer_look(op, true,
+                             op->target.writes_alone ? WRITTEN_ALONE
+                                                     : "a majority follows the new primary");
         return;
     }
     if (!mongo_op_open_sender(op, primary->host)) {
@@ -214,7 +212,7 @@ static void find_rivals(struct mongo_op *op, const struct mongo_view *view,
     (void)TEXT_COPY(op->candidate, candidate->host);
 }
 
-static void view_scan(const struct mongo_op *op, struct mongo_view *ret) {
+void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret) {
     struct mongo_facts facts;
     uint64_t now_ms = clock_boottime_ms(op->driver->options.clock);
     replica_set_facts(&op->scan.set, now_ms, &facts);
@@ -225,7 +223,7 @@ static void promote(struct mongo_op *op) {
     struct mongo_view view;
     struct mongo_verdict verdict;
     struct error error;
-    view_scan(op, &view);
+    mongo_op_view(op, &view);
     mongo_judge(&op->target.set, &view, op->target.to, &verdict);
     if (verdict.kind == MONGO_CASE_THERE) {
         mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "it is primary already");
@@ -278,10 +276,10 @@ static void thaw_rivals(struct mongo_op *op) {
  * whoever rolls back now will be able to stand later. A primary refuses. */
 static void unfreeze(struct mongo_op *op) {
     struct mongo_view view;
-    view_scan(op, &view);
+    mongo_op_view(op, &view);
     for (uint32_t i = 0; i < view.facts.member_count; i++) {
         const struct mongo_member *member = &view.facts.members[i];
-        if (member->answers && member->region != op->target.to) {
+        if (member->answers && !member->arbiter && member->region != op->target.to) {
             (void)TEXT_COPY(op->rivals[op->rival_count], member->host);
             op->rival_count++;
         }
@@ -293,7 +291,7 @@ void mongo_op_thaw(struct mongo_op *op) {
     struct mongo_view view;
     struct mongo_verdict verdict;
     struct error error;
-    view_scan(op, &view);
+    mongo_op_view(op, &view);
     mongo_judge(&op->target.set, &view, op->target.to, &verdict);
     if (verdict.kind == MONGO_CASE_ELECTION) {
         (void)TEXT_COPY(op->candidate, view.facts.members[verdict.member].host);
@@ -347,7 +345,11 @@ static void write_once(struct mongo_op *op) {
     bson_append_document_end(&list, &update);
     bson_append_array_end(&command, &list);
     BSON_APPEND_DOCUMENT_BEGIN(&command, "writeConcern", &inner);
-    BSON_APPEND_UTF8(&inner, "w", "majority");
+    if (op->target.writes_alone) {
+        BSON_APPEND_INT32(&inner, "w", 1);
+    } else {
+        BSON_APPEND_UTF8(&inner, "w", "majority");
+    }
     BSON_APPEND_INT32(&inner, "wtimeout", WRITE_TIMEOUT_MS / 2);
     bson_append_document_end(&command, &inner);
     mongo_op_send_once(op, database, &command, WRITE_TIMEOUT_MS, on_write_reply);
@@ -358,7 +360,7 @@ static void write_once(struct mongo_op *op) {
  * long, while members hang, and so may `prefer`. */
 static void write_through(struct mongo_op *op, const struct scan_member *primary) {
     struct mongo_view view;
-    view_scan(op, &view);
+    mongo_op_view(op, &view);
     op->is_promoted = true;
     (void)TEXT_COPY(op->candidate, primary->host);
     if (view.primary != NONE_INDEX) {

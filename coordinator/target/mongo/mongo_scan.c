@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "mongo/roster.h"
+#include "core/mongo_count.h"
 
 enum { CODE_COMMAND_NOT_FOUND = 59, FIRST_IMPLICIT_VERSION = 500 };
 
@@ -32,9 +33,11 @@ static void finish_part(struct mongo_scan *scan) {
 static void finish_member(struct scan_member *member) {
     struct mongo_scan *scan = member->scan;
     (void)replica_set_take(&scan->set, member->host, &member->answer);
-    if (member->answer.result != MONGO_RESULT_OK && scan->trouble[0] == '\0') {
-        (void)snprintf(scan->trouble, sizeof scan->trouble, "%.100s: %s", member->host,
-                       mongo_result_text(member->answer.result));
+    const char *trouble = set_answer_trouble(&member->answer, scan->set.name);
+    bool is_other = strcasecmp(member->host, scan->other) == 0;
+    if (trouble[0] != '\0' && scan->trouble[0] == '\0' &&
+        (!is_other || member->answer.result != MONGO_RESULT_OK)) {
+        (void)snprintf(scan->trouble, sizeof scan->trouble, "%.100s: %s", member->host, trouble);
     }
     finish_part(scan);
 }
@@ -47,6 +50,29 @@ static void ask(struct scan_member *member, const char *command, mongo_reply_cb 
     bson_destroy(&question);
 }
 
+static void on_stored_config(void *context, const struct mongo_reply *reply) {
+    struct scan_member *member = context;
+    if (reply->result != MONGO_RESULT_CANCELLED) {
+        member->tells_oplog = reply->result == MONGO_RESULT_OK && mongo_read_none(reply->document);
+        finish_member(member);
+    }
+}
+
+/* A server without a config lets nobody read its oplog. A server that is still loading its config
+ * answers like an empty one, but has that config on disk. */
+static void ask_stored_config(struct scan_member *member) {
+    bson_t question = BSON_INITIALIZER;
+    bson_t filter;
+    BSON_APPEND_UTF8(&question, "find", "system.replset");
+    BSON_APPEND_DOCUMENT_BEGIN(&question, "filter", &filter);
+    BSON_APPEND_UTF8(&filter, "_id", member->scan->set.name);
+    bson_append_document_end(&question, &filter);
+    BSON_APPEND_BOOL(&question, "singleBatch", true);
+    mongo_link_ask(member->link, "local", &question, MONGO_REPEATABLE,
+                   member->scan->target.timeout_ms, on_stored_config, member);
+    bson_destroy(&question);
+}
+
 static void on_oplog_end(void *context, const struct mongo_reply *reply) {
     struct scan_member *member = context;
     if (reply->result == MONGO_RESULT_CANCELLED) {
@@ -54,7 +80,11 @@ static void on_oplog_end(void *context, const struct mongo_reply *reply) {
     }
     member->tells_oplog = reply->result == MONGO_RESULT_OK &&
                           mongo_read_oplog_term(reply->document, &member->oplog_term);
-    finish_member(member);
+    if (!member->tells_oplog && set_answer_is_uninitiated(&member->answer)) {
+        ask_stored_config(member);
+    } else {
+        finish_member(member);
+    }
 }
 
 static void ask_oplog_end(struct scan_member *member) {
@@ -130,8 +160,13 @@ static void take_hello(struct scan_member *member, const struct mongo_reply *rep
         finish_member(member);
         return;
     }
-    mongo_read_hello(reply->document, &member->answer.hello);
-    ask(member, "replSetGetConfig", on_config);
+    if (set_answer_take_hello(&member->answer, reply->document, reply->is_anonymous)) {
+        ask(member, "replSetGetConfig", on_config);
+        return;
+    }
+    /* Neither Noctua's user nor a config: the data directory is empty. */
+    member->tells_oplog = set_answer_is_uninitiated(&member->answer);
+    finish_member(member);
 }
 
 static void on_legacy_hello(void *context, const struct mongo_reply *reply) {
@@ -290,6 +325,38 @@ static bool is_of_its_term(const struct scan_member *member) {
     return answer->config.term == 0 || (told && answer->status.term <= answer->config.term);
 }
 
+/* What `teller` has heard of a member by heartbeats; NULL: nothing. */
+static const struct mongo_status_member *find_word(const struct scan_member *teller,
+                                                   const char *host) {
+    const struct mongo_status *status = &teller->answer.status;
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        if (strcasecmp(status->members[i].host, host) == 0) {
+            return &status->members[i];
+        }
+    }
+    return NULL;
+}
+
+/* A member that holds no users tells neither its config nor its term. Its heartbeats carry both,
+ * and whoever hears of a newer term takes that term. So another member can vouch for it, as the
+ * primary does when it calls a config committed. */
+static bool is_vouched_for(const struct mongo_scan *scan, const struct scan_member *member) {
+    const struct mongo_config *newest = &scan->set.config;
+    if (member == NULL || !member->answer.is_anonymous ||
+        member->answer.hello.config_version != newest->version) {
+        return false;
+    }
+    for (const struct scan_member *teller = scan->members; teller != NULL; teller = teller->next) {
+        const struct mongo_status_member *word = find_word(teller, member->host);
+        if (word != NULL && word->config_version == newest->version &&
+            word->config_term == newest->term && has_config(teller, newest) &&
+            is_of_its_term(teller)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct holders {
     uint32_t have, safe; /* voters; of these, those to whom its term is the newest */
     uint32_t others;     /* voters that have another one of the same version and term */
@@ -300,8 +367,10 @@ struct holders {
 static struct holders count_voters(const struct mongo_scan *scan, const bson_t *config) {
     const struct mongo_config *newest = &scan->set.config;
     struct holders holders = {0};
+    uint32_t vouched = 0;
     for (uint32_t i = 0; i < newest->member_count; i++) {
         const struct scan_member *member = scan_find(scan, newest->members[i].host);
+        vouched += newest->members[i].votes && is_vouched_for(scan, member);
         if (!newest->members[i].votes || !has_config(member, newest)) {
             continue;
         }
@@ -312,7 +381,30 @@ static struct holders count_voters(const struct mongo_scan *scan, const bson_t *
             holders.others++;
         }
     }
+    if (holders.others == 0) { /* else a version doesn't say which config a member has */
+        holders.have += vouched;
+        holders.safe += vouched;
+    }
     return holders;
+}
+
+/* Sets the error for a set whose config no server tells. */
+static void explain_unknown(const struct mongo_scan *scan, struct error *error) {
+    const char *stranger = NULL;
+    const char *host = "";
+    for (const struct scan_member *member = scan->members; member != NULL; member = member->next) {
+        stranger = set_answer_stranger(&member->answer, scan->set.name);
+        host = member->host;
+        if (stranger == NULL) {
+            break;
+        }
+    }
+    if (stranger != NULL) {
+        (void)error_set(error, ERROR_INVALID, "%.120s %s", host, mongo_stranger_text(stranger));
+    } else {
+        (void)error_set(error, ERROR_UNAVAILABLE, "no member tells the set's config (%s)",
+                        scan->trouble[0] == '\0' ? "not of this set" : scan->trouble);
+    }
 }
 
 /* The one that most of its voters have; NULL: no member tells any. */
@@ -323,8 +415,7 @@ static const bson_t *find_config(const struct mongo_scan *scan, struct holders *
     *ret_voters = 0;
     *ret_most = (struct holders){0};
     if (!scan->set.is_known) {
-        (void)error_set(error, ERROR_UNAVAILABLE, "no member tells the set's config (%s)",
-                        scan->trouble[0] == '\0' ? "not of this set" : scan->trouble);
+        explain_unknown(scan, error);
         return NULL;
     }
     for (uint32_t i = 0; i < newest->member_count; i++) {
@@ -349,7 +440,7 @@ const bson_t *scan_config(const struct mongo_scan *scan, struct error *error) {
     struct holders most;
     uint32_t voters;
     const bson_t *found = find_config(scan, &most, &voters, error);
-    bool has_majority = most.have > voters / 2;
+    bool has_majority = most.have >= mongo_vote_majority(voters);
     if (found != NULL && !has_majority && most.others > 0) {
         (void)error_set(error, ERROR_UNAVAILABLE,
                         "members have two configs of version %llu, and no majority has either: at "
@@ -364,7 +455,7 @@ const bson_t *scan_config(const struct mongo_scan *scan, struct error *error) {
                         scan->trouble[0] == '\0' ? "not all have it yet" : scan->trouble);
         return NULL;
     }
-    if (found != NULL && most.safe <= voters / 2) {
+    if (found != NULL && most.safe < mongo_vote_majority(voters)) {
         (void)error_set(error, ERROR_UNAVAILABLE,
                         "config %llu of term %llu can still be lost: members know of a newer term, "
                         "whose primary hasn't taken it over",
@@ -379,26 +470,40 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
     struct holders most;
     uint32_t voters;
     const bson_t *found = find_config(scan, &most, &voters, error);
-    *ret_committed = found != NULL && most.safe > voters / 2;
+    *ret_committed = found != NULL && most.safe >= mongo_vote_majority(voters);
     return found;
+}
+
+/* The primary's word is of the same moment as its commit point. The member's own word may be older,
+ * and then lags whenever the application writes. */
+static bool has_on_disk(const struct mongo_scan *scan, const struct scan_member *primary,
+                        const char *host) {
+    const struct mongo_optime *committed = &primary->answer.status.committed;
+    const struct scan_member *member = scan_find(scan, host);
+    const struct mongo_status_member *word = find_word(primary, host);
+    return member != NULL && member->answer.status_result == MONGO_RESULT_OK &&
+           (mongo_optime_compare(&member->answer.status.durable, committed) >= 0 ||
+            (word != NULL && mongo_optime_compare(&word->durable, committed) >= 0));
 }
 
 bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary) {
     const struct mongo_config *newest = &scan->set.config;
-    const struct mongo_optime *committed = &primary->answer.status.committed;
     uint32_t voters = 0;
-    uint32_t with_data = 0;
+    uint32_t data_voters = 0;
     uint32_t have = 0;
     for (uint32_t i = 0; i < newest->member_count; i++) {
-        const struct scan_member *member = scan_find(scan, newest->members[i].host);
         bool has_data = newest->members[i].votes && !newest->members[i].arbiter;
         voters += newest->members[i].votes;
-        with_data += has_data;
-        have += has_data && member != NULL && member->answer.status_result == MONGO_RESULT_OK &&
-                mongo_optime_compare(&member->answer.status.durable, committed) >= 0;
+        data_voters += has_data;
+        have += has_data && has_on_disk(scan, primary, newest->members[i].host);
     }
-    uint32_t need = voters / 2 + 1;
-    return committed->seconds != 0 && have >= (need < with_data ? need : with_data);
+    return primary->answer.status.committed.seconds != 0 &&
+           have >= mongo_write_majority(voters, data_voters);
+}
+
+bool scan_commits_in_its_term(const struct scan_member *primary) {
+    const struct mongo_status *status = &primary->answer.status;
+    return status->term != 0 && status->committed.term == status->term;
 }
 
 const struct scan_member *scan_primary(const struct mongo_scan *scan, uint32_t *ret_region) {

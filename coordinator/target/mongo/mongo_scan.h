@@ -17,7 +17,8 @@ struct scan_member {
     char host[MONGO_HOST_SIZE];
     struct set_answer answer;
     bson_t *config; /* as it came; NULL: none */
-    /* Of scan.other: the term of its last write (0: it has none); false: it couldn't be asked. */
+    /* Of scan.other: the term of its last write (0: it has none, or its data directory is empty);
+     * false: it couldn't be asked. */
     bool tells_oplog;
     uint64_t oplog_term;
     enum mongo_concern concern; /* of the primary, where scan.asks_concern */
@@ -50,7 +51,8 @@ void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *cl
 void scan_end(struct mongo_scan *scan);
 
 /* The config that a majority of its voters has, none being newer anywhere, and (from 4.4 on)
- * without having heard of a newer term than its own; NULL, with why not. */
+ * without having heard of a newer term than its own; NULL, with why not. ERROR_INVALID: the
+ * URI names no member of a replica set. */
 const bson_t *scan_config(const struct mongo_scan *scan, struct error *error);
 /* The newest config that any member has; NULL: none, with why not. committed: a majority of its
  * voters has it. */
@@ -61,6 +63,9 @@ const bson_t *scan_newest_config(const struct mongo_scan *scan, bool *ret_commit
  * without it. (From 4.4 on servers see to that themselves before they take a config: "Oplog
  * Commitment" in the paper above scan_config's definition.) */
 bool scan_commits_hold(const struct mongo_scan *scan, const struct scan_member *primary);
+/* A new primary writes an entry of its own term at once: a majority has that entry when the commit
+ * point is of that term. */
+bool scan_commits_in_its_term(const struct scan_member *primary);
 /* The writable primary of the newest term; NULL: none. */
 const struct scan_member *scan_primary(const struct mongo_scan *scan, uint32_t *ret_region);
 const struct scan_member *scan_find(const struct mongo_scan *scan, const char *host);

@@ -15,6 +15,7 @@ foreach name : [
   'marks',
   'message',
   'mongo_case',
+  'mongo_count',
   'mongo_gates',
   'mongo_moves',
   'mongo_view',

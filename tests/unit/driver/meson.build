@@ -32,6 +32,7 @@ foreach name : [
   'budget',
   'mongo_config',
   'survivors',
+  'mongo_refusal',
   'mongo_scan',
   'http',
   'http_tls',

@@ -22,6 +22,10 @@ struct played {
     int64_t version, config_term;
     bool silent, tells_no_status, is_primary;
     bool rolls_back;
+    bool has_no_users;           /* it answers hello alone */
+    bool is_loading, is_empty;   /* it has no config yet; nor one on its disk */
+    int64_t heard_version;       /* of m1's config, by heartbeats; 0: it tells of no member */
+    uint32_t heard_durable;      /* ... and of m1's last entry on disk */
     bool other;                  /* its config isn't the others', whatever the version says */
     bool is_forced;              /* its config names m0 alone */
     int64_t committed_term;      /* of the newest entry that it knows a majority to have */
@@ -116,17 +120,26 @@ static bson_t *config_of(const struct played *member) {
 }
 
 static bson_t *hello_of(const struct played *member) {
-    return BCON_NEW("setName", BCON_UTF8("rs0"), "isWritablePrimary", BCON_BOOL(member->is_primary),
-                    "secondary", BCON_BOOL(!member->is_primary && !member->rolls_back));
+    return BCON_NEW("setName", BCON_UTF8("rs0"), "setVersion", BCON_INT64(member->version),
+                    "isWritablePrimary", BCON_BOOL(member->is_primary), "secondary",
+                    BCON_BOOL(!member->is_primary && !member->rolls_back));
 }
 
 static bson_t *status_of(const struct played *member) {
     int32_t state = member->rolls_back ? 9 : member->is_primary ? 1 : 2;
-    return BCON_NEW("set", BCON_UTF8("rs0"), "myState", BCON_INT32(state), "term",
-                    BCON_INT64(member->term), "optimes", "{", "lastCommittedOpTime", "{", "ts",
-                    BCON_TIMESTAMP(100, member->committed), "t", BCON_INT64(member->committed_term),
-                    "}", "durableOpTime", "{", "ts", BCON_TIMESTAMP(100, member->durable), "t",
-                    BCON_INT64(member->committed_term), "}", "}");
+    bson_t *status = BCON_NEW(
+        "set", BCON_UTF8("rs0"), "myState", BCON_INT32(state), "term", BCON_INT64(member->term),
+        "optimes", "{", "lastCommittedOpTime", "{", "ts", BCON_TIMESTAMP(100, member->committed),
+        "t", BCON_INT64(member->committed_term), "}", "durableOpTime", "{", "ts",
+        BCON_TIMESTAMP(100, member->durable), "t", BCON_INT64(member->committed_term), "}", "}");
+    if (member->heard_version != 0) {
+        BCON_APPEND(status, "members", "[", "{", "name", BCON_UTF8("m1:1"), "configVersion",
+                    BCON_INT64(member->heard_version), "configTerm",
+                    BCON_INT64(member->config_term), "optimeDurable", "{", "ts",
+                    BCON_TIMESTAMP(100, member->heard_durable), "t",
+                    BCON_INT64(member->committed_term), "}", "}", "]");
+    }
+    return status;
 }
 
 static bson_t *documents(void) {
@@ -187,6 +200,19 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
     }
     if (member->silent) {
         answer(callback, context, MONGO_RESULT_TIMEOUT, 0, NULL);
+    } else if (member->has_no_users) {
+        assert_true(bson_has_field(command, "hello"));
+        bson_t *hello = hello_of(member);
+        callback(context,
+                 &(struct mongo_reply){.document = hello, .detail = "", .is_anonymous = true});
+        bson_destroy(hello);
+    } else if (member->is_loading && has_text(command, "find", "system.replset")) {
+        bson_t *found = member->is_empty ? documents() : oplog_end(member);
+        answer(callback, context, MONGO_RESULT_OK, 0, found);
+        bson_destroy(found);
+    } else if (member->is_loading && !bson_has_field(command, "hello")) {
+        answer(callback, context, MONGO_RESULT_SERVER, bson_has_field(command, "find") ? 13436 : 94,
+               NULL);
     } else if (member->tells_no_status && bson_has_field(command, "replSetGetStatus")) {
         answer(callback, context, MONGO_RESULT_SERVER, 13, NULL);
     } else {
@@ -318,6 +344,22 @@ static void test_a_config_without_a_term_is_of_any(void **state) {
     played.members[0].tells_no_status = true;
     played.members[1].tells_no_status = true;
     assert_int_equal(found(&why), 3);
+}
+
+/* m1 is an arbiter of a set with authentication. */
+static void test_another_member_vouches_for_one_without_users(void **state) {
+    struct error why;
+    (void)state;
+    play(2, 3, 2);
+    played.members[1].has_no_users = true;
+    played.members[2].silent = true;
+    assert_int_equal(found(&why), 0);
+    played.members[0].heard_version = 2;
+    assert_int_equal(found(&why), 0);
+    played.members[0].heard_version = 3;
+    assert_int_equal(found(&why), 3);
+    played.members[0].term = 3;
+    assert_int_equal(found(&why), 0);
 }
 
 /* --- a majority follows the primary --- */
@@ -522,6 +564,38 @@ static void test_who_comes_without_a_vote_waits_for_nobody(void **state) {
     assert_non_null(strstr(against_return("m3:1", &arbiter), "no majority of the voters has all"));
 }
 
+/* A server that is still loading its config answers like an empty one, and may have old writes. */
+static void test_only_an_empty_member_comes_without_its_oplog(void **state) {
+    struct left_out left_out = left_out_of(3, false);
+    (void)state;
+    play(5, 3, NO_TERM);
+    played.written = NULL;
+    played.members[0].is_primary = true;
+    played.members[3].is_loading = true;
+    assert_non_null(strstr(against_return("m3:1", &left_out), "doesn't report the end"));
+    played.members[3].is_empty = true;
+    assert_string_equal(against_return("m3:1", &left_out), "");
+    played.members[3].has_no_users = true; /* but it has a config */
+    assert_non_null(strstr(against_return("m3:1", &left_out), "refuses Noctua's login"));
+}
+
+/* The secondaries answered before the primary did, and the application wrote in between. */
+static void test_writes_between_two_answers_hold_no_vote_up(void **state) {
+    (void)state;
+    play(3, 3, NO_TERM);
+    played.members[0] = (struct played){.term = 3,
+                                        .version = 3,
+                                        .is_primary = true,
+                                        .committed_term = 3,
+                                        .committed = 5,
+                                        .durable = 6,
+                                        .heard_version = 3,
+                                        .heard_durable = 4};
+    assert_non_null(strstr(against_return("m2:1", NULL), "no majority of the voters has all"));
+    played.members[0].heard_durable = 5;
+    assert_string_equal(against_return("m2:1", NULL), "");
+}
+
 static void on_sent(void *context, const struct driver_sent *sent) {
     (void)snprintf(context, sizeof sent->message, "%s", sent->message);
 }
@@ -674,6 +748,9 @@ int main(void) {
         cmocka_unit_test(test_an_adopted_old_side_has_the_highest_version),
         cmocka_unit_test(test_who_hangs_over_a_config_is_given_up),
         cmocka_unit_test(test_a_freeze_is_ended),
+        cmocka_unit_test(test_another_member_vouches_for_one_without_users),
+        cmocka_unit_test(test_only_an_empty_member_comes_without_its_oplog),
+        cmocka_unit_test(test_writes_between_two_answers_hold_no_vote_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

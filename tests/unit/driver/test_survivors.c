@@ -249,12 +249,76 @@ static void test_what_is_no_config(void **state) {
     assert_int_equal(readmit(&rubbish, "e1:1", NULL, &ret, diff), ERROR_CORRUPT);
 }
 
+/* 5.0 and later refuse a config that makes the second member beside an arbiter electable at once.
+ */
+static void test_beside_an_arbiter_the_vote_comes_before_the_priority(void **state) {
+    const struct driver_blob in =
+        state_of("{\"_id\":\"rs0\",\"version\":3,\"members\":["
+                 "{\"_id\":2,\"host\":\"w1:1\",\"tags\":{\"region\":\"west\"},\"priority\":10},"
+                 "{\"_id\":4,\"host\":\"x1:1\",\"arbiterOnly\":true,\"priority\":0},"
+                 "{\"_id\":0,\"host\":\"e1:1\",\"tags\":{\"noctua_was\":\"1/"
+                 "2\"},\"priority\":0,\"votes\":0}]}");
+    struct driver_blob voting;
+    struct driver_blob back;
+    char diff[256];
+    (void)state;
+    assert_false(mongo_config_owes_priority(&in, "e1:1"));
+    assert_int_equal(readmit(&in, "e1:1", NULL, &voting, diff), ERROR_OK);
+    assert_has(&voting, "\"priority\" : 0, \"votes\" : 1 }");
+    assert_true(mongo_config_owes_priority(&voting, "e1:1"));
+    assert_int_equal(readmit(&voting, "e1:1", NULL, &back, diff), ERROR_OK);
+    assert_has(&back, "\"priority\" : 1, \"votes\" : 1 }");
+    assert_false(mongo_config_owes_priority(&back, "e1:1"));
+}
+
+/* The set was upgraded from 4.4 while the member was out. */
+static void test_a_delay_gets_the_name_of_today(void **state) {
+    const struct driver_blob old = state_of("{\"_id\":\"rs0\",\"version\":3,\"members\":[{\"_id\":"
+                                            "0,\"host\":\"e1:1\",\"slaveDelay\":7}]}");
+    const struct driver_blob upgraded =
+        state_of("{\"_id\":\"rs0\",\"version\":9,\"members\":[{\"_id\":2,\"host\":\"w1:1\","
+                 "\"tags\":{\"region\":\"west\"},\"secondaryDelaySecs\":0}]}");
+    struct left_out list[MONGO_MEMBER_MAX];
+    struct driver_blob in;
+    char diff[256];
+    (void)state;
+    leave_out(&old, list);
+    assert_int_equal(readmit(&upgraded, "e1:1", &list[0], &in, diff), ERROR_OK);
+    assert_has(&in, "\"host\" : \"e1:1\", \"secondaryDelaySecs\" : 7");
+}
+
+static void test_a_slow_survivor_loses_its_vote_until_it_is_readmitted(void **state) {
+    const struct driver_blob before = state_of(CONFIG);
+    const struct driver_target target = {.change = DRIVER_SET_FORCE,
+                                         .set = {.region_tag = "region"},
+                                         .regions = {"west"},
+                                         .host_count = 1,
+                                         .hosts = {"e1:1"},
+                                         .voteless_count = 2,
+                                         .voteless = {"e2:1", "w2:1"}};
+    struct driver_blob forced;
+    struct driver_blob back;
+    struct error error;
+    char diff[256];
+    (void)state;
+    assert_int_equal(mongo_driver_desired(&target, &before, &forced, diff, sizeof diff, &error),
+                     ERROR_OK);
+    assert_has(&forced, "\"noctua_was\" : \"1/0.5\" }, \"priority\" : 0.0, \"votes\" : 0 }");
+    assert_has(&forced,
+               "\"rack\" : \"r1\" }"); /* it never had a vote: nothing is to be given back */
+    assert_int_equal(readmit(&forced, "w2:1", NULL, &back, diff), ERROR_OK);
+    assert_true(mongo_config_owes_priority(&back, "w2:1"));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_survivors_only),
         cmocka_unit_test(test_the_next_one_is_above_it),
         cmocka_unit_test(test_nobody_left_in_the_region),
         cmocka_unit_test(test_back_in_two_steps),
+        cmocka_unit_test(test_beside_an_arbiter_the_vote_comes_before_the_priority),
+        cmocka_unit_test(test_a_delay_gets_the_name_of_today),
+        cmocka_unit_test(test_a_slow_survivor_loses_its_vote_until_it_is_readmitted),
         cmocka_unit_test(test_back_in_one_step),
         cmocka_unit_test(test_left_out_twice),
         cmocka_unit_test(test_what_is_kept_of_it),

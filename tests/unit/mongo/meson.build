@@ -7,6 +7,8 @@ test(
   suite: 'unit',
 )
 
+test('mongo_set', executable('test_mongo_set', 'test_set.c', dependencies: mongo_test_deps), suite: 'unit')
+
 test('mongo_uri', executable('test_mongo_uri', 'test_uri.c', dependencies: mongo_test_deps), suite: 'unit')
 
 test(

@@ -271,6 +271,9 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
         fake.config_count++;
         fill_config(member, &reply);
         answer(callback, context, MONGO_RESULT_OK, 0, &reply);
+    } else if (bson_has_field(command, "getDefaultRWConcern")) {
+        BCON_APPEND(&reply, "defaultWriteConcern", "{", "w", BCON_INT32(fake.default_w), "}");
+        answer(callback, context, MONGO_RESULT_OK, 0, &reply);
     } else if (bson_has_field(command, "update")) {
         take_write(member->host, command, &reply);
         answer(callback, context, MONGO_RESULT_OK, 0, &reply);

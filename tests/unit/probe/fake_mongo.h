@@ -41,7 +41,7 @@ struct fake_set {
     struct fake_member members[FAKE_MEMBER_MAX];
     uint32_t member_count;
     uint32_t heard_ms; /* age of what members know of each other */
-    int32_t version;
+    int32_t version, default_w;
     int32_t write_code; /* 0: writes go well; else the write concern's error */
     int64_t writes;     /* of everybody, as serverStatus counts them */
     enum fake_counting counting;

@@ -652,8 +652,25 @@ static void an_end_in_the_middle_of_a_round(void **state) {
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void the_default_write_concern_is_read_with_the_config(void **state) {
+    struct mongo_facts facts;
+    (void)state;
+    fake.default_w = 3;
+    configure();
+    run_rounds(1);
+    assert_true(probe_mongo_facts(scene.watch, 0, &facts));
+    assert_int_equal(facts.default_w, 3);
+    fake.default_w = 2;
+    scene.now_ms += PROBE_MONGO_CONFIG_MS;
+    run_rounds(2);
+    assert_true(probe_mongo_facts(scene.watch, 0, &facts));
+    assert_int_equal(facts.default_w, 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(the_default_write_concern_is_read_with_the_config, setup,
+                                        teardown),
         TEST(a_set_is_found_from_its_seed),
         TEST(a_config_is_not_read_each_time),
         TEST(a_config_is_committed_but_for_its_term),

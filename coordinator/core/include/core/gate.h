@@ -46,13 +46,13 @@
     X(MONGO_MAJORITY, "mongo_majority", true, \
       "a majority of the set's voters answers; members that were declared dead don't count") \
     X(MONGO_DATA, "mongo_data", true, \
-      "enough members that answer have data for a majority write (arbiters have none)") \
+      "enough voters answer to acknowledge a majority write; arbiters and delayed members don't count") \
     X(MONGO_ELECTION, "mongo_election", true, \
       "there is a writable primary, or the set has had twice its election time-out to elect one") \
     X(MONGO_ROLLBACK, "mongo_rollback", true, \
       "no member is rolling back") \
     X(MONGO_CONFIG, "mongo_config", true, \
-      "a majority of the voters has the newest config") \
+      "a majority of the voters has the newest config, and no forced config has replaced that config") \
     X(MONGO_OPLOG, "mongo_oplog", true, \
       "every member can still catch up from the primary's oplog") \
     X(MONGO_VERSIONS, "mongo_versions", true, \
@@ -76,6 +76,9 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
 /* Value of a passing target_healthy: the target is a cold standby (core/capacity.h). */
 #define GATE_TARGET_IS_COLD UINT64_MAX
+
+/* Value of a failing mongo_config: only members that a forced config left out answer. */
+#define GATE_CONFIG_OF_OLD_SIDE UINT64_MAX
 
 #define GATE_BIT(gate) (UINT32_C(1) << (gate))
 

@@ -2,7 +2,7 @@
  * A node tells them in its report; the leader puts those of all nodes together.
  *
  * Source: replSetGetStatus, replSetGetConfig and hello (isMaster before 4.4.2) of MongoDB 3.6 to
- * 8.0. What a server doesn't say, or says in a form that isn't known, is unknown: never guessed. */
+ * 8.3. What a server doesn't say, or says in a form that isn't known, is unknown: never guessed. */
 #ifndef CORE_MONGO_H
 #define CORE_MONGO_H
 
@@ -13,6 +13,7 @@
 
 #define MONGO_AGE_NEVER UINT32_MAX
 #define MONGO_RATE_UNKNOWN UINT32_MAX
+#define MONGO_W_BY_TAGS UINT32_MAX /* a write concern that names a mode of getLastErrorModes */
 
 /* As the server's own word for it (replSetGetStatus, myState). */
 enum mongo_state {
@@ -52,7 +53,7 @@ struct mongo_optime {
 struct mongo_member {
     uint32_t id; /* `_id` of the config */
     char host[MONGO_HOST_SIZE];
-    /* As configured. */
+    /* As configured. A member in its first sync (newlyAdded) has neither vote nor priority yet. */
     uint32_t region; /* place in the spec, by the member's tag; NONE_INDEX: no tag, or another */
     uint32_t priority_milli;
     bool votes, hidden, arbiter;
@@ -104,6 +105,10 @@ struct mongo_facts {
     /* Writes a second that `primary` took, x 1000: by its opcounters, some ten seconds apart. It
      * stays when that one is gone; MONGO_RATE_UNKNOWN: not counted yet, or not allowed to. */
     uint32_t write_rate_milli;
+    /* From feature level 3 on: */
+    uint32_t default_w;   /* members that a write waits for when it names no concern; 0: a majority,
+                             or not known; MONGO_W_BY_TAGS */
+    uint64_t fence_epoch; /* of the fence in the config; 0: there is none */
     struct mongo_member members[MONGO_MEMBER_MAX];
 };
 
@@ -113,7 +118,9 @@ struct mongo_view {
     uint32_t primary; /* place of the writable primary, by fresh answers; NONE_INDEX: none */
     /* The newest place in the oplog that a primary is known to have had. */
     struct mongo_optime head;
-    uint32_t head_age_ms; /* since a primary was asked and had it; MONGO_AGE_NEVER: unknown */
+    uint32_t head_age_ms;   /* since a primary was asked and had it; MONGO_AGE_NEVER: unknown */
+    uint32_t feature_level; /* whose rules judge this view, also after the level has risen; 0: below
+                               level 3 */
     /* By a person's word, not seen; empty in all that is automatic. */
     uint32_t dead; /* bits of places: members that a forced reconfiguration goes on without */
     char readmit[MONGO_HOST_SIZE]; /* the member that shall come back; "": none */
@@ -153,7 +160,7 @@ struct mongo_verdict {
     uint32_t voters_alive;   /* that answer, in a state in which they vote */
     uint32_t data_voters;    /* voters that are no arbiters */
     uint32_t data_need;      /* of these, for a write that a majority acknowledges */
-    uint32_t data_alive;     /* of these, those that can acknowledge one */
+    uint32_t data_alive;     /* of these, those that can acknowledge one in time */
     uint32_t leaderless_ms;  /* since a writable primary was seen; 0: there is one */
     uint32_t electable;      /* members of the region that could be elected, were they well */
     uint32_t rolling_back;   /* members that are rolling back */
@@ -166,6 +173,14 @@ struct mongo_verdict {
 
 const char *mongo_case_text(enum mongo_case kind);    /* "handover" */
 const char *mongo_state_text(enum mongo_state state); /* "SECONDARY", as the server writes it */
+
+/* Words of `trouble` for a server that runs, and is no member of the set. */
+#define MONGO_TROUBLE_STANDALONE "no_replica_set"
+#define MONGO_TROUBLE_MONGOS "mongos"
+#define MONGO_TROUBLE_OTHER_SET "other_set"
+
+/* What such a server is, to follow its host in a sentence; NULL: `trouble` is another word. */
+const char *mongo_stranger_text(const char *trouble);
 
 /* It has not answered since it was seen in ROLLBACK: it may have ended in it, as servers do that
  * can't undo what they have. */

@@ -168,6 +168,14 @@ void mongo_view_of(const struct mongo_facts *facts, uint64_t fresh_ms, struct mo
 void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                  struct mongo_verdict *ret);
 
+/* Whether a move proves its primary by a w:1 write: no majority write can succeed, and a person
+ * has skipped the gate mongo_data (invariant 15). Automation skips no gate. */
+bool mongo_writes_alone(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
+                        uint32_t skipped_gates);
+
+/* Whether the view shows the members that a forced config left out, as a set of their own. */
+bool mongo_is_old_side(const struct service *service, const struct mongo_view *view);
+
 /* Why the member of view->readmit can't come back now, for people; NULL: it can. One that is in the
  * config gets its vote; one that a forced config left out is put into it, without one. */
 const char *mongo_readmit_refusal(const struct state *state, uint32_t service,

@@ -25,6 +25,7 @@
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
  *      `role` of a capacity in Kubernetes
  *      reports tell of lost links and failing routes (core/reach.h)
+ *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -226,6 +227,7 @@ struct move {
     enum execution_kind kind;
     enum execution_result result;
     bool would_have;
+    bool wrote_alone;       /* a w:1 write was to prove the new primary (mongo_writes_alone) */
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
     struct gate_reading gates[GATE_COUNT];

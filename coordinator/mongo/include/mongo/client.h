@@ -7,6 +7,10 @@
  * link one thread, and no other link anything. There are at most `thread_max` threads; links whose
  * last question failed share half of them, so that a region that is gone can't starve the rest.
  *
+ * An arbiter, a member with an empty data directory and one in its first sync hold no users. So
+ * when the login for a hello is refused, the hello is asked without one. That answer counts unless
+ * it comes from a primary or a secondary, which do hold the users.
+ *
  * All functions are for the loop's thread. Secrets are read on the thread that connects, are never
  * logged, and no error text carries one. A simulator replaces this file's functions by its own.
  *
@@ -49,6 +53,7 @@ struct mongo_reply {
     uint32_t took_ms;
     const bson_t *document; /* OK, SERVER: what it said; ends with the callback. Else NULL */
     const char *detail;     /* why not, for people: printable, no secret. "" with OK */
+    bool is_anonymous;      /* OK of a hello without a login: the server answers nothing else */
 };
 
 /* Called exactly once for each question, from the loop; with CANCELLED from inside

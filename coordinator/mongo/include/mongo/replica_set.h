@@ -24,6 +24,10 @@ struct set_member {
     struct mongo_optime optime;
     uint64_t optime_ms; /* 0: never */
     uint64_t config_version, config_term, config_ms;
+    /* What another member last said of it, and that member's own term: for a member that answers
+     * nothing but hello. */
+    enum mongo_state heard_state;
+    uint64_t heard_term;
     /* Its config, read when it had this term, says the same as the newest, but for the term. */
     bool is_alike;
     uint64_t alike_term;
@@ -42,6 +46,7 @@ struct replica_set {
     /* The last that was seen to be the writable primary, also when it is gone. */
     uint32_t last_primary; /* `_id`; NONE_INDEX: none was seen */
     uint64_t last_primary_ms, last_primary_term;
+    uint32_t default_w;     /* by getDefaultRWConcern, as in struct mongo_facts */
     uint32_t oplog_start_s; /* 0: not known */
     uint64_t write_ms;      /* the last canary that went well was sent; 0: never */
     uint32_t write_took_ms;
@@ -55,11 +60,22 @@ struct set_answer {
     enum mongo_result result; /* of hello: nothing else was asked unless OK */
     int32_t status_code;      /* the server's, where it refused replSetGetStatus; else 0 */
     enum mongo_result status_result;
+    bool is_anonymous; /* the server holds no users, and answered hello alone */
     bool has_config;
     struct mongo_hello hello;
     struct mongo_status status;
     struct mongo_config config;
 };
+
+/* MONGO_TROUBLE_STANDALONE and its like for a server that answered, and is no member of the set of
+ * that name; else NULL. */
+const char *set_answer_stranger(const struct set_answer *answer, const char *set_name);
+/* Why a seed tells no config, as a stable word; "": nothing is wrong with the seed. */
+const char *set_answer_trouble(const struct set_answer *answer, const char *set_name);
+/* Takes the reply to hello. False: the server would answer no other question. */
+bool set_answer_take_hello(struct set_answer *answer, const bson_t *reply, bool is_anonymous);
+/* Whether the server says that it has no config: its data directory is empty, or it is starting. */
+bool set_answer_is_uninitiated(const struct set_answer *answer);
 
 void replica_set_init(struct replica_set *set, const char *name);
 /* The spec's regions; members are placed anew. */

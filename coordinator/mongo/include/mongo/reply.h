@@ -4,7 +4,7 @@
  * is printable.
  *
  * Source: hello (isMaster), replSetGetStatus, replSetGetConfig and serverStatus of MongoDB 3.6 to
- * 8.0. */
+ * 8.3. */
 #ifndef MONGO_REPLY_H
 #define MONGO_REPLY_H
 
@@ -20,11 +20,17 @@
 struct mongo_hello {
     bool writable; /* isWritablePrimary, or ismaster */
     bool secondary, arbiter;
-    char set_name[NAME_SIZE]; /* "": in no set, or not yet */
-    char me[MONGO_HOST_SIZE]; /* as the config names it */
-    uint32_t wire_version;    /* maxWireVersion */
-    uint64_t election_term;   /* of electionId, by a primary; 0: not told */
-    uint32_t host_count;      /* hosts, passives and arbiters */
+    bool is_mongos;
+    /* The process has loaded no config since its start, as far as topologyVersion tells (4.4 and
+     * later): a removed member answers alike, but has loaded one. */
+    bool never_had_config;
+    uint64_t config_version;             /* setVersion; 0: not told */
+    char set_name[NAME_SIZE];            /* "": in no set, or not yet */
+    char me[MONGO_HOST_SIZE];            /* as the config names it */
+    uint32_t wire_version;               /* maxWireVersion */
+    uint64_t election_term;              /* of electionId, by a primary; 0: not told */
+    uint32_t host_count;                 /* hosts, passives and arbiters */
+    uint32_t passives_from, passives_to; /* their places in `hosts` */
     char hosts[MONGO_SET_MEMBER_MAX][MONGO_HOST_SIZE];
 };
 
@@ -33,8 +39,8 @@ struct mongo_status_member {
     char host[MONGO_HOST_SIZE];
     enum mongo_state state;
     bool self, healthy;
-    struct mongo_optime optime; /* seconds 0: not known */
-    uint32_t heard_age_ms;      /* before the reply; 0 of itself; MONGO_AGE_NEVER: not told */
+    struct mongo_optime optime, durable; /* applied, on disk; seconds 0: not known */
+    uint32_t heard_age_ms; /* before the reply; 0 of itself; MONGO_AGE_NEVER: not told */
     uint64_t config_version, config_term; /* 0: not told */
     char sync_source[MONGO_HOST_SIZE];    /* "": none, or not told */
 };
@@ -44,6 +50,7 @@ struct mongo_status {
     enum mongo_state my_state;
     uint64_t term; /* 0: not told */
     uint32_t heartbeat_ms;
+    uint32_t voter_count; /* votingMembersCount; 0: not told */
     /* Of what it knows a majority to have, and of what it has on disk itself; seconds 0: not told.
      */
     struct mongo_optime committed, durable;
@@ -63,12 +70,15 @@ struct mongo_config_member {
 
 /* Of a member without a vote since a forced reconfiguration: "votes/priority", as it had them. */
 #define MONGO_WAS_TAG "noctua_was"
+#define MONGO_FENCE_TAG "noctua"
 
 struct mongo_config {
     char set_name[NAME_SIZE];
     uint64_t version, term; /* term 0: none (3.6 to 4.2, or forced) */
     uint64_t content;       /* equal in configs that differ in their term at most */
     uint32_t election_timeout_ms, heartbeat_ms;
+    uint32_t default_w;   /* getLastErrorDefaults (before 5.0), as in struct mongo_facts */
+    uint64_t fence_epoch; /* the highest in the members' tags MONGO_FENCE_TAG; 0: none */
     uint32_t member_count;
     struct mongo_config_member members[MONGO_SET_MEMBER_MAX];
 };
@@ -89,12 +99,17 @@ uint32_t mongo_read_oplog_start(const bson_t *reply);
  * False: it can't be told. */
 bool mongo_read_oplog_term(const bson_t *reply, uint64_t *ret_term);
 
+/* Whether a `find` says that there is no such document. */
+bool mongo_read_none(const bson_t *reply);
+
 /* ... of serverStatus: how many inserts, updates and deletes clients have asked for since the
  * server started. False: it doesn't say. */
 bool mongo_read_writes(const bson_t *reply, uint64_t *ret_count);
 
 /* ... of getDefaultRWConcern from 5.0 on. */
 enum mongo_concern mongo_read_concern(const bson_t *reply);
+/* ... from 4.4 on: default_w of struct mongo_facts. */
+uint32_t mongo_read_default_w(const bson_t *reply);
 
 /* mongo_link_look_up's answer. */
 struct mongo_seeds {
@@ -105,7 +120,8 @@ struct mongo_seeds {
 
 void mongo_read_seeds(const bson_t *reply, struct mongo_seeds *ret);
 
-/* The server's version by its wire version, major * 100 + minor: 0 when it isn't known. */
+/* The server's version by its wire version, major * 100 + minor; 0: older than 3.6. A server
+ * that is newer than all known ones counts as the newest, so that every check holds for it. */
 uint32_t mongo_version_of_wire(uint32_t wire_version);
 
 #endif

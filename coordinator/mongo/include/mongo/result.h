@@ -12,6 +12,7 @@
     X(TIMEOUT_CONNECT, "timeout_connect", "no connection within the time")                         \
     X(REFUSED, "refused", "the connection was refused")                                            \
     X(RESET, "reset", "the connection was closed before the answer was whole")                     \
+    X(SHUTTING_DOWN, "shutting_down", "the server is shutting down, and takes no new work")        \
     X(DNS, "dns", "the name has no address")                                                       \
     X(TLS, "tls", "the TLS handshake failed, or the certificate was not accepted")                 \
     X(AUTH, "auth", "the server refused the credentials, or what they may do")                     \

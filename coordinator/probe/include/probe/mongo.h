@@ -2,10 +2,10 @@
  * what was learnt with its age (CLOCK_BOOTTIME).
  *
  * A round asks every member at once, each on a link of its own (mongo/client.h): hello (isMaster
- * where that isn't known), replSetGetStatus, replSetGetConfig when the one that is known may be
- * old, and each minute the start of the primary's oplog. It ends with the last answer, at its
- * timeout at the latest, and gives one result for each region that has members (probe/debounce.h
- * counts them):
+ * where that isn't known), replSetGetStatus, replSetGetConfig and getDefaultRWConcern when the
+ * known config may be old, and each minute the start of the primary's oplog. It ends with the last
+ * answer, at its timeout at the latest, and gives one result for each region that has members
+ * (probe/debounce.h counts them):
  *
  *   a region      passes when an electable, data-bearing member tagged with it answers as SECONDARY
  *                 or PRIMARY

@@ -59,7 +59,8 @@ struct driver_reading {
     char summary[256];          /* for people: "nocturnal.com A alias dualstack.web-1..." */
     uint32_t primary_region;    /* of a replica set: place of its primary's; NONE_INDEX: nobody's */
     enum mongo_concern write_concern; /* likewise; as if it had an arbiter */
-    bool has_arbiter;
+    bool has_arbiter, has_primary;
+    bool against_passes; /* of a replica set: `against` may end by itself */
     /* Why the change can't be sent now; "": nothing is against it. Of a zone: a record that isn't
      * there, or can't be kept by a move; then there is no state. */
     char against[256];
@@ -161,6 +162,9 @@ struct driver_target {
     enum driver_set_change change;
     uint32_t host_count; /* FORCE: who is left out; READMIT: who comes back */
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
+    uint32_t voteless_count; /* FORCE: survivors that get no vote */
+    char voteless[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
+    bool writes_alone;            /* DRIVER_WRITTEN: w:1 is enough (mongo_writes_alone) */
     char pinned[MONGO_HOST_SIZE]; /* FORCE: who is asked */
     struct left_out left_out;     /* READMIT: of that member; no bytes: it is in the config */
     /* Of the latch, whose bucket is `zone`, and `fence_name` its host: */

@@ -20,6 +20,9 @@
  * only a member that has all that a majority acknowledged, and the priorities bring the primary
  * back.
  *
+ * A second voter with data beside an arbiter gets its vote in one config, and its priority in the
+ * next. The first config carries the step's fence; the second one is a touch of that fence.
+ *
  * A secondary that copies the oplog from a member that hangs acknowledges nothing until it notices:
  * 4.4 after 4 s, 3.6 after 58 to 125 s, also when replSetSyncFrom names another source. Where its
  * voice is needed for a majority, the write waits as long. As long as members hang, 4.4 takes no

@@ -1,0 +1,172 @@
+/* What answers of members come to: who votes, who holds no users, and who is no member at all. The
+ * replies are those of MongoDB 8.0, cut to the fields that count. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/text.h"
+#include "mongo/replica_set.h"
+
+#define PRIMARY "'setName': 'rs0', 'isWritablePrimary': true, 'maxWireVersion': 25"
+#define NO_CONFIG "'isreplicaset': true, 'maxWireVersion': 25"
+
+static struct replica_set set;
+static struct set_answer answer;
+
+/* JSON with ' for ". The document lives until the next call. */
+static const bson_t *document_of(const char *json) {
+    static bson_t *document;
+    char text[2048];
+    bson_error_t error;
+    assert_true(TEXT_COPY(text, json));
+    for (char *quote = strchr(text, '\''); quote != NULL; quote = strchr(quote, '\'')) {
+        *quote = '"';
+    }
+    bson_destroy(document);
+    document = bson_new_from_json((const uint8_t *)text, -1, &error);
+    if (document == NULL) {
+        fail_msg("%s", error.message);
+    }
+    return document;
+}
+
+static void say_hello(const char *json, bool is_anonymous) {
+    memset(&answer, 0, sizeof answer);
+    answer.asked_ms = 1000;
+    (void)set_answer_take_hello(&answer, document_of(json), is_anonymous);
+}
+
+/* The primary p tells of s, the arbiter a, n of priority 1, and z of priority 0. */
+static void tell(const char *passives, int voter_count, int status_version) {
+    char text[1024];
+    (void)snprintf(text, sizeof text, "{" PRIMARY ", 'setVersion': 2, 'passives': [%s]}", passives);
+    say_hello(text, false);
+    (void)snprintf(
+        text, sizeof text,
+        "{'set': 'rs0', 'myState': 1, 'term': 4, 'votingMembersCount': %d, 'date': {'$date': "
+        "5000}, 'members': ["
+        "{'_id': 0, 'name': 'p:1', 'self': true, 'configVersion': %d},"
+        "{'_id': 2, 'name': 'a:1', 'health': 1, 'state': 7, 'lastHeartbeat': {'$date': 4900}},"
+        "{'_id': 3, 'name': 'n:1', 'health': 1, 'state': 5, 'lastHeartbeat': {'$date': 4900}}]}",
+        voter_count, status_version);
+    mongo_read_status(document_of(text), &answer.status);
+    answer.has_config = mongo_read_config(
+        document_of("{'config': {'_id': 'rs0', 'version': 2, 'settings': {'getLastErrorDefaults': "
+                    "{'w': 3}}, 'members': ["
+                    "{'_id': 0, 'host': 'p:1', 'tags': {'noctua': 'void(prod/shop/17.6/2)'}},"
+                    "{'_id': 1, 'host': 's:1'}, {'_id': 2, 'host': 'a:1', 'arbiterOnly': true},"
+                    "{'_id': 3, 'host': 'n:1'}, {'_id': 4, 'host': 'z:1', 'priority': 0}]}}"),
+        "region", &answer.config);
+    replica_set_init(&set, "rs0");
+    (void)replica_set_take(&set, "p:1", &answer);
+}
+
+/* The first letters of the voters' hosts. */
+static const char *voters(void) {
+    static char letters[MONGO_MEMBER_MAX + 1];
+    struct mongo_facts facts;
+    replica_set_facts(&set, 1000, &facts);
+    memset(letters, 0, sizeof letters);
+    for (uint32_t i = 0; i < facts.member_count && facts.members[i].votes; i++) {
+        letters[i] = facts.members[i].host[0];
+    }
+    return letters;
+}
+
+static void test_a_member_that_was_just_added_has_no_vote(void **state) {
+    (void)state;
+    tell("'z:1'", 5, 2);
+    assert_string_equal(voters(), "psanz");
+    tell("'n:1', 'z:1'", 4, 2);
+    assert_string_equal(voters(), "psaz");
+    assert_false(set_member_is_electable(replica_set_find(&set, "n:1")));
+    tell("'z:1'", 4, 2);
+    assert_string_equal(voters(), "psan");
+    tell("'n:1', 'z:1'", 3, 2);
+    assert_string_equal(voters(), "psa");
+    tell("'n:1', 'z:1'", 3, 1); /* the count is of another config */
+    assert_string_equal(voters(), "psanz");
+    tell("'z:1'", 0, 2); /* 3.6 tells no count */
+    assert_string_equal(voters(), "psanz");
+}
+
+static void test_members_without_users(void **state) {
+    static const struct {
+        const char *host, *hello;
+        enum mongo_state state;
+    } rows[] = {
+        {"a:1", "{'setName': 'rs0', 'arbiterOnly': true}", MONGO_ARBITER},
+        {"n:1", "{'setName': 'rs0'}", MONGO_STARTUP2},
+        {"s:1", "{'setName': 'rs0'}", MONGO_UNKNOWN},
+        {"s:1", "{" NO_CONFIG ", 'topologyVersion': {'counter': 0}}", MONGO_UNINITIATED},
+        {"s:1", "{" NO_CONFIG ", 'topologyVersion': {'counter': 1}}", MONGO_REMOVED},
+        {"s:1", "{'isreplicaset': true, 'maxWireVersion': 8}", MONGO_REMOVED},
+    };
+    (void)state;
+    tell("", 5, 2);
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        say_hello(rows[i].hello, true);
+        (void)replica_set_take(&set, rows[i].host, &answer);
+        const struct set_member *member = replica_set_find(&set, rows[i].host);
+        assert_true(member->answers);
+        assert_int_equal(member->state, rows[i].state);
+        assert_string_equal(member->trouble, "");
+    }
+    assert_int_equal(replica_set_find(&set, "a:1")->term, 4);
+}
+
+/* A member that runs without --replSet for maintenance calls itself writable, and has no vote. */
+static void test_strangers(void **state) {
+    static const char *const rows[][2] = {
+        {"{'isWritablePrimary': true}", "no_replica_set"},
+        {"{'isWritablePrimary': true, 'msg': 'isdbgrid'}", "mongos"},
+        {"{'secondary': true, 'setName': 'other'}", "other_set"},
+    };
+    (void)state;
+    tell("", 5, 2);
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        say_hello(rows[i][0], false);
+        (void)replica_set_take(&set, "s:1", &answer);
+        const struct set_member *member = replica_set_find(&set, "s:1");
+        assert_false(member->answers || member->writable);
+        assert_string_equal(member->trouble, rows[i][1]);
+        assert_string_equal(set_answer_trouble(&answer, "rs0"), rows[i][1]);
+    }
+}
+
+static void test_the_fence_and_the_default_concern_are_told(void **state) {
+    struct mongo_facts facts;
+    (void)state;
+    tell("", 5, 2);
+    replica_set_facts(&set, 1000, &facts);
+    assert_int_equal(facts.fence_epoch, 6);
+    assert_int_equal(facts.default_w, 3);
+    assert_int_equal(mongo_read_default_w(document_of("{'defaultWriteConcern': {'w': 2}}")), 2);
+    assert_int_equal(
+        mongo_read_default_w(document_of("{'defaultWriteConcern': {'w': 'majority'}}")), 0);
+    assert_int_equal(mongo_read_default_w(document_of("{'defaultWriteConcern': {'w': 'two'}}")),
+                     MONGO_W_BY_TAGS);
+    assert_int_equal(mongo_read_default_w(document_of("{}")), 0);
+}
+
+static void test_a_newer_server_counts_as_the_newest_known(void **state) {
+    (void)state;
+    assert_int_equal(mongo_version_of_wire(5), 0);
+    assert_int_equal(mongo_version_of_wire(25), 800);
+    assert_true(mongo_version_of_wire(99) >= 803);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_member_that_was_just_added_has_no_vote),
+        cmocka_unit_test(test_members_without_users),
+        cmocka_unit_test(test_strangers),
+        cmocka_unit_test(test_the_fence_and_the_default_concern_are_told),
+        cmocka_unit_test(test_a_newer_server_counts_as_the_newest_known),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
