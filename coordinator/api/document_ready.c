@@ -68,17 +68,32 @@ static void add_secrets(struct ready *ready) {
     }
 }
 
-/* An idle group writes nothing, so such a node runs on until the disaster makes it write. */
-static void add_disks(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
-    for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report *report = document_report(facts, n);
-        if ((ready->rehearsal->survivors >> n & 1) != 0 && report != NULL && report->disk_is_full) {
-            ready_add(ready, "disk",
-                      document_format("the disk of %s is full, and the node may stop during the "
-                                      "move: make room in its data directory",
-                                      facts->state->nodes[n].name),
-                      "every node", READY_WARNING);
+/* What does no harm until the disaster: an idle group writes nothing, and control hosts in the
+ * active region answer. */
+static void add_survivor(struct ready *ready, uint32_t node, const struct report *report) {
+    const struct state *state = ready->facts->state;
+    uint32_t lost = ready->rehearsal->lost;
+    if (report->disk_is_full) {
+        ready_add(ready, "disk",
+                  document_format("the disk of %s is full, and the node may stop during the move: "
+                                  "make room in its data directory",
+                                  state->nodes[node].name),
+                  "every node", READY_WARNING);
+    }
+    if (report->spec_index == state->spec_index && (report->abstains_without >> lost & 1) != 0) {
+        ready_add(ready, "control",
+                  document_format("%s would not vote: most of its `control` hosts are in %s. Name "
+                                  "hosts in regions where no service runs",
+                                  state->nodes[node].name, document_region_name(state, lost)),
+                  "every node", READY_WARNING);
+    }
+}
+
+static void add_survivors(struct ready *ready) {
+    for (uint32_t n = 0; n < ready->facts->state->node_count; n++) {
+        const struct report *report = document_report(ready->facts, n);
+        if ((ready->rehearsal->survivors >> n & 1) != 0 && report != NULL) {
+            add_survivor(ready, n, report);
         }
     }
 }
@@ -158,7 +173,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     add_checks(&ready);
     add_certificates(&ready);
     add_secrets(&ready);
-    add_disks(&ready);
+    add_survivors(&ready);
     add_receivers(&ready);
     ready_add_records(&ready);
     ready_add(&ready, "mode", document_text(mode_text(spec->mode)), "auto",

@@ -23,11 +23,13 @@ static bool is_heard(const struct api_facts *facts, uint32_t node) {
                                  : committed->boot != 0 && !committed->expired;
 }
 
-static uint32_t find_survivors(const struct api_facts *facts, uint32_t lost) {
+/* The voters, or else the nodes that are still joining: those have no vote in an election, but
+ * their opinions count. */
+static uint32_t find_survivors(const struct api_facts *facts, uint32_t lost, bool joining) {
     const struct state *state = facts->state;
     uint32_t survivors = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
-        if (is_heard(facts, n) && !facts->links[n].joining &&
+        if (is_heard(facts, n) && facts->links[n].joining == joining &&
             !text_equal(state->nodes[n].region, document_region_name(state, lost))) {
             survivors |= UINT32_C(1) << n;
         }
@@ -162,7 +164,7 @@ static void rehearse_under(const struct api_facts *facts, uint32_t service, uint
     struct policy_input input;
     enum gate why_not[REGION_MAX];
     ret->heard = leader == NONE_INDEX ? 0 : heard_by(facts, ret->survivors, leader);
-    input_of(facts, leader, ret->heard, &input);
+    input_of(facts, leader, ret->heard | find_survivors(facts, ret->lost, true), &input);
     view_without_region(facts, &input, service, ret->lost, &ret->mongo);
     ret->to = to != NONE_INDEX ? to : policy_choose_target(state, &input, service, why_not);
     ret->cut_off_members = silence_cut_off(&ret->mongo, ret->to);
@@ -217,7 +219,7 @@ static void rehearse_under_best(const struct api_facts *facts, uint32_t service,
 void rehearse(const struct api_facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret) {
     memset(ret, 0, sizeof *ret);
     ret->lost = facts->state->services[service].active;
-    ret->survivors = find_survivors(facts, ret->lost);
+    ret->survivors = find_survivors(facts, ret->lost, false);
     ret->quorum = document_quorum(facts, NONE_INDEX).need;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (has(ret->survivors, n) && count(heard_by(facts, ret->survivors, n)) >= ret->quorum) {

@@ -66,6 +66,17 @@ static uint32_t count_in(const struct node_config *config, const char *region) {
     return count;
 }
 
+uint32_t control_needed_regions(const struct node_config *config, const struct spec *spec) {
+    uint32_t total = config->control_count;
+    uint32_t needed = 0;
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        if (total - count_in(config, spec->regions[r].name) < control_need(total)) {
+            needed |= UINT32_C(1) << r;
+        }
+    }
+    return needed;
+}
+
 void control_check(const struct node_config *config, struct spec_findings *findings) {
     uint32_t total = config->control_count;
     for (uint32_t i = 0; i < total; i++) {

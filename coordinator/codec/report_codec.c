@@ -65,6 +65,7 @@ static const struct bind_row head_rows[] = {
     ROW_COUNTED(struct report, lost_links, lost_link_count, lost_link_table),
     ROW_COUNTED(struct report, routes, route_count, report_route_table),
     ROW_BOOL(struct report, disk_is_full),
+    ROW_ANY(struct report, abstains_without),
 };
 const struct bind_table report_head_table =
     BIND_TABLE(struct report, noctua__report_head__descriptor, head_rows);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "codec/control.h"
 #include "executor/latch_watch.h"
 #include "node.h"
 
@@ -84,6 +85,8 @@ void node_build_report(struct noctuad *node) {
     report->unwritable_latches =
         state->feature_level >= 2 ? latch_watch_unwritable(node->latch_watch) : 0;
     report->disk_is_full = state->feature_level >= 3 && replica_disk_is_full(node->replica);
+    report->abstains_without =
+        state->feature_level >= 3 ? control_needed_regions(&node->config, &state->spec) : 0;
     bool asks =
         node->lease_ask > node->lease_answered && node->lease_spec_index == state->spec_index;
     report->lease_ask = asks ? node->lease_ask : 0;

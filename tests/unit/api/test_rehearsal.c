@@ -393,6 +393,33 @@ static void test_a_survivor_with_a_full_disk(void **state) {
                "data directory");
 }
 
+static void test_control_hosts_that_die_with_the_region(void **state) {
+    (void)state;
+    group.reports[EAST]->abstains_without = BIT(EAST);
+    group.reports[EU]->abstains_without = BIT(WEST);
+    expect_no_doubt();
+    group.reports[EU]->abstains_without = BIT(EAST);
+    assert_true(is_ready());
+    expect_row("control", "warning",
+               "n3 would not vote: most of its `control` hosts are in us-east-1. Name hosts in "
+               "regions where no service runs");
+}
+
+/* The west has two nodes, and its vote needs both. */
+static void test_a_joining_node_has_an_opinion_and_no_vote(void **state) {
+    static struct rehearsal rehearsal;
+    struct spec *spec = spec_example();
+    struct api_facts facts;
+    (void)state;
+    reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-west-2", NULL});
+    free(spec);
+    leaders_facts(&facts);
+    facts.links[3].joining = true;
+    rehearse(&facts, 0, NONE_INDEX, &rehearsal);
+    assert_int_equal(rehearsal.leaders, WITHOUT_EAST);
+    assert_null(rehearsal_obstacle(&rehearsal));
+}
+
 #define WELL(test) cmocka_unit_test_setup_teardown(test, set_up_well, tear_down)
 
 int main(void) {
@@ -417,6 +444,8 @@ int main(void) {
         WELL(test_services_compete_for_room),
         WELL(test_a_peak_that_was_never_read),
         WELL(test_a_survivor_with_a_full_disk),
+        WELL(test_control_hosts_that_die_with_the_region),
+        WELL(test_a_joining_node_has_an_opinion_and_no_vote),
         WELL(test_the_last_week_of_a_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

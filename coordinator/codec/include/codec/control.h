@@ -20,6 +20,10 @@ bool control_is_aws_region(const char *name);
 bool control_warn(const struct config_address *targets, uint32_t count, const struct spec *spec,
                   char *text, size_t size);
 
+/* The spec's regions (bits of places) without which too few targets are left, as far as names
+ * tell. */
+uint32_t control_needed_regions(const struct node_config *config, const struct spec *spec);
+
 /* What can be told without a spec, as warnings: targets in the node's own region, and a region
  * whose loss leaves too few. */
 void control_check(const struct node_config *config, struct spec_findings *findings);

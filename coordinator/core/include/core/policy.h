@@ -66,6 +66,8 @@ struct report {
     struct report_route routes[REPORT_ROUTE_MAX];
     uint32_t route_count;
     bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
+    uint32_t
+        abstains_without; /* likewise; bits of regions that hold too many of its control hosts */
     uint32_t service_count, region_count; /* of `opinions` used */
     struct report_window windows[SERVICE_MAX];
     struct report_opinion opinions[SERVICE_MAX][REGION_MAX];

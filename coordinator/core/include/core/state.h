@@ -21,7 +21,7 @@
  *      runbooks; records of all services at once; the latch
  *   3  corrected rules and new entries, one a line:
  *      ROSTER: the members of replica sets
- *      reports tell of a full disk, and whom each member of a replica set doesn't hear
+ *      reports tell of a full disk, where control hosts stand, and whom members don't hear
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
  *      `role` of a capacity in Kubernetes
  *      reports tell of lost links and failing routes (core/reach.h)
