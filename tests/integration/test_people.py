@@ -269,7 +269,7 @@ def test_operators_act_on_their_owners_services(group):
     issue("wanda", "web", "data")
     issue("paul", "web", "platform")
     for words in (["veto", "nocturnal"], ["veto", "--all"], ["cancel", "nocturnal"],
-                  ["failover", "nocturnal", "--to", OTHER, "--yes"], ["transfer-leader"],
+                  ["failover", "nocturnal", "--to", standing(group)[2], "--yes"], ["transfer-leader"],
                   ["maintenance", OTHER]):
         done = group.ctl(*words, "--reason", "x", user="wanda", check=False)
         assert done.returncode == 9 and "web,data" in done.stderr, (words, done)
