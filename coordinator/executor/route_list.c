@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "target.h"
 
 static const char *const kind_words[TARGET_KIND_COUNT] = {
@@ -46,7 +47,9 @@ void route_target(const struct state *state, const struct target_route *route,
     } else if (route->kind == KIND_LATCH) {
         target_of_latch(state, route->service, state->spec.services[route->service].home, ret);
     } else {
-        target_of_capacity(state, route->service, route->place, route->route.region, 0, ret);
+        target_of_capacity(state, route->service, route->place, route->route.region,
+                           capacity_wanted(state, route->service, route->place), ret);
+        ret->rehearses = service_is_managed(&state->services[route->service]);
     }
 }
 

@@ -180,21 +180,25 @@ static void on_test_read(void *context, const struct error *error,
     end_test(&request, error);
 }
 
-static void on_test_look(void *context, const struct error *error, const struct driver_seen *seen) {
+/* denial: why this node may not change the target that it has read; NULL: it may. */
+static void end_look(void *context, const struct error *error, const char *denial) {
     struct request request = take_request(context);
-    (void)seen;
+    struct error denied;
+    if (denial != NULL) {
+        (void)error_set(&denied, ERROR_DENIED, "%s", denial);
+        error = &denied;
+    }
     end_test(&request, error);
 }
 
-static void on_test_write(void *context, const struct error *error,
+static void on_test_capacity(void *context, const struct error *error,
+                             const struct driver_seen *seen) {
+    end_look(context, error, error == NULL && seen->lacks_rights ? seen->warning : NULL);
+}
+
+static void on_test_latch(void *context, const struct error *error,
                           const struct driver_seen *seen) {
-    struct request request = take_request(context);
-    struct error refusal;
-    if (error == NULL && !seen->holds) {
-        (void)error_set(&refusal, ERROR_DENIED, "%s", seen->words);
-        error = &refusal;
-    }
-    end_test(&request, error);
+    end_look(context, error, error == NULL && !seen->holds ? seen->words : NULL);
 }
 
 static void begin_test(struct route_watch *watch, const struct state *state,
@@ -209,9 +213,12 @@ static void begin_test(struct route_watch *watch, const struct state *state,
         watch->zone_tested_ms = tested->route.began_ms;
         driver_read(driver, &target, "", on_test_read, request);
     } else if (tested->kind == KIND_LATCH) {
-        driver_look(driver, &target, DRIVER_WRITABLE, "", on_test_write, request);
+        driver_look(driver, &target, DRIVER_WRITABLE, "", on_test_latch, request);
     } else {
-        driver_look(driver, &target, DRIVER_RAISED, "", on_test_look, request);
+        const struct service *service = &state->services[tested->service];
+        char eid[EID_SIZE];
+        eid_format(eid, service->name, state->incarnation, service->epoch + 1, 0);
+        driver_look(driver, &target, DRIVER_RAISED, eid, on_test_capacity, request);
     }
 }
 

@@ -115,8 +115,9 @@ def test_a_spec_that_changes_under_a_reading(group, world):
     """What was read belongs to the old one, and counts for nothing."""
     wait_for(group, zone(), "pass")
     leader = group.wait_for_leader()
-    held = world.fault(kind="delay", operation="list", count=1)
-    noctua.wait_until(lambda: all(f["fired"] for f in world.faults()), 20, "a reading is held")
+    held = world.fault(kind="delay", operation="list", count=len(group.nodes))
+    noctua.wait_until(lambda: all(f["fired"] == len(group.nodes) for f in world.faults()), 20,
+                      "a reading of every node is held")
     text = group.spec_text().replace(f"        {noctua.DOMAIN}:\n", f"""        www.{noctua.DOMAIN}:
           cname: {{us-east-1: east.example.org, us-west-2: west.example.org}}
         {noctua.DOMAIN}:

@@ -84,6 +84,7 @@ static void end_rehearsal(struct operation *op, const struct kubernetes_refusal 
         (void)snprintf(warning, sizeof op->seen.warning, "a dry run of the raise failed: %.220s",
                        refusal->error.message);
         (void)text_clean(warning);
+        op->seen.lacks_rights = refusal->error.code == ERROR_DENIED;
     }
     end_look(op, NULL);
 }

@@ -227,6 +227,11 @@ static void a_rehearsal_sends_dry_runs(void **state) {
     assert_true(scene.has_seen);
     assert_int_equal(scene.seen.copies.asked, 3);
     assert_string_equal(scene.seen.warning, "a dry run of the raise failed: refused (403): frozen");
+    assert_false(scene.seen.lacks_rights);
+    scene.refusal = "{\"message\":\"forbidden: User \\\"n2\\\" cannot patch resource\"}";
+    scene.refusals_left = 1;
+    look();
+    assert_true(scene.seen.lacks_rights);
     /* Another writer was faster, twice. */
     scene.status = 409;
     scene.refusals_left = 2;

@@ -18,6 +18,7 @@ static struct {
 
     struct error failure; /* of every request; OK: none */
     bool hangs, may_not_write;
+    bool rehearses; /* the last look */
     uint32_t reads, looks, passed;
     struct asked {
         driver_read_cb on_read;
@@ -42,7 +43,8 @@ static void played_read(struct driver *driver, const struct driver_target *targe
 static void played_look(struct driver *driver, const struct driver_target *target,
                         enum driver_aim aim, const char *eid, driver_look_cb on_look,
                         void *context) {
-    (void)driver, (void)target, (void)aim, (void)eid;
+    (void)driver, (void)aim, (void)eid;
+    node.rehearses = target->rehearses;
     node.looks++;
     ask((struct asked){.on_look = on_look, .context = context});
 }
@@ -52,7 +54,10 @@ static const struct driver_ops played_ops = {.read = played_read, .look = played
 
 static void answer_last(void) {
     static const struct driver_reading reading;
-    const struct driver_seen seen = {.holds = !node.may_not_write, .words = "AccessDenied"};
+    const struct driver_seen seen = {.holds = !node.may_not_write,
+                                     .words = "AccessDenied",
+                                     .lacks_rights = node.may_not_write && node.rehearses,
+                                     .warning = "cannot patch"};
     const struct error *error = node.failure.code == ERROR_OK ? NULL : &node.failure;
     struct asked asked = node.asked[--node.asked_count];
     if (asked.on_read != NULL) {
@@ -180,6 +185,11 @@ static void test_objects_of_a_namespace_share_a_test(void **state) {
     fail_with(ERROR_NOT_FOUND, "no such Deployment");
     pass_s(60);
     assert_int_equal(node.report.routes[2].services, 1);
+    node.failure.code = ERROR_OK;
+    node.may_not_write = true;
+    pass_s(60);
+    assert_string_equal(node.report.routes[1].cause, "cannot patch");
+    assert_int_equal(node.report.routes[1].services, 3);
 }
 
 static void test_a_latch_that_may_not_be_written(void **state) {

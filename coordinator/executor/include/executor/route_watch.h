@@ -1,5 +1,5 @@
 /* Every node tests its routes to the targets of the spec (core/reach.h), whether it leads or not.
- * A test changes nothing: it reads a zone's fence, looks at one object of a cluster, or sends the
+ * A test changes nothing: it reads a zone's fence, rehearses the raise of one object, or sends the
  * latch a write whose condition can't hold. Services that share a route share its test.
  *
  * A route is also tested at once when a request on it fails or hangs, and when another node's

@@ -101,6 +101,7 @@ struct driver_seen {
     bool needs_waking; /* RAISED: the target has backed off; another `act` makes it try at once */
     bool is_undone;    /* RESTARTED: a restart that `act` began can never end; `words` say why */
     char warning[256]; /* of a rehearsal: why a raise would fail; "": no reason is known */
+    bool lacks_rights; /* ... and that reason is this node's identity, not the object */
 };
 
 enum driver_reply {
