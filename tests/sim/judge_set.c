@@ -233,11 +233,16 @@ static bool is_force_unknown(const struct judged *judged) {
     return unknown;
 }
 
-/* 15: users come only after a majority has taken a write there, in this epoch. */
+/* 15: users come only after a majority has taken a write there, in this epoch; unless a person
+ * has skipped mongo_data while that gate failed. */
 void judge_set_switch(struct sim *sim, const struct state *state, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     const struct execution *execution = &state->services[s].execution;
     bool checks = state->spec.services[s].mongo.write_check[0] != '\0';
+    if (state->feature_level >= 3 && !execution->automatic &&
+        execution->gates[GATE_MONGO_DATA].result == GATE_SKIPPED) {
+        return;
+    }
     for (uint32_t i = 0; i < execution->step_count && sim->set != NULL; i++) {
         char eid[EID_SIZE];
         if (execution->steps[i].kind != STEP_WRITE || execution->steps[i].phase == STEP_RELEASED) {

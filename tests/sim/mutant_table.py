@@ -568,9 +568,9 @@ MUTANTS = {
     "one-member-config": Mutant(
         "a config that one member has is taken for the replica set's",
         ["one voter changes at a time", "done is done (14)"],
-        [("coordinator/target/mongo/mongo_scan.c", "    bool has_majority = most.have > voters / 2;",
+        [("coordinator/target/mongo/mongo_scan.c", "    bool has_majority = most.have >= mongo_vote_majority(voters);",
           "    bool has_majority = most.have > 0;"),
-         ("coordinator/target/mongo/mongo_scan.c", "    if (found != NULL && most.safe <= voters / 2) {",
+         ("coordinator/target/mongo/mongo_scan.c", "    if (found != NULL && most.safe < mongo_vote_majority(voters)) {",
           "    if (found != NULL && most.safe > voters) {")],
     ),
     "older-term-config": Mutant(
@@ -585,8 +585,8 @@ MUTANTS = {
         "a write that an earlier primary took proves the present one",
         ["switched after a majority write (15)"],
         [("coordinator/target/mongo/mongo_promote.c",
-          "    if (!commits || op->target.set.write_check[0] == '\\0') {",
-          "    if (op->target.set.write_check[0] == '\\0') {")],
+          "    if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {",
+          "    if (op->target.set.write_check[0] == '\\0' && !scan_commits_in_its_term(primary)) {")],
         options=("--staged", "write-inherited"),
     ),
     "forced-config": Mutant(
@@ -636,8 +636,8 @@ MUTANTS = {
     "terms-mixed": Mutant(
         "who comes back has writes of a term that the set has had without it",
         ["no vote before it has caught up", "nothing is lost that was acknowledged (2)"],
-        [("coordinator/target/mongo/mongo_force.c", "    } else if (member->oplog_term >= term) {",
-          "    } else if (member->oplog_term > primary->answer.status.term) {")],
+        [("coordinator/target/mongo/mongo_force.c", "    } else if (has_data && member->oplog_term >= term) {",
+          "    } else if (has_data && member->oplog_term > primary->answer.status.term) {")],
         options=("--staged", "term-shared"),
     ),
     "readmit-burn-refused": Mutant(
@@ -652,8 +652,8 @@ MUTANTS = {
         "a member gets its vote back before it has caught up",
         ["no vote before it has caught up"],
         [(CORE + "mongo_judge.c", "    if (!member->answers || member->state != MONGO_SECONDARY) {",
-          "    if (facts->member_count == 0) {"),
-         (CORE + "mongo_judge.c", "    return close ? NULL :", "    return close || true ? NULL :")],
+          "    if (view->facts.member_count == 0) {"),
+         (CORE + "mongo_judge.c", '        return "it is behind by more than max_lag: it has to catch up first";', "        return NULL;")],
     ),
     "lag-unchecked": Mutant(
         "the member to promote may lag as it likes",
