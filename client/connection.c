@@ -2,6 +2,7 @@
  * one is silent, the next is tried beside it, and the first answer counts. */
 #include "connection.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,6 +161,7 @@ static void note_try(struct line *line) {
 
 static void open_lines(struct connection *c, struct call *call) {
     /* All lines begin within a quarter of the time. */
+    assert(c->lines.count > 0);
     uint64_t share_ms = c->timeout_ms / 4 / c->lines.count;
     uint64_t next_ms = share_ms < NEXT_LINE_MS ? share_ms : NEXT_LINE_MS;
     while (call->width < c->lines.count &&
@@ -202,6 +204,7 @@ static enum error_code send_next(struct connection *c, const struct call *call,
 /* What each endpoint did, as far as the message has room. Refusals of certificates come first. */
 static enum error_code tell_of_endpoints(const struct connection *c, struct error *error) {
     size_t used = 0;
+    assert(c->lines.endpoint_count > 0);
     error->code = is_denied_by_all(c) ? ERROR_DENIED : ERROR_UNAVAILABLE;
     for (uint32_t i = 0; i < 2 * c->lines.endpoint_count && used < sizeof error->message; i++) {
         const struct endpoint *endpoint = &c->lines.endpoints[i % c->lines.endpoint_count];

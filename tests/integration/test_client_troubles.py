@@ -107,3 +107,25 @@ def test_one_node_that_answers_is_enough(group, tmp_path):
         noctua.wait_until(lambda: (last.status() or {"leader": "?"})["leader"] is None, 30, "it knows no leader")
         done = ask([*(node.api for node in hung), *useless, last.api], "status", "-o", "json")
         assert done.returncode == UNREACHABLE and json.loads(done.stdout)["services"][0]["active"] == "us-east-1"
+
+
+@pytest.mark.slow
+def test_a_watch_leaves_a_node_that_hangs(group, tmp_path):
+    leader = group.wait_for_leader()
+    others = [node.name for node in group.followers()]
+    endpoints = ",".join(node.api for node in [leader, *group.followers()])
+    watch = noctua.Process("watch", [noctua.NOCTUACTL, "--endpoints", endpoints, "--tls", group.user("alice"), "watch"],
+                           tmp_path / "watch.log")
+    watch.start()
+
+    def shows_a_new_veto():
+        group.ctl("veto", "nocturnal", "--reason", "before")
+        return "before" in watch.text()
+
+    try:
+        noctua.wait_until(shows_a_new_veto, 20, "the watch has begun")
+        leader.stop()
+        group.ctl("pause", "nocturnal", "--reason", "afterwards", "--timeout", "30s", nodes=others)
+        noctua.wait_until(lambda: "afterwards" in watch.text(), 40, "the watch goes on at another node")
+    finally:
+        watch.kill()

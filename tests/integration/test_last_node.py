@@ -1,6 +1,8 @@
 """Two regions are lost, and somebody restarts the last node."""
 
+import contextlib
 import json
+import os
 import re
 
 import noctua
@@ -74,3 +76,28 @@ def test_the_last_node_shows_its_disk_and_repeats_its_answers(bare_group):
 
     group.revive()
     noctua.wait_until(lambda: active(last, WEST)[0] == 200, 30, "it answers from the group's state")
+
+
+def test_a_store_that_hangs_holds_nothing_up_and_revives_no_region(group):
+    last = group.followers()[0]
+    routes = last.directory / "data" / "routes"
+    noctua.wait_until(lambda: routes.exists() and f"active={EAST}" in routes.read_text(), 10, "stored")
+    pipe = last.directory / "pipe"
+    os.mkfifo(pipe)
+
+    def blocks_the_store():  # opening a pipe that nobody reads never returns
+        with contextlib.suppress(FileExistsError):
+            os.link(pipe, routes.with_suffix(".new"))
+        return routes.with_suffix(".new").is_fifo()
+
+    noctua.wait_until(blocks_the_store, 10, "no store is under way")
+    group.ctl("switchover", "nocturnal", "--yes", "--wait", "60")
+    noctua.wait_until(lambda: active(last, WEST)[0] == 200, 10, "the endpoints show the move")
+    assert f"active={EAST}" in routes.read_text()
+    for node in group.nodes.values():
+        if node is not last:
+            node.kill()
+    decision = restart(group, last, lambda routes: routes.with_suffix(".new").unlink())
+    assert "the log has other answers" in decision["why"]
+    assert active(last, EAST)[0] == active(last, WEST)[0] == 503
+    assert "endpoints answer 503" in group.ctl("status", check=False, nodes=[last.name]).stdout
