@@ -40,8 +40,10 @@ bool concern_no_quorum(const struct api_facts *facts, uint32_t group, struct con
     }
     concern_say(concern->text,
                 ": %s sees %" PRIu32 " of %" PRIu32 " nodes. Nothing moves by itself, "
-                "endpoints hold their last answers.",
-                facts->node, quorum.seen, quorum.total);
+                "%s.",
+                facts->node, quorum.seen, quorum.total,
+                facts_give_routes(facts) ? "endpoints hold their last answers"
+                                         : "and this node's endpoints answer 503");
     say_silent_nodes(facts, " Start the silent nodes: ", concern->text);
     concern_say(concern->sentence, "%s has no quorum, so nothing can move.", facts->node);
     say_silent_nodes(facts, " Start the silent nodes: ", concern->sentence);

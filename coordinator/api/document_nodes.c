@@ -105,8 +105,10 @@ static json_t *quorum_sentence(const struct api_facts *facts, const struct quoru
     }
     if (seen < need) {
         return document_format("No quorum: %" PRIu32 " of %" PRIu32 " nodes seen, %" PRIu32
-                               " needed. Endpoints hold their answers; nothing moves.",
-                               seen, total, need);
+                               " needed. %s; nothing moves.",
+                               seen, total, need,
+                               facts_give_routes(facts) ? "Endpoints hold their answers"
+                                                        : "This node's endpoints answer 503");
     }
     const char *why = why_automation_stopped(facts);
     if (why != NULL) {
