@@ -201,19 +201,23 @@ static enum error_code send_next(struct connection *c, const struct call *call,
     return line_send(next, call->request, error);
 }
 
-/* What each endpoint did, as far as the message has room. Refusals of certificates come first. */
-static enum error_code tell_of_endpoints(const struct connection *c, struct error *error) {
-    size_t used = 0;
-    assert(c->lines.endpoint_count > 0);
-    error->code = is_denied_by_all(c) ? ERROR_DENIED : ERROR_UNAVAILABLE;
-    for (uint32_t i = 0; i < 2 * c->lines.endpoint_count && used < sizeof error->message; i++) {
-        const struct endpoint *endpoint = &c->lines.endpoints[i % c->lines.endpoint_count];
-        if ((endpoint->error.code == ERROR_DENIED) == (i < c->lines.endpoint_count)) {
-            used += (size_t)snprintf(error->message + used, sizeof error->message - used,
-                                     "%s%s:%u: %s", used == 0 ? "" : "; ", endpoint->host,
-                                     endpoint->port, endpoint->error.message);
+static void append_endpoints(const struct lines *lines, bool denied, struct error *error) {
+    for (uint32_t i = 0; i < lines->endpoint_count; i++) {
+        const struct endpoint *endpoint = &lines->endpoints[i];
+        size_t used = strlen(error->message);
+        if ((endpoint->error.code == ERROR_DENIED) == denied) {
+            (void)snprintf(error->message + used, sizeof error->message - used,
+                           "%s%.100s:%u: %.200s", used == 0 ? "" : "; ", endpoint->host,
+                           endpoint->port, endpoint->error.message);
         }
     }
+}
+
+/* What each endpoint did, as far as the message has room. Refusals of certificates come first. */
+static enum error_code tell_of_endpoints(const struct connection *c, struct error *error) {
+    *error = (struct error){is_denied_by_all(c) ? ERROR_DENIED : ERROR_UNAVAILABLE, ""};
+    append_endpoints(&c->lines, true, error);
+    append_endpoints(&c->lines, false, error);
     return error->code;
 }
 
