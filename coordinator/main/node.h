@@ -72,7 +72,7 @@ struct restart;
 
 #define LEASE_ASKS_KEPT 8 /* asks whose answer still counts */
 
-struct noctuad {
+struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): by subject, and only one */
     uv_loop_t *loop;
     struct node_config config;
     const char *config_path;

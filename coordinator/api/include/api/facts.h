@@ -109,7 +109,7 @@ struct receiver_trouble {
     char receiver[NAME_SIZE], words[REASON_SIZE];
 };
 
-struct api_facts {
+struct api_facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subject */
     const struct state *state;
     const struct policy_input *policy;    /* NULL: this node doesn't lead */
     const struct report *own_report;      /* this node's last; NULL: none yet */
