@@ -1,5 +1,5 @@
 /* The concerns of a service whose active region is down. Screens show one of them at a time. */
-#include <inttypes.h>
+#include <string.h>
 
 #include "base/advice.h"
 #include "base/text.h"
@@ -9,6 +9,7 @@
 
 /* Nodes notice an outage one after the other, and a leader may have died with the region. */
 #define DOWN_PAGE_AFTER_MS 30000
+#define PURPOSE_SIZE 24 /* ". The silent nodes: " */
 
 static const char *name_of(const struct api_facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -65,7 +66,11 @@ static bool say_stays(const struct api_facts *facts, const struct outage *outage
         concern_advise(concern, outage->is_alone ? ADVICE(nodes) : ADVICE(explain, name));
     }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
-    concern_say(concern->sentence, ". %s does not move by itself: %.250s. %s: %s", name, why,
+    concern_say(concern->sentence, ". %s does not move by itself: ", name);
+    /* Reasons may be cut; half a command is none. */
+    size_t taken = strlen(concern->sentence) + strlen(concern->command) + PURPOSE_SIZE;
+    concern_say(concern->sentence, "%.*s. %s: %s",
+                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, why,
                 moves              ? "To move it"
                 : outage->is_alone ? "The silent nodes"
                                    : "The choices",

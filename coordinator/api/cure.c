@@ -79,10 +79,12 @@ void cure_step(const struct api_facts *facts, uint32_t service, const struct ste
         adopts = needs(&target, "adopt") || step->phase == STEP_UNKNOWN;
         by_hand = needs(&target, "edit") || (by_hand && step->fence_before[0] != '\0');
     }
+    /* A new zone has no fence yet. */
+    adopts = adopts || (by_hand && strstr(step->detail, "NoSuchHostedZone") != NULL);
     const char *advice = strstr(step->detail, ": run noctuactl"); /* half of the command below */
     int length = (int)(advice != NULL ? (size_t)(advice - step->detail) : strlen(step->detail));
     concern_say(concern->text, "%s%.*s%s", length == 0 ? "" : ": ", length, step->detail,
-                by_hand ? BY_HAND ", then repair" : "");
+                by_hand ? BY_HAND ", then go on" : "");
     advise(facts, service, adopts, true, concern);
 }
 

@@ -180,7 +180,7 @@ static void test_a_record_that_only_a_person_can_correct(void **state) {
     keep(document_status(&facts));
     expect_text("concerns.0.text",
                 "epoch 2 is between two regions: step dns is refused: record a.com A is no alias. "
-                "Correct that first, in Route 53 or in the spec, then repair");
+                "Correct that first, in Route 53 or in the spec, then go on");
     expect_text("concerns.0.command", "noctuactl repair nocturnal");
     facts.target = target;
     facts.trouble_context = "edit";
@@ -190,6 +190,15 @@ static void test_a_record_that_only_a_person_can_correct(void **state) {
     facts.trouble_context = "repair"; /* the person has done so */
     keep(document_status(&facts));
     assert_null(strstr(json_string_value(at("concerns.0.text")), "Correct"));
+}
+
+static void test_a_zone_that_is_gone(void **state) {
+    (void)state;
+    struct api_facts facts;
+    refuse_dns("NoSuchHostedZone", &facts);
+    keep(document_status(&facts));
+    assert_non_null(strstr(json_string_value(at("concerns.0.text")), "Correct that first"));
+    expect_text("concerns.0.command", "noctuactl adopt nocturnal, then noctuactl repair nocturnal");
 }
 
 static void test_a_cure_skips_what_would_refuse_it(void **state) {
@@ -388,6 +397,7 @@ int main(void) {
         SHOWN(test_a_step_that_waits),
         SHOWN(test_too_little_capacity),
         SHOWN(test_a_record_that_only_a_person_can_correct),
+        SHOWN(test_a_zone_that_is_gone),
         SHOWN(test_a_cure_skips_what_would_refuse_it),
         SHOWN(test_runs),
         SHOWN(test_a_certificate_in_its_last_week),
