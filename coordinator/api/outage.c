@@ -9,6 +9,8 @@
 #include "document_checks.h"
 #include "document_parts.h"
 
+#define UNHEARD_MS 15000 /* a leader commits a node's opinion within a second or two */
+
 /* --- who sees what --- */
 
 /* An election is no loss of the quorum: incidents must not end and begin again with each leader. */
@@ -16,26 +18,41 @@ static bool is_alone(const struct api_facts *facts) {
     return !facts->was_caught_up || facts_age_ms(facts) > QUORUM_RECENT_MS;
 }
 
-/* This node's own probes are newer than its committed opinion. Without a quorum nothing else is
- * current. */
-static enum opinion_value opinion_of(const struct api_facts *facts, uint32_t node, uint32_t service,
-                                     uint32_t region) {
-    const struct state *state = facts->state;
+/* NULL: that is another node, or this node has no current report. */
+static const struct report_opinion *own_opinion(const struct api_facts *facts, uint32_t node,
+                                                uint32_t service, uint32_t region) {
     const struct report *own = facts->own_report;
-    if (own != NULL && own->spec_index == state->spec_index &&
-        text_equal(state->nodes[node].name, facts->node)) {
-        return own->opinions[service][region].value;
-    }
-    return is_alone(facts) ? OPINION_UNKNOWN
-                           : state->services[service].opinions[region][node].value;
+    bool is_own = own != NULL && own->spec_index == facts->state->spec_index &&
+                  text_equal(facts->state->nodes[node].name, facts->node);
+    return is_own ? &own->opinions[service][region] : NULL;
 }
 
+/* This node has long seen the region down, and the log still says otherwise. Leaders that change
+ * every few seconds keep in touch with a node, and commit nothing: the verdict is old news. */
+static bool is_unheard(const struct api_facts *facts, uint32_t service, uint32_t region) {
+    uint32_t node = state_find_node_name(facts->state, facts->node);
+    const struct report_opinion *own =
+        node == NONE_INDEX ? NULL : own_opinion(facts, node, service, region);
+    return own != NULL && own->value == OPINION_DOWN && own->failing_ms >= UNHEARD_MS &&
+           facts->state->services[service].opinions[region][node].value != OPINION_DOWN;
+}
+
+/* This node's own probes are newer than its committed opinion. Without a quorum nothing else is
+ * current. */
 static void gather(const struct api_facts *facts, uint32_t service, uint32_t region,
                    struct outage *ret) {
     *ret = (struct outage){.service = service, .region = region, .is_alone = is_alone(facts)};
     votes_count(facts->state, service, region, &ret->votes);
+    enum opinion_value verdict = votes_verdict(&ret->votes);
+    if (verdict == OPINION_UP || verdict == OPINION_DEGRADED) {
+        ret->is_alone = ret->is_alone || is_unheard(facts, service, region);
+    }
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        enum opinion_value value = opinion_of(facts, n, service, region);
+        const struct report_opinion *own = own_opinion(facts, n, service, region);
+        enum opinion_value committed = facts->state->services[service].opinions[region][n].value;
+        enum opinion_value value = own != NULL     ? own->value
+                                   : ret->is_alone ? OPINION_UNKNOWN
+                                                   : committed;
         ret->down_nodes |= (uint32_t)(value == OPINION_DOWN) << n;
         ret->up_nodes |= (uint32_t)(value == OPINION_UP || value == OPINION_DEGRADED) << n;
     }

@@ -102,6 +102,18 @@ static void test_the_witness_leaves_during_the_window(void **state) {
     expect_text("concerns.0.command", FAILOVER);
 }
 
+/* Leaders come and go, and none lasts long enough to commit an opinion. */
+static void test_nothing_is_committed(void **state) {
+    (void)state;
+    struct api_facts facts;
+    struct report_opinion *own = &group.reports[EU]->opinions[0][EAST];
+    *own = (struct report_opinion){.value = OPINION_DOWN, .failing_ms = 3000};
+    scene_facts(&group, EU, &facts);
+    assert_int_equal(heard_of(&facts).alarms, 0);
+    own->failing_ms = 20000;
+    assert_int_equal(heard_of(&facts).alarms, ALARM_BIT(ALARM_DOWN));
+}
+
 /* One node's path to the region is broken. A majority contradicts it, or nobody can tell. */
 static void test_nodes_disagree(void **state) {
     (void)state;
@@ -308,6 +320,7 @@ int main(void) {
         SHOWN(test_the_window_runs),
         SHOWN(test_the_witness_is_away),
         SHOWN(test_the_witness_leaves_during_the_window),
+        SHOWN(test_nothing_is_committed),
         SHOWN(test_nodes_disagree),
         SHOWN(test_without_a_quorum),
         SHOWN(test_an_old_veto_silences_nothing),
