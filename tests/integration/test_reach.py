@@ -52,9 +52,10 @@ def test_ready_names_nodes_that_tell_nobody(tmp_path, world, receiver, closed_po
 
     with running_group(tmp_path / "group", world, prepare) as group:
         group.wait_for_level()
+        addresses = "email: a@example.org, from: b@example.org"
         serve(group, extra="notify:\n  chat: {slack: file:chat}\n"
-                           f"  mail: {{email: a@example.org, from: b@example.org, server: 'smtp://127.0.0.1:{closed_port}'}}\n"
-                           f"  open: {{email: a@example.org, from: b@example.org, server: 'smtp://{receiver.url[7:]}'}}\n")
+                           f"  mail: {{{addresses}, server: 'smtp://127.0.0.1:{closed_port}'}}\n"
+                           f"  open: {{{addresses}, server: 'smtp://{receiver.url[7:]}'}}\n")
         wait_for_row(group, "pages", "warning", "n2 can't use alarm.url")
         wait_for_row(group, "pages", "warning", "n3 can't page")
         wait_for_row(group, "messages", "warning", "n3 can't use receiver chat")
