@@ -90,6 +90,11 @@ static void plant_on_node(struct sim_node *node, enum lasting_fault fault) {
         sim_say(sim, node->name, "doesn't reach %s", world_regions[region]);
         sim->unseen_until_us[node->place][region] = FOR_EVER_US;
         break;
+    case LASTING_CHECKS_UNREACHED:
+        region = draw_below(sim, SERVING_REGIONS);
+        sim_say(sim, node->name, "reaches no health check in %s", world_regions[region]);
+        sim->lasting.without_checks[node->place] |= 1U << region;
+        break;
     case LASTING_INSIDE_UNREACHED:
         sim_say(sim, node->name, "reaches no member and no cluster in %s", world_regions[region]);
         sim->lasting.without_inside[node->place] |= 1U << region;

@@ -13,6 +13,7 @@
     X(LINK_CUT, "link-cut")                                                                        \
     X(LINK_ONE_WAY, "link-one-way")                                                                \
     X(REGION_UNSEEN, "region-unseen")                                                              \
+    X(CHECKS_UNREACHED, "checks-unreached")                                                        \
     X(INSIDE_UNREACHED, "inside-unreached")                                                        \
     X(ZONES_UNREACHED, "zones-unreached")                                                          \
     X(ROUTE_BY_HOME, "route-by-home")                                                              \
@@ -35,8 +36,9 @@ struct sim_lasting {
     uint32_t without_zones;  /* nodes whose requests to Route 53 fail */
     bool zones_hang;         /* ... by a time-out, else at once */
     uint32_t routed_by_home; /* nodes that lose Route 53 together with the active region */
-    uint32_t without_inside[SIM_NODE_MAX]; /* by node: bits of the regions where it reaches the
-                                              health checks, but no member and no cluster */
+    /* By node, bits of regions: where an allow list keeps it from the health checks; where it
+     * reaches no member and no cluster. */
+    uint32_t without_checks[SIM_NODE_MAX], without_inside[SIM_NODE_MAX];
 };
 
 const char *lasting_text(enum lasting_fault fault);

@@ -35,6 +35,7 @@ MUTANTS = {
         "`ready` rehearses with the votes of the region that is to die",
         ["ready keeps its word (31)"],
         [("coordinator/api/rehearsal.c", "    ret->absent_nodes = ~heard;\n", "    ret->absent_nodes = 0;\n")],
+        world=(21, 150),
         options=("--ready",),
     ),
     "evidence-uncited": Mutant(

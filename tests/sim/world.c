@@ -245,6 +245,7 @@ static bool serves(const struct sim_node *node, uint32_t region) {
     const struct sim *sim = node->sim;
     return sim->now_us >= sim->region_down_until_us[region] &&
            sim->now_us >= sim->unseen_until_us[node->place][region] &&
+           (sim->lasting.without_checks[node->place] >> region & 1) == 0 &&
            !regions_are_apart(sim, world_region_of(node), region);
 }
 
