@@ -56,10 +56,11 @@ class Writer:
         self.thread.join(20)
 
     def lost(self):
+        acknowledged = list(self.acknowledged)  # before the read: the writer may go on meanwhile
         concern = pymongo.read_concern.ReadConcern("majority")
         kept = {d["_id"] for d in self.client.app.get_collection("written",
                                                                  read_concern=concern).find()}
-        return [n for n in self.acknowledged if n not in kept]
+        return [n for n in acknowledged if n not in kept]
 
 
 def section(replica_set, more=""):
