@@ -17,8 +17,8 @@ concern_test concern_no_quorum, concern_halted, concern_clocks_differ, concern_c
     concern_certificate, concern_few_observers, concern_pause_forgotten, concern_veto,
     concern_pause, concern_maintenance;
 /* concerns_moves.c */
-concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving,
-    concern_capacity;
+concern_test concern_half_moved, concern_stopped, concern_switch_waits, concern_step_waits,
+    concern_moving, concern_capacity;
 /* concerns_targets.c */
 concern_test concern_records_elsewhere, concern_foreign_change, concern_immovable,
     concern_primary_elsewhere, concern_unwatched, concern_unprepared, concern_not_ready;

@@ -34,6 +34,7 @@ static const struct row rows[] = {
     ROW("DOWN",                SERVICE,  NOW,  NONE,              observed,          NULL),
     ROW("HALF MOVED",          SERVICE,  NOW,  MOVE_STOPPED,      half_moved,        "is between two regions"),
     ROW("STOPPED",             SERVICE,  NOW,  MOVE_STOPPED,      stopped,           "has an operation that stopped"),
+    ROW("SWITCH WAITS",        SERVICE,  NOW,  MOVE_STOPPED,      switch_waits,      NULL),
     ROW("STEP WAITS",          SERVICE,  NOW,  MOVE_STOPPED,      step_waits,        "has an operation that makes no progress"),
     ROW("TOO LITTLE CAPACITY", SERVICE,  NOW,  CAPACITY,          capacity,          "runs fewer copies than its move wanted"),
     ROW("RECORDS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, records_elsewhere, "has DNS records that send users to another region"),

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "concern_rows.h"
 #include "core/pending.h"
+#include "core/steady.h"
 #include "cure.h"
 #include "document_parts.h"
 
@@ -103,11 +104,40 @@ static void say_why_it_waits(const struct api_facts *facts, const struct service
     }
 }
 
+/* The new region of an automatic move has failed, too. */
+bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
+                          struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    char confirm[DURATION_TEXT_SIZE];
+    if (!steady_holds_switch(state, service)) {
+        return false;
+    }
+    const char *from = document_region_name(state, execution->from);
+    const char *to = document_region_name(state, execution->to);
+    (void)document_duration(state->spec.services[service].policy.confirm_ms, confirm);
+    concern->region = region_left(execution);
+    concern_say(concern->text, "%s %s down, so users stay in %s until %s has been up for %s", to,
+                steady_is_voted_down(state, service, execution->to) ? "is" : "was", from, to,
+                confirm);
+    if (execution_has_promoted(execution)) {
+        concern_say(concern->text, ". The primary is moving to %s already, or is there", to);
+    } else {
+        concern_say(concern->text, ". The move ends if %s is up for %s first", from, confirm);
+    }
+    concern_say(concern->sentence, "The move of %s waits: %s.", s->name, concern->text);
+    concern_advise(concern, ADVICE(explain, s->name));
+    return true;
+}
+
 /* A forgotten pause holds the step, or its target does. */
 bool concern_step_waits(const struct api_facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct waiting_facts *waiting = &facts->waiting[service];
-    if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count) {
+    if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count ||
+        (s->execution.steps[waiting->step].kind == STEP_SWITCH &&
+         steady_holds_switch(facts->state, service))) {
         return false;
     }
     const struct step *step = &s->execution.steps[waiting->step];

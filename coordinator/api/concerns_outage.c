@@ -4,6 +4,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "core/steady.h"
 #include "document_parts.h"
 #include "outage.h"
 
@@ -97,8 +98,9 @@ static void say_next(const struct api_facts *facts, const struct outage *outage,
         document_region_name(facts->state, preview_choose_target(facts, outage->service));
     bool asks = spec->mode == MODE_ADVISE && !(s->suspect.open && s->suspect.approved);
     uint64_t held_ms = s->suspect.open ? document_confirming_ms(facts, outage->service) : 0;
-    bool is_confirmed = outage->stage == OUTAGE_ASKS ||
-                        (held_ms != UINT64_MAX && held_ms >= spec->policy.confirm_ms);
+    uint64_t confirm_ms = steady_confirm_ms(facts->state, outage->service);
+    bool is_confirmed =
+        outage->stage == OUTAGE_ASKS || (held_ms != UINT64_MAX && held_ms >= confirm_ms);
     if (asks && is_confirmed) {
         say_approval(facts, outage, concern);
         return;
@@ -106,8 +108,8 @@ static void say_next(const struct api_facts *facts, const struct outage *outage,
     char next[CONCERN_TEXT_SIZE] = "";
     char left[DURATION_TEXT_SIZE];
     concern_say(next, "%s to %s ", asks ? "asks for approval to move" : "moves", to);
-    if (held_ms < spec->policy.confirm_ms) {
-        uint64_t left_ms = (spec->policy.confirm_ms - held_ms + 999) / 1000 * 1000;
+    if (held_ms < confirm_ms) {
+        uint64_t left_ms = (confirm_ms - held_ms + 999) / 1000 * 1000;
         concern_say(next, "in %s", document_duration(left_ms, left));
     } else {
         concern_say(next, "once that is confirmed");
@@ -142,7 +144,7 @@ bool concern_blocked(const struct api_facts *facts, uint32_t service, struct con
 static bool is_overdue(const struct api_facts *facts, const struct outage *outage) {
     uint64_t held_ms = document_confirming_ms(facts, outage->service);
     return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 && held_ms != UINT64_MAX &&
-           held_ms >= facts->state->spec.services[outage->service].policy.confirm_ms;
+           held_ms >= steady_confirm_ms(facts->state, outage->service);
 }
 
 /* Every outage that the group's own decision doesn't page about. */

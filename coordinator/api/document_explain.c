@@ -5,6 +5,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "core/steady.h"
 #include "document_checks.h"
 #include "document_forced.h"
 #include "document_mongo.h"
@@ -190,7 +191,6 @@ static json_t *ended_headline(const struct story *story) {
 
 static json_t *window_headline(const struct story *story) {
     const struct state *state = story->facts->state;
-    const struct spec_service *spec = &state->spec.services[story->service];
     uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     if ((story->failing & ~evidence) != 0) {
         return gates_headline(story, "NOT MOVED");
@@ -199,7 +199,7 @@ static json_t *window_headline(const struct story *story) {
     char whole[DURATION_TEXT_SIZE];
     uint64_t confirming_ms = document_confirming_ms(story->facts, story->service);
     (void)document_duration(confirming_ms == UINT64_MAX ? 0 : confirming_ms, done);
-    (void)document_duration(spec->policy.confirm_ms, whole);
+    (void)document_duration(steady_confirm_ms(state, story->service), whole);
     return document_format("NOT MOVED YET: confirming %s of %s",
                            confirming_ms == UINT64_MAX ? "?" : done, whole);
 }

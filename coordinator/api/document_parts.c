@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "core/steady.h"
 #include "document_memory.h"
 
 void document_set(json_t *object, const char *key, json_t *value) {
@@ -211,7 +212,7 @@ bool document_waits_for_approval(const struct api_facts *facts, uint32_t service
 uint64_t document_moves_in_ms(const struct api_facts *facts, uint32_t service,
                               const struct move_preview *preview) {
     uint64_t confirming_ms = document_confirming_ms(facts, service);
-    uint64_t confirm_ms = facts->state->spec.services[service].policy.confirm_ms;
+    uint64_t confirm_ms = steady_confirm_ms(facts->state, service);
     uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     bool held = (preview->failing & ~evidence) != 0;
     if (confirming_ms == UINT64_MAX || preview->to == NONE_INDEX || held) {
@@ -281,6 +282,10 @@ void document_gate_value(enum gate gate, const struct gate_reading *reading,
         count_text(pass ? "down, votes" : "votes", reading->value, text);
         return;
     case GATE_TARGET_HEALTHY:
+        if (reading->value == GATE_TARGET_WAS_DOWN) {
+            word = "up again for less than confirm";
+            break;
+        }
         if (reading->value == GATE_TARGET_IS_COLD) {
             word = "cold: probed when it is raised";
             break;

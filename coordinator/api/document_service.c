@@ -5,6 +5,7 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "core/steady.h"
 #include "document_capacity.h"
 #include "document_checks.h"
 #include "document_forced.h"
@@ -97,8 +98,7 @@ static json_t *suspect_object(const struct api_facts *facts, uint32_t service,
     document_set(object, "index", document_number(suspect->index));
     document_set(object, "since_at", document_time(suspect->since_wall_ms));
     document_set(object, "confirming_ms", document_known(document_confirming_ms(facts, service)));
-    document_set(object, "confirm_ms",
-                 document_number(state->spec.services[service].policy.confirm_ms));
+    document_set(object, "confirm_ms", document_number(steady_confirm_ms(state, service)));
     document_set(object, "moves_to", document_region(state, preview->to));
     document_set(object, "moves_at", document_time(moves_at_ms(facts, service, preview)));
     document_set(object, "note", document_text(note_word(suspect->note)));
@@ -125,7 +125,7 @@ static json_t *window_sentence(const struct api_facts *facts, uint32_t service,
     char whole[DURATION_TEXT_SIZE];
     char at[CLOCK_TEXT_SIZE];
     (void)document_duration(confirming_ms == UINT64_MAX ? 0 : confirming_ms, done);
-    (void)document_duration(spec->policy.confirm_ms, whole);
+    (void)document_duration(steady_confirm_ms(facts->state, service), whole);
     const char *known = confirming_ms == UINT64_MAX ? "?" : done;
     uint64_t moves_ms = moves_at_ms(facts, service, preview);
     const char *to = document_region_name(state, preview->to);

@@ -4,6 +4,7 @@
 
 #include "api/rehearsal.h"
 #include "base/text.h"
+#include "core/steady.h"
 #include "cure.h"
 #include "document_mongo.h"
 #include "document_summary.h"
@@ -220,7 +221,7 @@ static json_t *status_of_service(const struct api_facts *facts, uint32_t service
     document_set(row, "suspect_region",
                  s->suspect.open ? document_region(state, s->suspect.region) : NULL);
     document_set(row, "confirming_ms", document_known(document_confirming_ms(facts, service)));
-    document_set(row, "confirm_ms", document_number(spec->policy.confirm_ms));
+    document_set(row, "confirm_ms", document_number(steady_confirm_ms(facts->state, service)));
     document_set(row, "verdict", verdict_of_active(state, service));
     document_set(row, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
     document_set(row, "move", move_of_service(facts, service));

@@ -6,6 +6,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "core/steady.h"
 #include "document_checks.h"
 #include "document_parts.h"
 
@@ -301,6 +302,11 @@ static void say_gate(struct why *why, enum gate gate) {
         break;
     case GATE_CLOCK:
         concern_say(next(why), "the nodes' clocks differ");
+        break;
+    case GATE_TARGET_HEALTHY: /* policy chooses no target that is down */
+        concern_say(next(why), "%s was down a moment ago, and must stay up for %s first",
+                    document_region_name(state, why->move.to),
+                    document_duration(state->spec.services[service].policy.confirm_ms, value));
         break;
     default:
         document_gate_value(gate, &why->move.gates[gate], value);

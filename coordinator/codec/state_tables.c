@@ -102,6 +102,7 @@ static const struct bind_row execution_rows[] = {
     ROW_COUNTED(struct execution, cited, cited_count, cited_report_table),
     ROW_COUNTED(struct execution, steps, step_count, step_table),
     ROW_MESSAGE(struct execution, mongo, mongo_view_table),
+    ROW_BOOL(struct execution, withdrawn),
 };
 const struct bind_table execution_table =
     BIND_TABLE(struct execution, noctua__execution__descriptor, execution_rows);
@@ -154,6 +155,7 @@ static const struct bind_row service_rows[] = {
     ROW_PLACES(struct service, records, record_table),
     ROW_BOOL(struct service, armed),
     ROW_MESSAGE(struct service, roster, roster_table),
+    ROW_PLACES_NUMBERS(struct service, back_ms, TIME_MAX_MS),
 };
 const struct bind_table service_table =
     BIND_TABLE(struct service, noctua__service__descriptor, service_rows);

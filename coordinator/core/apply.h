@@ -62,6 +62,13 @@ void execution_give_way(struct apply *a, uint32_t service);
 enum core_error apply_peak(struct apply *a);
 enum core_error apply_roster(struct apply *a);
 
+/* steady.c: after the opinions of a region have changed; after a TICK. */
+void steady_note_votes(struct state *state, uint32_t service, uint32_t region);
+void steady_note_time(struct apply *a);
+/* A request to step up, or a forced config, may still be under way; and where the config prefers
+ * the target, the set moves its primary there by itself. */
+bool step_may_promote(const struct step *step);
+
 /* message.c */
 enum core_error apply_told(struct apply *a);
 

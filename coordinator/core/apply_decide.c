@@ -102,7 +102,9 @@ static enum core_error check_evidence(const struct apply *a) {
         return CORE_LIMIT;
     }
     uint32_t confirmed = 0;
-    uint64_t confirm_ms = state->spec.services[c->service].policy.confirm_ms;
+    uint64_t confirm_ms = state->feature_level >= 3
+                              ? steady_confirm_ms(state, c->service)
+                              : state->spec.services[c->service].policy.confirm_ms;
     for (uint32_t i = 0; i < c->cited_count; i++) {
         enum core_error error = check_citation(a, &c->cited[i], &service->suspect, c->service);
         if (error != CORE_OK) {
@@ -183,7 +185,7 @@ static enum core_error check_automatic_gates(const struct apply *a) {
         return CORE_GATE;
     }
     if (service->debt_count >= DEBT_MAX || !target_is_healthy(state, c->service, c->to) ||
-        !target_has_room(state, c->service, c->to)) {
+        !steady_region_is(state, c->service, c->to) || !target_has_room(state, c->service, c->to)) {
         return CORE_GATE;
     }
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {

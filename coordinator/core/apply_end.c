@@ -3,6 +3,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/steady.h"
 #include "words.h"
 
 /* A step whose needs have failed for good will never start. */
@@ -17,9 +18,7 @@ static bool can_never_start(const struct execution *execution, uint32_t step) {
     return false;
 }
 
-/* A request to step up, or a forced config, may still be under way; and where the config prefers
- * the target, the set moves its primary there by itself. */
-static bool may_promote(const struct step *step) {
+bool step_may_promote(const struct step *step) {
     bool promotes =
         step->kind == STEP_PREFER || step->kind == STEP_PROMOTE || step->kind == STEP_FORCE;
     return promotes && step->attempts > 0 && step->phase != STEP_REFUSED;
@@ -39,7 +38,7 @@ static enum execution_result result_of(const struct execution *execution) {
                       (execution->cancelled && step->kind != STEP_SCALE && !step_is_latch(step));
         failed += counts && (step->phase == STEP_REFUSED || step->phase == STEP_UNKNOWN);
         stands =
-            stands || may_promote(step) ||
+            stands || step_may_promote(step) ||
             (is_done && (step_is(step->kind, CLASS_ENTRY) || step_kinds[step->kind].has_states));
     }
     if (failed == 0) {
@@ -67,12 +66,7 @@ static bool lease_was_outlasted(const struct execution *execution) {
 
 /* Whether the set's primary may be, or come to be, where this execution wanted it. */
 static bool promotes_away(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    bool may = false;
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        may = may || may_promote(&execution->steps[i]);
-    }
-    return may && execution->to != service->active;
+    return execution_has_promoted(&service->execution) && service->execution.to != service->active;
 }
 
 /* Every zone's records were. */
@@ -105,7 +99,7 @@ static void execution_end(struct apply *a, uint32_t service) {
     } else if (!execution_kind_moves(execution->kind)) {
         /* Its targets say what it says: nothing is between two regions any more. */
         s->half_moved = s->half_moved && execution->result != RESULT_DONE;
-    } else if (execution->begun_index != 0) {
+    } else if (execution->begun_index != 0 && !execution->withdrawn) {
         s->half_moved = execution->result == RESULT_HALF_MOVED || (s->half_moved && !through);
         if (execution->automatic || a->state->feature_level < 2) {
             /* Between two TICKs committed time stands, perhaps since days: the next TICK dates the

@@ -292,6 +292,7 @@ enum core_error apply_opinion(struct apply *a) {
     struct opinion *opinion = &state->services[c->service].opinions[c->region][n];
     bool changed = opinion->value != c->value;
     set_opinion(a, opinion, c->value);
+    steady_note_votes(state, c->service, c->region);
     if (changed) {
         struct event *event = event_add_service(a, EVENT_OPINION, c->service);
         (void)TEXT_COPY(event->region, region_name(state, c->region));
@@ -371,6 +372,7 @@ enum core_error apply_tick(struct apply *a) {
         }
     }
     end_overrides(a);
+    steady_note_time(a);
     return CORE_OK;
 }
 

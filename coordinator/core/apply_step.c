@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/pending.h"
+#include "core/steady.h"
 #include "words.h"
 
 /* The open execution and the step that a command names. */
@@ -509,7 +510,7 @@ enum core_error apply_switch(struct apply *a) {
     if (row == NULL) {
         return CORE_PHASE;
     }
-    error = check_start(a, service, step);
+    error = steady_holds_switch(a->state, c->service) ? CORE_GATE : check_start(a, service, step);
     if (error != CORE_OK) {
         return error;
     }

@@ -115,6 +115,9 @@ const struct execution_transition execution_transitions[] = {
      "nothing was sent, so no step starts and all steps end"},
     {EXECUTION_RUNNING, ON_OPERATOR_CANCEL, EXECUTION_CANCELLING,
      "no new step starts; steps that were sent are closed"},
+    {EXECUTION_RUNNING, ON_WITHDRAW, EXECUTION_CANCELLING,
+     "an automatic move waits for a new region that was down, the active region has been up for "
+     "`confirm`, and nothing was promoted"},
     {EXECUTION_RUNNING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
     {EXECUTION_CANCELLING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
 };
@@ -127,7 +130,8 @@ const char *step_event_text(enum step_event event) {
 }
 
 const char *execution_event_text(enum execution_event event) {
-    static const char *const words[] = {"DECIDE", "begin", "lapse", "CANCEL", "all steps ended"};
+    static const char *const words[] = {"DECIDE", "begin",           "lapse",
+                                        "CANCEL", "all steps ended", "TICK"};
     return (unsigned)event < EXECUTION_EVENT_COUNT ? words[event] : "?";
 }
 

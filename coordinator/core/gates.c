@@ -121,12 +121,14 @@ uint32_t policy_choose_target(const struct state *state, const struct policy_inp
             continue;
         }
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
+        risky = risky || !steady_region_is(state, service, region);
         risky =
             risky || (capacity_is_cold(state, service, region) && has_fallen_silent(state, region));
         if (!risky || (suspect->approved && region == suspect->approved_to)) {
             return region;
         }
-        if (second_choice == NONE_INDEX) {
+        if (second_choice == NONE_INDEX || (!steady_region_is(state, service, second_choice) &&
+                                            steady_region_is(state, service, region))) {
             second_choice = region;
         }
     }
@@ -180,19 +182,12 @@ static uint64_t crowded_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint3
 uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct spec_policy *policy = &state->spec.services[service].policy;
-    uint64_t moves_ms =
-        crowded_until_ms(s->recent_move_ms, policy->max_moves, policy->max_moves_window_ms);
-    uint64_t alarms_ms = crowded_until_ms(s->unsuspect_ms, FLAP_MAX, FLAP_WINDOW_MS);
-    return moves_ms > alarms_ms ? moves_ms : alarms_ms;
+    return crowded_until_ms(s->recent_move_ms, policy->max_moves, policy->max_moves_window_ms);
 }
 
 static struct gate_reading read_flapping(const struct state *state, uint32_t service) {
     uint32_t moves = service_recent_moves(state, service);
     uint32_t limit = state->spec.services[service].policy.max_moves;
-    uint32_t false_alarms = service_recent_unsuspects(state, service);
-    if (moves < limit && false_alarms >= FLAP_MAX) {
-        return reading(false, false_alarms, FLAP_MAX);
-    }
     return reading(moves < limit, moves, limit);
 }
 
@@ -240,7 +235,7 @@ static void read_verdict(const struct state *state, const struct policy_input *i
     struct votes votes;
     uint32_t active = state->services[service].active;
     policy_cite(state, input, service, &citations);
-    uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;
+    uint64_t confirm_ms = steady_confirm_ms(state, service);
     if (active >= state->spec.region_count) {
         gates[GATE_VERDICT] = reading(false, 0, 0);
         gates[GATE_CONFIRMED] = reading(false, 0, confirm_ms);
@@ -280,6 +275,12 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     gates[GATE_COOLDOWN] = read_cooldown(state, service);
     gates[GATE_FLAPPING] = read_flapping(state, service);
     read_target(state, input, service, to, gates);
+    /* Without a window, the target has the time of the next one to become steady. */
+    if (automatic && s->suspect.open && gates[GATE_TARGET_HEALTHY].result == GATE_PASS &&
+        !steady_region_is(state, service, to)) {
+        gates[GATE_TARGET_HEALTHY].result = GATE_FAIL;
+        gates[GATE_TARGET_HEALTHY].value = GATE_TARGET_WAS_DOWN;
+    }
     struct mongo_view seen;
     if (view == NULL) {
         policy_view_set(state, input, service, &seen);

@@ -28,6 +28,7 @@ core_sources = files(
   'spec_apply.c',
   'spec_equal.c',
   'state.c',
+  'steady.c',
   'votes.c',
 )
 

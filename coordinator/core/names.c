@@ -79,7 +79,8 @@ static const struct {
 #undef X
 };
 
-_Static_assert(FLAP_MAX == 5 && FLAP_WINDOW_MS == 1800000, "gate.h says so");
+_Static_assert(FLAP_MAX == 5 && FLAP_WINDOW_MS == 1800000 && FLAP_CONFIRM_FACTOR == 4,
+               "gate.h says so");
 
 const char *gate_word(enum gate gate) {
     return (unsigned)gate < GATE_COUNT ? gate_table[gate].word : "?";

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/steady.h"
 
 static bool new_steps_are_held(const struct state *state, const struct service *service) {
     const struct execution *execution = &service->execution;
@@ -19,7 +20,11 @@ static enum effect_kind effect_of(const struct state *state, const struct servic
         if (new_steps_are_held(state, service) || !step_can_start(&service->execution, i)) {
             return EFFECT_KIND_COUNT;
         }
-        return step_is(step->kind, CLASS_ENTRY) ? EFFECT_SWITCH : EFFECT_INTEND;
+        if (!step_is(step->kind, CLASS_ENTRY)) {
+            return EFFECT_INTEND;
+        }
+        return steady_holds_switch(state, (uint32_t)(service - state->services)) ? EFFECT_KIND_COUNT
+                                                                                 : EFFECT_SWITCH;
     case STEP_INTENDED:
         if (step_is(step->kind, CLASS_WAIT)) {
             return EFFECT_OUTLAST;

@@ -2,6 +2,7 @@
 #ifndef CORE_PLAN_RULES_H
 #define CORE_PLAN_RULES_H
 
+#include "core/steady.h"
 #include "core/command.h"
 
 /* Whether a plan is one that may run: settles every debt first (unless waived by name), outlasts a
@@ -27,8 +28,6 @@ bool target_has_room(const struct state *state, uint32_t service, uint32_t regio
 
 /* Automatic moves of a service that ended within its max_moves window, and suspicions that ended
  * without a move within FLAP_WINDOW_MS. */
-#define FLAP_WINDOW_MS UINT64_C(1800000)
-#define FLAP_MAX 5
 uint32_t service_recent_moves(const struct state *state, uint32_t service);
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service);
 

@@ -307,12 +307,36 @@ static bool window_is_ripe(const struct state *state, uint32_t service,
     const struct spec_service *spec = &state->spec.services[service];
     struct votes votes;
     votes_count(state, service, state->services[service].active, &votes);
-    return citations->majority_age_ms + longest_interval_ms(spec) >= spec->policy.confirm_ms &&
+    return citations->majority_age_ms + longest_interval_ms(spec) >=
+               steady_confirm_ms(state, service) &&
            citations->votes_but_tick >= votes.need;
 }
 
+/* When the next region of a service in trouble becomes steady. UINT64_MAX: none is about to. */
+static uint64_t next_steady_ms(const struct state *state, uint32_t s) {
+    uint64_t next_ms = UINT64_MAX;
+    bool matters = state->services[s].suspect.open || steady_holds_switch(state, s);
+    for (uint32_t g = 0; matters && g < state->spec.region_count; g++) {
+        uint64_t from_ms = steady_from_ms(state, s, g);
+        bool is_ahead = from_ms > state->time_ms && from_ms < STEADY_UNDATED;
+        next_ms = is_ahead && from_ms < next_ms ? from_ms : next_ms;
+    }
+    return next_ms;
+}
+
+/* A region has come back, and only a TICK says when. */
+static bool has_undated_region(const struct state *state) {
+    bool has = false;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        for (uint32_t g = 0; g < state->spec.region_count; g++) {
+            has = has || state->services[s].back_ms[g] == STEADY_UNDATED;
+        }
+    }
+    return has;
+}
+
 /* The next moment, by committed time, at which something ends by that alone: an override, a
- * cooldown, what counts as flapping. UINT64_MAX: nothing does. */
+ * cooldown, `max_moves`, the wait for a steady region. UINT64_MAX: nothing does. */
 static uint64_t next_end_ms(const struct state *state) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t i = 0; i < state->override_count; i++) {
@@ -322,6 +346,8 @@ static uint64_t next_end_ms(const struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         uint64_t cool_ms = policy_cooldown_end_ms(state, s);
         uint64_t calm_ms = state->services[s].suspect.open ? policy_flapping_end_ms(state, s) : 0;
+        uint64_t steady_ms = next_steady_ms(state, s);
+        next_ms = steady_ms < next_ms ? steady_ms : next_ms;
         next_ms = cool_ms > state->time_ms && cool_ms < next_ms ? cool_ms : next_ms;
         next_ms = calm_ms > state->time_ms && calm_ms < next_ms ? calm_ms : next_ms;
     }
@@ -356,6 +382,7 @@ static void want_due_tick(struct round *r) {
     }
     uint64_t end_ms = next_end_ms(state);
     bool due = (execution && age_ms > TICK_IN_EXECUTION_MS) ||
+               (age_ms > TICK_AT_END_MS && has_undated_region(state)) ||
                (age_ms > TICK_FOR_EXPIRY_MS && end_ms != UINT64_MAX);
     bool ends = age_ms > TICK_AT_END_MS && has_come(r, end_ms);
     r->wants_tick = r->wants_tick || ends || (due && (!ripe || age_ms > TICK_IN_WINDOW_MS));
@@ -451,7 +478,11 @@ static void propose_in_window(struct round *r, uint32_t s) {
             return;
         }
     }
-    bool confirmed = citations.majority_age_ms >= spec->policy.confirm_ms;
+    if (others == GATE_BIT(GATE_TARGET_HEALTHY) &&
+        gates[GATE_TARGET_HEALTHY].value == GATE_TARGET_WAS_DOWN) {
+        return; /* passes by itself within `confirm`: nobody is needed */
+    }
+    bool confirmed = citations.majority_age_ms >= steady_confirm_ms(state, s);
     if (failing == 0) {
         propose_decide(r, s, to, &citations, gates);
     } else if (confirmed && others == GATE_BIT(GATE_MODE)) {

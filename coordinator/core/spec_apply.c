@@ -51,14 +51,17 @@ static uint32_t moved_region(const struct spec *from, const struct spec *to, uin
 
 static void move_regions(struct service *service, const struct spec *from, const struct spec *to) {
     struct opinion kept[REGION_MAX][NODE_MAX];
+    uint64_t back_ms[REGION_MAX] = {0};
     memset(kept, 0, sizeof kept);
     for (uint32_t r = 0; r < from->region_count; r++) {
         uint32_t place = moved_region(from, to, r);
         if (place != NONE_INDEX) {
             memcpy(kept[place], service->opinions[r], sizeof kept[place]);
+            back_ms[place] = service->back_ms[r];
         }
     }
     memcpy(service->opinions, kept, sizeof kept);
+    memcpy(service->back_ms, back_ms, sizeof back_ms);
     service->active = moved_region(from, to, service->active);
     if (service->suspect.open) {
         service->suspect.region = moved_region(from, to, service->suspect.region);

@@ -28,5 +28,6 @@
 #define WORDS_SCHEDULE "schedule"
 #define WORDS_HOLDS "its runbook holds moves"
 #define WORDS_LATE "it couldn't begin within ten minutes"
+#define WORDS_WITHDRAWN "the active region is well again, and the new one is not"
 
 #endif

@@ -241,8 +241,8 @@ def test_window_survives_an_election(bare_group, world, how):
 
 @pytest.mark.slow
 def test_flapping(bare_group, world):
-    """The region dies and comes back within the window again and again: it is never moved, and
-    then automation holds a service back that flaps."""
+    """The region dies and comes back within the window again and again: the service stays. When
+    the region dies for good, the service moves after a longer window."""
     group = serve(bare_group, confirm=WINDOW)
     for n in range(5):
         confirming(group, world)
@@ -251,10 +251,8 @@ def test_flapping(bare_group, world):
         assert len(group.events("unsuspect")) == n + 1
     assert group.service()["epoch"] == 1
     world.region(DEAD, "refuse")
-    noctua.wait_until(
-        lambda: group.ask("explain", "nocturnal")["failing"] == ["flapping"], 20, "flapping"
-    )
-    assert group.service()["epoch"] == 1
-    # A person may still move it.
-    group.ctl("failover", "nocturnal", "--to", NEW, "--yes", "--wait", "30")
+    group.wait_for_active(NEW, 60)
+    assert group.wait_for_end()["result"] == "done"
+    confirmed = next(g for g in group.ask("history", "nocturnal")["moves"][0]["gates"] if g["gate"] == "confirmed")
+    assert confirmed["limit"] == f"{4 * int(WINDOW[:-1])}s", confirmed
     assert world.dig() == [noctua.ADDRESSES[NEW]]

@@ -327,7 +327,8 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     kept->open.automatic = execution->automatic;
     kept->open.has_moved =
         open && execution->automatic && state->services[s].active == execution->to;
-    if (ended && execution_kind_moves(execution->kind) && execution->begun_index != 0) {
+    if (ended && execution_kind_moves(execution->kind) && execution->begun_index != 0 &&
+        !execution->withdrawn) {
         /* By the clocks at DECIDE or since; a person's move may end long after the last TICK. */
         bool timed = execution->automatic || state->tick_index > execution->decide_index;
         kept->end_untimed = !timed;

@@ -141,7 +141,7 @@ static void test_what_passes_is_done(void **state) {
         {cool, "cooldown", "warning", " (in 30m", false},
         {cooled, "cooldown", "pass", "", true},
         {moved_often, "flapping", "warning", "2, until ", false},
-        {flap, "flapping", "warning", "5, until ", false},
+        {flap, "flapping", "pass", "", true},
         {flapped, "flapping", "pass", "", true},
         {leaders_clock, "clock", "FAIL", "n2's clock is 1h ahead of the others': mend its NTP",
          false},

@@ -29,6 +29,7 @@ foreach name : [
   'runs',
   'schedule',
   'spec_rules',
+  'steady',
   'steps',
   'target',
   'votes',

@@ -46,11 +46,6 @@ static void moved_often(struct group *group) {
     group_service(group)->recent_move_ms[0] = group->state->time_ms;
     group_service(group)->recent_move_ms[1] = group->state->time_ms - 86400000 + 1;
 }
-static void flapping(struct group *group) {
-    for (int i = 0; i < 5; i++) {
-        group_service(group)->unsuspect_ms[i] = group->state->time_ms;
-    }
-}
 static void target_healthy(struct group *group) {
     group_service(group)->opinions[WEST][EU].value = OPINION_DOWN;
 }
@@ -85,7 +80,6 @@ static const struct row {
     {GATE_IN_PROGRESS, half_moved, false},
     {GATE_COOLDOWN, cooldown, false},
     {GATE_FLAPPING, moved_often, false},
-    {GATE_FLAPPING, flapping, false},
     {GATE_TARGET_HEALTHY, target_healthy, true},
     {GATE_TARGET_MAINTENANCE, target_maintenance, true},
     {GATE_TARGET_READY, target_ready, true},

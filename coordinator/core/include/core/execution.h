@@ -149,6 +149,7 @@ struct execution {
     uint64_t start_ms, start_wall_ms, end_wall_ms;
     bool automatic;
     bool cancelled; /* an operator's cancel ended or is ending it */
+    bool withdrawn; /* cancelled by apply itself, before its switch: core/steady.h */
     uint32_t skipped_gates;
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
@@ -195,6 +196,7 @@ enum execution_event {
     ON_LAPSE,
     ON_OPERATOR_CANCEL,
     ON_ALL_ENDED,
+    ON_WITHDRAW,
     EXECUTION_EVENT_COUNT
 };
 

@@ -24,7 +24,7 @@
     X(VERDICT, "verdict", false, \
       "enough regions vote that the active region is down, from fresh probes") \
     X(CONFIRMED, "confirmed", false, \
-      "a majority of nodes has seen the region down for `confirm`") \
+      "a majority of nodes has seen the region down for `confirm`; after 5 false alarms in 30 minutes, for four times as long") \
     X(OBSERVERS, "observers", false, \
       "there are nodes in three regions or more, and enough regions can vote") \
     X(IN_PROGRESS, "in_progress", true, \
@@ -32,9 +32,9 @@
     X(COOLDOWN, "cooldown", false, \
       "the last automatic move ended at least `cooldown` ago; operators' moves don't count") \
     X(FLAPPING, "flapping", false, \
-      "fewer automatic moves than `max_moves` allows, and fewer than 5 false alarms in 30 minutes") \
+      "fewer automatic moves than `max_moves` allows") \
     X(TARGET_HEALTHY, "target_healthy", true, \
-      "enough regions see the target up, or it is a cold standby, which the move raises and probes first") \
+      "enough regions see the target up, or it is a cold standby, which the move raises and probes first; for an automatic move, a target that was down has been up for `confirm`") \
     X(TARGET_MAINTENANCE, "target_maintenance", true, \
       "the target is not in maintenance") \
     X(TARGET_READY, "target_ready", true, \
@@ -76,6 +76,9 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
 /* Value of a passing target_healthy: the target is a cold standby (core/capacity.h). */
 #define GATE_TARGET_IS_COLD UINT64_MAX
+
+/* Value of a failing target_healthy: the target is up, but not steady yet (core/steady.h). */
+#define GATE_TARGET_WAS_DOWN (UINT64_MAX - 1)
 
 /* Value of a failing mongo_config: only members that a forced config left out answer. */
 #define GATE_CONFIG_OF_OLD_SIDE UINT64_MAX

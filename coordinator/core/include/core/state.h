@@ -26,6 +26,7 @@
  *      `role` of a capacity in Kubernetes
  *      reports tell of lost links and failing routes (core/reach.h)
  *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
+ *      automatic moves go to steady regions only; false alarms lengthen `confirm`
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -91,6 +92,9 @@ struct told {
     uint32_t number;
 };
 
+#define STEADY_DOWN TIME_MAX_MS          /* in back_ms: it hasn't come back */
+#define STEADY_UNDATED (TIME_MAX_MS - 1) /* it has, since the last TICK */
+
 struct service {
     char name[NAME_SIZE];
     bool adopted;
@@ -128,6 +132,8 @@ struct service {
     struct told told[RECEIVER_MAX];
     struct runbook_record records[RUNBOOK_MAX]; /* by place in the spec */
     struct roster roster;
+    /* By region: the time at which it came back after it was voted down. 0: it never was down. */
+    uint64_t back_ms[REGION_MAX];
 };
 
 enum override_kind {

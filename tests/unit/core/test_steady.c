@@ -1,0 +1,161 @@
+/* Regions that come and go: automation never makes an outage worse, and never gives up. */
+#include <stdlib.h>
+
+#include "core/pending.h"
+#include "core/steady.h"
+#include "core_test.h"
+
+#define CONFIRM_S 30
+
+static const enum opinion_value none_up[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN};
+static const enum opinion_value only_home[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+
+static bool has_ended(const struct group *group) {
+    return !execution_is_open(group_execution(group));
+}
+
+static void run_s(struct group *group, uint32_t living, const enum opinion_value seen[REGION_MAX],
+                  uint32_t seconds) {
+    (void)group_run(group, living, seen, seconds, 1000, NULL);
+}
+
+static int setup_scaled(void **state) {
+    static struct group group;
+    struct spec *spec = spec_example();
+    (void)spec_add_capacity(spec, "app");
+    group_open_with(&group, spec,
+                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    free(spec);
+    group_adopt_all(&group);
+    *state = &group;
+    return 0;
+}
+
+#define SCALED(test) cmocka_unit_test_setup_teardown(test, setup_scaled, teardown_group)
+
+/* A failover that has begun to raise copies. */
+static void begin_failover(struct group *group) {
+    assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
+    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
+    assert_int_equal(group_service(group)->active, EAST);
+}
+
+static uint32_t place_of_switch(const struct group *group) {
+    uint32_t i = 0;
+    while (group_execution(group)->steps[i].kind != STEP_SWITCH) {
+        i++;
+    }
+    return i;
+}
+
+static void assert_switch_waits(struct group *group) {
+    for (struct command *next; (next = group_next_step(group, 0)) != NULL;) {
+        assert_int_equal(group_do(group, next), CORE_OK);
+    }
+    struct command_step fields = {.epoch = group_service(group)->epoch,
+                                  .step = place_of_switch(group)};
+    assert_true(steady_holds_switch(group->state, 0));
+    assert_int_equal(group_step(group, COMMAND_SWITCH, &fields), CORE_GATE);
+    assert_int_equal(group_service(group)->active, EAST);
+}
+
+/* Also without the node of the active region: the standby's own vote counts. */
+static void test_a_standby_that_blinks_gets_no_users(void **state) {
+    struct group *group = *state;
+    run_s(group, WITHOUT_EAST, none_up, 2 * CONFIRM_S);
+    assert_false(group_run(group, WITHOUT_EAST, east_down, CONFIRM_S - 1, 1000, has_decided));
+    run_s(group, WITHOUT_EAST, none_up, 2);
+    assert_false(group_run(group, WITHOUT_EAST, east_down, CONFIRM_S - 1, 1000, has_decided));
+    assert_true(group_run(group, WITHOUT_EAST, east_down, 12, 1000, has_decided));
+}
+
+static void test_apply_refuses_a_target_that_was_down(void **state) {
+    struct group *group = *state;
+    struct command *decide = group_await_decide(group, WITHOUT_EAST, east_down);
+    group_service(group)->back_ms[WEST] = group->state->time_ms;
+    assert_int_equal(group_apply(group, decide), CORE_GATE);
+    free(decide);
+}
+
+static void test_a_person_may_move_to_a_region_that_was_down(void **state) {
+    struct group *group = *state;
+    run_s(group, EVERYBODY, only_home, 5);
+    run_s(group, EVERYBODY, all_up, 2);
+    assert_false(steady_region_is(group->state, 0, WEST));
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    group_carry_out(group);
+    assert_int_equal(group_service(group)->active, WEST);
+}
+
+static void test_the_switch_waits_for_the_new_region(void **state) {
+    struct group *group = *state;
+    begin_failover(group);
+    run_s(group, EVERYBODY, none_up, 3 * CONFIRM_S);
+    assert_switch_waits(group);
+    run_s(group, EVERYBODY, east_down, CONFIRM_S - 1);
+    assert_switch_waits(group);
+    run_s(group, EVERYBODY, east_down, 5);
+    group_carry_out(group);
+    assert_int_equal(group_service(group)->active, WEST);
+    assert_int_equal(group_execution(group)->result, RESULT_DONE);
+}
+
+static void test_a_move_that_home_has_outlived_counts_for_nothing(void **state) {
+    struct group *group = *state;
+    begin_failover(group);
+    assert_false(group_run(group, EVERYBODY, only_home, CONFIRM_S - 1, 1000, has_ended));
+    assert_true(group_run(group, EVERYBODY, only_home, 5, 1000, has_ended));
+    assert_int_equal(group_execution(group)->result, RESULT_CANCELLED);
+    assert_int_equal(group_service(group)->active, EAST);
+    assert_false(group_service(group)->half_moved);
+    assert_int_equal(group_service(group)->last_move_end_ms, 0);
+    assert_int_equal(group_service(group)->recent_move_ms[0], 0);
+    assert_true(group_run(group, EVERYBODY, east_down, 2 * CONFIRM_S, 1000, has_decided));
+}
+
+static void test_a_move_that_has_promoted_is_not_withdrawn(void **state) {
+    struct group *group = *state;
+    begin_failover(group);
+    struct execution *execution = &group_service(group)->execution;
+    execution->steps[execution->step_count++] = (struct step){.kind = STEP_PROMOTE,
+                                                              .phase = STEP_DONE,
+                                                              .attempts = 1,
+                                                              .zone = PLACE_OF_SET,
+                                                              .state_before = NONE_INDEX,
+                                                              .state_after = NONE_INDEX};
+    assert_false(group_run(group, EVERYBODY, only_home, 3 * CONFIRM_S, 1000, has_ended));
+    assert_switch_waits(group);
+}
+
+static void test_false_alarms_lengthen_the_window(void **state) {
+    struct group *group = *state;
+    for (uint32_t i = 0; i < FLAP_MAX; i++) {
+        assert_int_equal(steady_confirm_ms(group->state, 0), CONFIRM_S * 1000);
+        assert_true(group_run(group, EVERYBODY, east_down, 10, 1000, has_suspect));
+        run_s(group, EVERYBODY, all_up, 2);
+    }
+    assert_false(group_run(group, WITHOUT_EAST, east_down, 4 * CONFIRM_S - 1, 1000, has_decided));
+    assert_true(group_run(group, WITHOUT_EAST, east_down, 15, 1000, has_decided));
+    assert_false(group_saw(group, EVENT_BLOCKED));
+}
+
+static void test_older_levels_keep_no_memory_of_regions(void **state) {
+    struct group *group = *state;
+    group->state->feature_level = group->supports = 2;
+    run_s(group, EVERYBODY, only_home, 5);
+    assert_int_equal(group_service(group)->back_ms[WEST], 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        ADOPTED(test_a_standby_that_blinks_gets_no_users),
+        ADOPTED(test_apply_refuses_a_target_that_was_down),
+        ADOPTED(test_a_person_may_move_to_a_region_that_was_down),
+        SCALED(test_the_switch_waits_for_the_new_region),
+        SCALED(test_a_move_that_home_has_outlived_counts_for_nothing),
+        SCALED(test_a_move_that_has_promoted_is_not_withdrawn),
+        ADOPTED(test_false_alarms_lengthen_the_window),
+        ADOPTED(test_older_levels_keep_no_memory_of_regions),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
