@@ -159,7 +159,7 @@ static void read_severity(const struct yaml_node *node, struct notify_receiver *
     const char *wrong = value == NULL ? NULL
                         : value->kind != YAML_SCALAR
                             ? "P0, P1, P2 or P3 is wanted here"
-                            : value_parse(&row, value->text, &receiver->severity, message);
+                            : value_parse(&row, value->text, receiver, message);
     if (wrong != NULL) {
         find_error(findings, value, "severity: %s", wrong);
     }

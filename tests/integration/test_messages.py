@@ -25,12 +25,14 @@ def move(group, *options):
 
 def test_beginning_and_end_are_told(bare_group, receiver):
     bare_group.wait_for_level()
-    serve(bare_group, extra=notify(receiver, "  gone: {slack: file:gone}\n"))
+    serve(bare_group, extra=notify(receiver, "  gone: {slack: file:gone}\n"
+                                   f"  partners: {{webhook: '{receiver.url}/partners', severity: P0}}\n"))
     move(bare_group, "--wait", "30")
     wait_for_kinds(receiver, "initial", "resolution")
     first, last = receiver.bodies("/hook")
     assert "nocturnal is moving from us-east-1 to us-west-2" in first["text"]
     assert last["severity"] == "P3" and "running in us-west-2" in last["text"]
+    assert told(receiver, "/partners") == []
     # Who can't be reached holds nobody up, and is named.
     noctua.wait_until(lambda: any(r["what"] == "messages" and "gone can't be told" in r["value"]
                                   for r in bare_group.ask("ready", "nocturnal", check=False)["rows"]), 20, "named")
