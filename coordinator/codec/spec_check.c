@@ -44,7 +44,8 @@ static const struct value_row check_rows[] = {
      .doc = "`up`: standby regions must pass the check, too; `skip`: only the active region is "
             "probed, and a cold standby while a move raises it"},
     {"keep_alive", VALUE_BOOL, AT(keep_alive), .standard = "true",
-     .doc = "use one connection for many probes"},
+     .doc = "use one connection for many probes; a node still connects anew every 30 s, and after "
+            "each failure"},
     {"insecure", VALUE_BOOL, AT(insecure), .standard = "false",
      .doc = "don't verify the server's certificate"},
     {"ca", VALUE_FILE, AT(ca_file), .doc = "certificates to trust instead of the system's"},

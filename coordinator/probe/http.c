@@ -15,7 +15,8 @@
 
 enum {
     CA_CACHE_S = 300,
-    BUFFER_BYTES = 4096, /* libcurl's, one a probe: answers are short */
+    CONNECT_EVERY_S = 30, /* a kept connection outlives its certificate, and a full backlog */
+    BUFFER_BYTES = 4096,  /* libcurl's, one a probe: answers are short */
     PIN_SIZE = 64,
     SECRET_MAX = 4096,
     RESOLVE_SIZE = PIN_SIZE + 16 + PROBE_ADDRESS_MAX * (INET6_ADDRSTRLEN + 3),
@@ -117,9 +118,20 @@ static bool set_options(struct probe_check *check, CURL *easy) {
     SET(CURLOPT_HEADERDATA, check);
     SET(CURLOPT_PREREQFUNCTION, on_ready);
     SET(CURLOPT_PREREQDATA, check);
-    SET(CURLOPT_FRESH_CONNECT, target->keep_alive ? 0L : 1L);
-    SET(CURLOPT_FORBID_REUSE, target->keep_alive ? 0L : 1L);
+    /* libcurl counts whole seconds, and looks at a connection's age when the next probe starts. */
+    long lifetime_s = CONNECT_EVERY_S - 1L - (long)((target->interval_ms + 999) / 1000);
+    SET(CURLOPT_MAXLIFETIME_CONN, lifetime_s > 1 ? lifetime_s : 1L);
     return !failed && (target->type != PROBE_TYPE_HTTPS || set_tls(check, easy));
+}
+
+/* After a failure, only a new connection shows what a new user gets. */
+static bool choose_connection(const struct probe_check *check) {
+    CURL *easy = check->http.easy;
+    long anew = !check->target.keep_alive || check->debounce.last.code != PROBE_OK;
+    bool failed = false;
+    SET(CURLOPT_FRESH_CONNECT, anew);
+    SET(CURLOPT_FORBID_REUSE, anew);
+    return !failed;
 }
 
 bool probe_http_open(struct probe_check *check) {
@@ -216,7 +228,7 @@ enum probe_result_code probe_http_start(struct probe_check *check) {
     http->connected = false;
     http->message[0] = '\0';
     bool pinned = check->host != NULL || check->target.server_name[0] != '\0';
-    if (pinned && !pin_addresses(check)) {
+    if (!choose_connection(check) || (pinned && !pin_addresses(check))) {
         return PROBE_INTERNAL;
     }
     return curl_multi_add_handle(http->shard->multi, http->easy) == CURLM_OK ? PROBE_OK

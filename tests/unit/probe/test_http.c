@@ -293,6 +293,23 @@ static void test_keep_alive(void **state) {
     scene_close(&scene);
 }
 
+static void test_a_failure_is_followed_by_a_new_connection(void **state) {
+    (void)state;
+    struct server server;
+    scene_open(&scene);
+    scene_open_engine(&scene);
+    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_ANSWER,
+                 "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
+    struct probe_target target =
+        scene_target(PROBE_TYPE_HTTP, "kept", "http://good.test:%u/", server.port);
+    target.keep_alive = true;
+    scene_configure(&scene, &target, 1);
+    SCENE_WAIT(&scene, server.request_count >= 5);
+    assert_true(server.accept_count >= server.request_count);
+    server_stop(&server);
+    scene_close(&scene);
+}
+
 /* A kept connection must not outlive the address that it went to, even when another check still
  * keeps one there. */
 static void test_moved_host(void **state) {
@@ -420,10 +437,15 @@ static void test_headers(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_endings),       cmocka_unit_test(test_headers),
-        cmocka_unit_test(test_large_bodies),  cmocka_unit_test(test_large_headers),
-        cmocka_unit_test(test_no_connection), cmocka_unit_test(test_keep_alive),
-        cmocka_unit_test(test_moved_host),    cmocka_unit_test(test_no_proxy),
+        cmocka_unit_test(test_endings),
+        cmocka_unit_test(test_headers),
+        cmocka_unit_test(test_large_bodies),
+        cmocka_unit_test(test_large_headers),
+        cmocka_unit_test(test_no_connection),
+        cmocka_unit_test(test_keep_alive),
+        cmocka_unit_test(test_a_failure_is_followed_by_a_new_connection),
+        cmocka_unit_test(test_moved_host),
+        cmocka_unit_test(test_no_proxy),
         cmocka_unit_test(test_shards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
