@@ -237,8 +237,9 @@ static void take_left(struct evacuee *evacuee, const json_t *move, const json_t 
         skip(evacuee, "not adopted", ADVICE(adopt, evacuee->name));
         return;
     }
-    /* One that only raises capacity has nothing left that users wait for. */
-    bool follows = is_open(move) && !text_equal(field_text(move, "phase"), "raising");
+    /* One that only raises or lowers capacity has nothing left that users wait for. */
+    bool follows = is_open(move) && !text_equal(field_text(move, "phase"), "raising") &&
+                   !text_equal(field_text(move, "phase"), "lowering");
     evacuee->state = follows ? EVACUEE_SWITCHED : EVACUEE_MOVED;
     (void)TEXT_COPY(evacuee->to, field_text(row, "active"));
     if (!follows && text_equal(field_text(row, "state"), "half-moved")) {

@@ -28,9 +28,14 @@ static const char *suspect_state(const struct api_facts *facts, uint32_t service
     return votes_verdict(&votes) == OPINION_DOWN ? "confirming" : "suspect";
 }
 
+/* Lowering a standby's copies moves nothing, and gives way to any failover. */
+static bool is_moving(const struct service *service) {
+    return document_is_moving(service) && service->execution.kind != EXECUTION_STANDBY;
+}
+
 const char *document_service_state(const struct api_facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
-    if (document_is_moving(s)) {
+    if (is_moving(s)) {
         return "moving";
     }
     if (!s->adopted) {
@@ -112,7 +117,7 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
     if (s->released) {
         return document_text("nothing: released");
     }
-    if (document_is_moving(s)) {
+    if (is_moving(s)) {
         return json_null();
     }
     if (document_lacks_quorum(facts)) {
@@ -144,7 +149,7 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
 
 static uint32_t choose_target(const struct api_facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
-    return document_is_moving(s) ? s->execution.to : preview_choose_target(facts, service);
+    return is_moving(s) ? s->execution.to : preview_choose_target(facts, service);
 }
 
 /* What it is at. Capacity is raised beside other steps: that counts while nothing else is open, or
@@ -178,7 +183,8 @@ static json_t *move_of_service(const struct api_facts *facts, uint32_t service) 
     document_set(move, "epoch", document_number(execution->epoch));
     document_set(move, "kind", document_text(execution_kind_text(execution->kind)));
     document_set(move, "phase",
-                 document_text(execution_is_preparing(execution) ? "preparing"
+                 document_text(execution_is_preparing(execution)              ? "preparing"
+                               : open && execution->kind == EXECUTION_STANDBY ? "lowering"
                                : open && !execution_is_moving(execution)
                                    ? "raising"
                                    : execution_phase_text(execution->phase)));

@@ -47,6 +47,9 @@ static void test_explain_standby(void **state) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
     explain();
     expect_text("headline", "LOWERING: epoch 2 to us-west-2, lower-app is waiting");
+    show(document_status, LEADER_PLACE);
+    expect_text("services.0.state", "ok");
+    expect_text("services.0.move.phase", "lowering");
     group_carry_out(&group);
     explain();
     expect_text("headline", "LOWERED: epoch 2, us-west-2, done in 0s");
