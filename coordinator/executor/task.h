@@ -62,8 +62,8 @@ struct task {
     struct driver_copies copies; /* as it said then */
     bool was_raised;             /* ... and so many were asked for as are wanted */
     bool is_stuck;               /* ... and waiting brings no more, though this step has raised */
-    uint32_t wakes;              /* of the step's attempts, those that only woke the target */
     bool is_refused;             /* the target said no since */
+    uint32_t wakes;              /* of the step's attempts, those that only woke the target */
 };
 
 struct executor {
