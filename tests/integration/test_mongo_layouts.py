@@ -9,7 +9,7 @@ import mongod
 import noctua
 import pytest
 from test_mongo_counts import column, reconfigure, shown
-from test_mongo_move import EAST, EU, KEY, PASSWORD, PRIVILEGES, WEST, row_of, section, steps
+from test_mongo_move import EAST, EU, KEY, PASSWORD, PRIVILEGES, WEST, row_of, section, section_with_login, steps
 
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("version", mongod.VERSIONS)]
 
@@ -17,8 +17,12 @@ NEVER_SYNCS = ["--setParameter", "enableTestCommands=1",
                "--setParameter", "failpoint.initialSyncHangAfterDataCloning={mode:'alwaysOn'}"]
 
 
-def adopt(group, replica_set, more=""):
-    group.apply_spec(extra=section(replica_set, more))
+def adopt(group, replica_set):
+    """The window outlasts a round of questions, so that a decision knows which members have died."""
+    if replica_set.login:
+        group.apply_spec(confirm="8s", extra=section_with_login(replica_set))
+    else:
+        group.apply_spec(confirm="3s", extra=section(replica_set))
     noctua.wait_until(lambda: shown(group).get("voters_answering") == len(replica_set.regions), 60, "all voters answer")
     group.adopt()
     group.wait_for_health()
@@ -37,7 +41,7 @@ def two_and_an_arbiter(group, directory, version, default_w):
         first.command("createRole", "noctua", privileges=[*PRIVILEGES, reading], roles=[], login=login)
         replica_set.add_user("noctua", PASSWORD, "noctua", login=login)
         first.command("setDefaultRWConcern", defaultWriteConcern={"w": default_w}, writeConcern={"w": 2}, login=login)
-        adopt(group, replica_set, "      credentials: file:mongo\n")
+        adopt(group, replica_set)
         yield replica_set
 
 

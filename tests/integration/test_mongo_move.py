@@ -72,6 +72,12 @@ def section(replica_set, more=""):
 {more}"""
 
 
+def section_with_login(replica_set):
+    """Each look at the set logs in at every member anew, which takes a busy processor more than 400 ms."""
+    hurried = section(replica_set, "      credentials: file:mongo\n")
+    return hurried.replace("interval: 500ms", "interval: 3s").replace("timeout: 400ms", "timeout: 2500ms")
+
+
 def knows_all(group):
     shown = (group.detail() or {}).get("mongo") or {}
     members = shown.get("members", [])
@@ -538,12 +544,19 @@ def test_primary_moves_by_itself(moving, replica_set, writer):
         node.process.signal(signal.SIGHUP)
     noctua.wait_until(lambda: knows_all(moving), 40, "the set is known")
     epoch = moving.service()["epoch"]
-    step_up_by_hand(replica_set.members[2])
+    preferred = replica_set.members[0]
+
+    def is_held_back():
+        """Else its priority takes the primary back before anybody is paged."""
+        step_up_by_hand(replica_set.members[2])
+        with contextlib.suppress(pymongo.errors.PyMongoError):  # a primary can't be frozen
+            return preferred.command("replSetFreeze", 600)
+
+    noctua.wait_until(is_held_back, 30, "the old primary is frozen")
     told = 'noctua_alarm{alarm="primary_elsewhere"} 1'
     paged, seen = [], []
 
     def is_known():
-        """Each once: a 4.4 takes it back within seconds."""
         shown = moving.detail()["mongo"] or {}
         seen.extend(["west"] if shown.get("primary_region") == WEST else [])
         paged.extend(["west"] if told in moving.leader().get("/metrics")[1] else [])
@@ -553,6 +566,7 @@ def test_primary_moves_by_itself(moving, replica_set, writer):
     writer.wait_for_more()
     moving.wait_for_health()
     assert moving.service()["epoch"] == epoch and moving.service()["active"] == EAST
+    preferred.command("replSetFreeze", 0)
     # Its own priorities bring it back.
     noctua.wait_until(lambda: region_of_primary(replica_set) == EAST, 40, "it is back")
 
@@ -626,7 +640,7 @@ def test_least_privileges(bare_group, tmp_path, version):
         first.command("createRole", "noctua", privileges=PRIVILEGES, roles=[],
                       login=replica_set.login)
         replica_set.add_user("noctua", PASSWORD, "noctua", login=replica_set.login)
-        bare_group.apply_spec(extra=section(replica_set, "      credentials: file:mongo\n"))
+        bare_group.apply_spec(extra=section_with_login(replica_set))
         noctua.wait_until(lambda: knows_all(bare_group), 60, "the set is known")
         bare_group.adopt()
         bare_group.wait_for_health()
