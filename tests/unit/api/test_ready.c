@@ -161,7 +161,7 @@ static void test_what_passes_is_done(void **state) {
             ready != (strcmp(result, "FAIL") != 0)) {
             fail_msg("row %zu: %s is '%s' (%s), ready %d", i, rows[i].what, value, result, ready);
         }
-        if (group_run(&group, WITHOUT_EAST, east_down, 90, 1000, is_moving) != rows[i].moves) {
+        if (group_run(&group, WITHOUT_EAST, east_down, 150, 1000, is_moving) != rows[i].moves) {
             fail_msg("row %zu: moves %d", i, !rows[i].moves);
         }
         assert_int_equal(tear_down(NULL), 0);
