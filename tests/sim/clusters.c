@@ -46,6 +46,7 @@ struct sim_clusters {
     uint32_t count; /* capacities of each service */
     bool scaled;    /* by an autoscaler, too */
     bool has_more;  /* the second region has more copies than the first */
+    bool is_cold;   /* the standby goes down to 0, and no check looks at it */
     uint32_t replicas, enough_percent;
     uint64_t ready_within_ms;
     uint64_t fault_every_us, people_every_us;
@@ -85,18 +86,19 @@ static void on_change(void *context, json_t *entry) {
 
 static void create_object(const struct sim_cluster *own, uint32_t service, uint32_t capacity) {
     int copies = own->region == 0          ? COPIES_ACTIVE
+                 : own->clusters->is_cold  ? 0
                  : own->clusters->has_more ? COPIES_PLENTY
                                            : COPIES_STANDBY;
     change(own, json_pack("{s:o,s:{s:i}}", "object",
                           json_sprintf("deployments/svc%u/%s", service + 1, names[capacity]),
                           "create", "replicas", copies));
     if (own->clusters->scaled) {
-        change(own,
-               json_pack(
-                   "{s:o,s:{s:i,s:i,s:{s:s,s:s,s:s}}}", "object",
-                   json_sprintf("horizontalpodautoscalers/svc%u/%s", service + 1, names[capacity]),
-                   "create", "minReplicas", copies, "maxReplicas", COPIES_MOST, "scaleTargetRef",
-                   "apiVersion", "apps/v1", "kind", "Deployment", "name", names[capacity]));
+        change(own, json_pack("{s:o,s:{s:i,s:i,s:{s:s,s:s,s:s}}}", "object",
+                              json_sprintf("horizontalpodautoscalers/svc%u/%s", service + 1,
+                                           names[capacity]),
+                              "create", "minReplicas", copies > 0 ? copies : 1, "maxReplicas",
+                              COPIES_MOST, "scaleTargetRef", "apiVersion", "apps/v1", "kind",
+                              "Deployment", "name", names[capacity]));
     }
 }
 
@@ -142,6 +144,7 @@ struct sim_clusters *clusters_create(struct sim *sim) {
     clusters->per_million =
         chance_below(&chance, 2) == 0 ? (uint32_t)chance_between(&chance, 20000, 300000) : 0;
     chance_seed(&clusters->chance, chance_next(&chance) ^ sim->options.salt);
+    clusters->is_cold = sim->set == NULL && chance_below(&chance, 3) == 0;
     for (uint32_t r = 0; r < CLUSTER_COUNT; r++) {
         create_cluster(clusters, r);
     }
@@ -156,7 +159,11 @@ void clusters_destroy(struct sim_clusters *clusters) {
 }
 
 void clusters_fill_spec(const struct sim_clusters *clusters, uint32_t service,
-                        struct spec_service *ret) {
+                        uint32_t feature_level, struct spec_service *ret) {
+    bool is_cold = clusters->is_cold && feature_level >= 3;
+    for (uint32_t c = 0; c < ret->check_count && is_cold; c++) {
+        ret->checks[c].standby = STANDBY_SKIP;
+    }
     assert(clusters->count <= CAPACITY_COUNT_MAX);
     ret->capacity_count = clusters->count;
     for (uint32_t c = 0; c < clusters->count; c++) {
@@ -167,7 +174,7 @@ void clusters_fill_spec(const struct sim_clusters *clusters, uint32_t service,
                                            .enough_percent = clusters->enough_percent,
                                            .ready_within_ms = clusters->ready_within_ms,
                                            .has_standby = c == 0,
-                                           .standby = c == 0 ? COPIES_STANDBY : 0};
+                                           .standby = c == 0 && !is_cold ? COPIES_STANDBY : 0};
         (void)TEXT_COPY(capacity->name, names[c]);
         (void)snprintf(capacity->settings, sizeof capacity->settings,
                        "cluster eks/sim\nnamespace svc%u\ndeployment %s\n", service + 1, names[c]);

@@ -14,9 +14,9 @@ struct sim_clusters;
 struct sim_clusters *clusters_create(struct sim *sim);
 void clusters_destroy(struct sim_clusters *clusters);
 
-/* What the service says of its capacity, in a group that knows of it. */
+/* What the service says of its capacity and of a cold standby, in a group that knows of it. */
 void clusters_fill_spec(const struct sim_clusters *clusters, uint32_t service,
-                        struct spec_service *ret);
+                        uint32_t feature_level, struct spec_service *ret);
 
 /* As target_send. `late`: nothing may leave any more. */
 void clusters_send(struct sim_clusters *clusters, struct sim_node *node,

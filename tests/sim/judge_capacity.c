@@ -124,6 +124,36 @@ static void judge_users(struct sim *sim, const struct state *state, uint32_t s) 
     }
 }
 
+static uint32_t count_witnesses(const struct state *state, uint32_t s, uint32_t region) {
+    uint32_t count = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        enum opinion_value value = state->services[s].opinions[region][n].value;
+        count += value == OPINION_UP || value == OPINION_DEGRADED;
+    }
+    return count;
+}
+
+/* The wait for capacity has just ended. If no node sees the cold standby alive, only a failover may
+ * go on, after `ready_within`, and not from a region that every node sees alive. */
+static void judge_cold_standby(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    const struct spec_service *spec = &state->spec.services[s];
+    uint64_t waited_us = sim->now_us - sim->judged->services[s].opened_us;
+    if (spec->checks[0].standby != STANDBY_SKIP || execution->to == service->active ||
+        (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0 ||
+        count_witnesses(state, s, execution->to) > 0) {
+        return;
+    }
+    if (execution->kind != EXECUTION_FAILOVER ||
+        waited_us < spec->capacity[0].ready_within_ms * 990 ||
+        count_witnesses(state, s, service->active) == state->node_count) {
+        sim_broken(sim, "a cold standby passes its checks first (24)",
+                   "svc%u: nobody sees %s alive after %.1f s", s + 1, world_regions[execution->to],
+                   (double)waited_us / 1e6);
+    }
+}
+
 static void judge_lowering(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     if (service->active == service->execution.to || service->suspect.open) {
@@ -169,9 +199,11 @@ void judge_capacity(struct sim *sim, const struct state *state, uint32_t s) {
                     wait->phase != STEP_DONE && wait->phase != STEP_RELEASED;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        if (step == wait && step->phase == STEP_DONE && kept->phases[i] != STEP_DONE &&
-            execution->kind == EXECUTION_SWITCHOVER) {
-            judge_beginning(sim, state, s);
+        if (step == wait && step->phase == STEP_DONE && kept->phases[i] != STEP_DONE) {
+            judge_cold_standby(sim, state, s);
+            if (execution->kind == EXECUTION_SWITCHOVER) {
+                judge_beginning(sim, state, s);
+            }
         }
         if (is_of_capacity(step)) {
             judge_step_of_capacity(sim, state, s, i);

@@ -736,6 +736,12 @@ MUTANTS = {
         [(CORE + "capacity.c", "    if (s->suspect.open) {", "    if (false) {")],
         options=("--capacity",),
     ),
+    "cold-unprobed": Mutant(
+        "a move to a cold standby doesn't wait for its checks",
+        ["a cold standby passes its checks first (24)"],
+        [(CORE + "capacity.c", "    return region != NONE_INDEX && (skip", "    return false && region != NONE_INDEX && (skip")],
+        options=("--capacity",),
+    ),
     "preparation-stays": Mutant(
         "a switchover that waits for capacity holds up the failover",
         ["a failure is followed by a move (22)"],

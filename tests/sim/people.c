@@ -99,7 +99,7 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
             (void)TEXT_COPY(service->latch.bucket.fence_name, LATCH_HOST);
         }
         if (sim->clusters != NULL && feature_level >= 2) {
-            clusters_fill_spec(sim->clusters, s, service);
+            clusters_fill_spec(sim->clusters, s, feature_level, service);
         }
         if (sim->runbooks != NULL && feature_level >= 2) {
             runbooks_fill_spec(sim->runbooks, service);
