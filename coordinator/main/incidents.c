@@ -41,17 +41,13 @@ void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t n
     TAILQ_INIT(&incidents->watches);
 }
 
-static void remove_watch(struct incidents *incidents, struct watch *watch) {
-    TAILQ_REMOVE(&incidents->watches, watch, link);
-    free(watch);
-}
-
 void incidents_finish(struct incidents *incidents) {
     struct watch *next;
     for (struct watch *watch = TAILQ_FIRST(&incidents->watches); watch != NULL; watch = next) {
         next = TAILQ_NEXT(watch, link);
-        remove_watch(incidents, watch);
+        free(watch);
     }
+    TAILQ_INIT(&incidents->watches);
 }
 
 static struct watch *find_watch(const struct incidents *incidents, enum alarm alarm,
@@ -239,14 +235,17 @@ static void look_whether_behind(const struct incidents *incidents, struct watch 
 /* --- the end of a look --- */
 
 static void forget_what_is_gone(struct incidents *incidents, uint64_t now_ms) {
-    struct watch *next;
-    for (struct watch *watch = TAILQ_FIRST(&incidents->watches); watch != NULL; watch = next) {
+    struct watch *next = TAILQ_FIRST(&incidents->watches);
+    TAILQ_INIT(&incidents->watches);
+    for (struct watch *watch = next; watch != NULL; watch = next) {
         next = TAILQ_NEXT(watch, link);
         bool lingers = watch->key.alarm == ALARM_NONE && now_ms - watch->noted_ms < OUTAGE_GAP_MS;
         /* A cause that ends while its region's services gather is paged all the same. */
         watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0);
-        if (!watch->is_noted && !watch->is_due && !lingers) {
-            remove_watch(incidents, watch);
+        if (watch->is_noted || watch->is_due || lingers) {
+            TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
+        } else {
+            free(watch);
         }
     }
 }

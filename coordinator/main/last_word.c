@@ -56,7 +56,9 @@ static char read_mark(const struct node_config *config, enum place place) {
     char mark = 0;
     int fd = open_mark(config, place, O_RDONLY);
     if (fd >= 0) {
-        mark = read(fd, &mark, 1) == 1 ? mark : (char)0;
+        if (read(fd, &mark, 1) != 1) {
+            mark = 0;
+        }
         (void)close(fd);
     }
     return mark;
