@@ -419,9 +419,8 @@ MUTANTS = {
         "half of `confirm` is enough",
         ["confirmed (5)"],
         [(CORE + "apply_decide.c", "suspect_age_ms >= confirm_ms;", "suspect_age_ms >= confirm_ms / 2;"),
-         (CORE + "policy.c", "citations.majority_age_ms >= spec->policy.confirm_ms",
-          "citations.majority_age_ms >= spec->policy.confirm_ms / 2"),
-         (CORE + "gates.c", "policy.confirm_ms", "policy.confirm_ms / 2")],
+         (CORE + "steady.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
+          "confirm_ms = state->spec.services[service].policy.confirm_ms / 2;")],
     ),
     "one-clock": Mutant(
         "one clock moves committed time",
