@@ -94,8 +94,8 @@ static json_t *fetch(const struct options *options, uint64_t revision, bool hist
                           reply->message[0] == '\0' ? "there is no spec yet"
                                                     : text_make_line(reply->message));
         }
-        if (document == NULL && *ret_exit == EXIT_DONE) { /* from a node of version 0.3 */
-            *ret_exit = reply->stale ? EXIT_UNREACHABLE : EXIT_REFUSED;
+        if (document == NULL && *ret_exit == EXIT_DONE && reply->stale) { /* version 0.3 */
+            *ret_exit = EXIT_UNREACHABLE;
         }
         noctua__reply__free_unpacked(reply, NULL);
     }
@@ -120,8 +120,9 @@ int spec_fetch(const struct options *options, struct buffer *ret) {
     if (document != NULL) {
         buffer_append_text(ret, field_lines(document, "text"));
         json_decref(document);
+        return status;
     }
-    return status;
+    return status == EXIT_DONE ? EXIT_REFUSED : status;
 }
 
 int spec_read(const char *path, struct buffer *ret) {

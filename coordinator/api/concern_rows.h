@@ -8,6 +8,8 @@
 
 #include "api/concerns.h"
 
+#define STEP_LATE_MS 30000 /* for the yes of a step's target */
+
 typedef bool concern_test(const struct api_facts *facts, uint32_t place, struct concern *concern);
 
 /* concerns_outage.c */

@@ -9,7 +9,6 @@
 #include "cure.h"
 #include "document_parts.h"
 
-#define STEP_LATE_MS 30000         /* for the target's yes */
 #define SYNC_LATE_MS 180000        /* for Route 53's proof: mostly there within 60 s */
 #define OTHERS_LATER_MS 10000      /* the leader tells first: only it knows why */
 #define MOVE_TOLD_AT_LEAST_MS 5000 /* a move may end before anybody looks */

@@ -44,6 +44,7 @@ bool concern_run_waits(const struct api_facts *facts, uint32_t place, struct con
                                 : ADVICE(runs, number));
     concern->since_wall_ms = run->asked_wall_ms;
     concern->page_after_ms = WAITS_PAGE_AFTER_MS;
+    concern->news = run->asked_wall_ms;
     return true;
 }
 
@@ -63,13 +64,14 @@ bool concern_run_failed(const struct api_facts *facts, uint32_t place, struct co
     char number[NUMBER_SIZE];
     if (run->phase != RUN_STOPPED || run->step_count == 0 || concern->service == NONE_INDEX ||
         facts->wall_ms >= run->ended_wall_ms + FAILURE_COUNTS_MS ||
-        has_run_again(facts->state, run)) {
+        has_run_again(facts->state, run) || run_gave_way(run)) {
         return false;
     }
     const struct run_step *failed = say_step(run, concern);
     concern_say(concern->text, "%s", failed->detail[0] == '\0' ? "failed" : failed->detail);
     concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
     concern->since_wall_ms = run->ended_wall_ms;
+    concern->news = run->ended_wall_ms;
     return true;
 }
 

@@ -76,8 +76,10 @@ static void add_routes(struct ready *ready, uint32_t node) {
         uint32_t nodes = find_alike(ready, route);
         bool is_first = (nodes >> node & 1) != 0 && (nodes & ((1U << node) - 1)) == 0;
         if (is_first && !route->works) {
+            bool is_needed = reach_route_is_needed(ready->facts->state, route, ready->service,
+                                                   ready->rehearsal->to);
             add_lack(ready, rows[route->kind], nodes, "use", route->name, route->cause,
-                     route->kind == ROUTE_ZONE ? result_of_need(ready, nodes) : READY_WARNING);
+                     is_needed ? result_of_need(ready, nodes) : READY_WARNING);
         }
     }
 }

@@ -89,9 +89,9 @@ static uint64_t detection_ms(const struct spec_service *spec) {
 }
 
 /* Detection, then the window, in which every check is probed again; rounded up to 5 s. */
-static uint64_t expected_s(const struct spec_service *spec) {
+static uint64_t expected_s(const struct spec_service *spec, uint64_t confirm_ms) {
     uint64_t detect_ms = detection_ms(spec);
-    uint64_t window_ms = spec->policy.confirm_ms > detect_ms ? spec->policy.confirm_ms : detect_ms;
+    uint64_t window_ms = confirm_ms > detect_ms ? confirm_ms : detect_ms;
     return (detect_ms + window_ms + 4999) / 5000 * 5;
 }
 
@@ -142,9 +142,9 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
     if (obstacle != NULL) {
         return document_format("blocked: %s", obstacle);
     }
-    return document_format(spec->mode == MODE_AUTO ? "moves in ~%llus"
-                                                   : "asks for approval in ~%llus",
-                           (unsigned long long)expected_s(spec));
+    return document_format(
+        spec->mode == MODE_AUTO ? "moves in ~%llus" : "asks for approval in ~%llus",
+        (unsigned long long)expected_s(spec, steady_confirm_ms(facts->state, service)));
 }
 
 static uint32_t choose_target(const struct api_facts *facts, uint32_t service) {

@@ -38,11 +38,22 @@ static bool is_lost(const struct state *state, uint32_t service, uint32_t region
             region == s->execution.from);
 }
 
+static bool stands_in_lost_region(const struct state *state, uint32_t node) {
+    uint32_t region = spec_find_region(&state->spec, state->nodes[node].region);
+    bool is = false;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        is = is || is_lost(state, s, region);
+    }
+    return is;
+}
+
+/* A vote from a lost region doesn't count for leaving that region. */
 static void compare_links(struct comparison *c) {
     const struct state *state = c->facts->state;
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (n != c->self && n != c->other && !c->facts->links[n].joining) {
-            weigh(&c->ranks[RANK_NEEDED], !c->facts->links[n].up,
+            enum rank rank = stands_in_lost_region(state, n) ? RANK_USEFUL : RANK_NEEDED;
+            weigh(&c->ranks[rank], !c->facts->links[n].up,
                   reach_find_lost_link(c->theirs, state->nodes[n].id) != NULL,
                   state->nodes[n].name);
         }

@@ -117,6 +117,16 @@ static uint64_t began_at(const struct state *state, const struct service *s) {
     return s->suspect.open && s->suspect.index < index ? s->suspect.index : index;
 }
 
+/* An open move takes the service out of its active region, so that region's outage needs no second
+ * answer. After the switch, or in a switchover that sticks, the outage is news. */
+static bool is_leaving(const struct api_facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    const struct execution *execution = &s->execution;
+    return execution_is_moving(execution) && execution_kind_moves(execution->kind) &&
+           s->active != execution->to &&
+           (execution->kind == EXECUTION_FAILOVER || facts->waiting[service].for_ms < STEP_LATE_MS);
+}
+
 bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage *ret) {
     const struct service *s = &facts->state->services[service];
     *ret = (struct outage){.service = service, .region = NONE_INDEX};
@@ -124,8 +134,7 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
         return false;
     }
     /* Without a quorum an open move stands still. */
-    if (execution_is_moving(&s->execution) && execution_kind_moves(s->execution.kind) &&
-        !is_alone(facts)) {
+    if (is_leaving(facts, service) && !is_alone(facts)) {
         return false;
     }
     gather(facts, service, s->active, ret);

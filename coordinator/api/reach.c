@@ -1,6 +1,7 @@
 #include "api/reach.h"
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "core/mongo_count.h"
 #include "document_parts.h"
 
@@ -93,10 +94,18 @@ bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t serv
            (by_any.voters >= need && by_node.voters < need);
 }
 
-static bool lacks_zone(const struct report *report, uint32_t service, uint32_t to) {
+bool reach_route_is_needed(const struct state *state, const struct report_route *route,
+                           uint32_t service, uint32_t to) {
+    return route->kind == ROUTE_ZONE || (route->kind == ROUTE_CAPACITY && to != NONE_INDEX &&
+                                         capacity_is_cold(state, service, to));
+}
+
+static bool lacks_route(const struct state *state, const struct report *report, uint32_t service,
+                        uint32_t to) {
     for (uint32_t i = 0; i < report->route_count; i++) {
         const struct report_route *route = &report->routes[i];
-        if (route->kind == ROUTE_ZONE && reach_route_hinders(route, service, to)) {
+        if (reach_route_is_needed(state, route, service, to) &&
+            reach_route_hinders(route, service, to)) {
             return true;
         }
     }
@@ -111,7 +120,7 @@ uint32_t reach_unable_nodes(const struct api_facts *facts, uint32_t service, uin
     policy_view_set(facts->state, document_policy(facts, &nothing), service, &view);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = reach_report(facts, n);
-        if (report != NULL && (lacks_zone(report, service, to) ||
+        if (report != NULL && (lacks_route(facts->state, report, service, to) ||
                                reach_lacks_set(facts, n, service, lost, to, &view))) {
             unable |= 1U << n;
         }

@@ -261,11 +261,13 @@ static void answer_spec(struct api_request *request, const struct api_facts *fac
                          wanted->index, SPEC_REVISION_MAX, ADVICE(spec_history));
         return;
     }
-    if (!wanted->history && revision == NULL) {
+    if (!wanted->history && revision == NULL && stale) { /* the group may have one */
         api_request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION", "there is no spec yet");
         return;
     }
-    answer.document = wanted->history ? document_revisions(facts) : document_spec(revision);
+    answer.document = wanted->history    ? document_revisions(facts)
+                      : revision == NULL ? NULL
+                                         : document_spec(revision);
     if (stale) {
         say_age(request, facts, &answer);
     }

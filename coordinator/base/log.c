@@ -226,3 +226,7 @@ void log_never_block(void) {
 uint64_t log_dropped_count(void) {
     return log_queue_dropped_count();
 }
+
+void log_flush(void) {
+    log_queue_flush();
+}

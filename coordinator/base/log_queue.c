@@ -81,13 +81,14 @@ static void *write_for_ever(void *unused) {
 }
 
 /* The last lines say why the process ends. A reader that is stuck delays the end by a second. */
-static void wait_at_exit(void) {
+void log_queue_flush(void) {
     struct timespec until;
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += EXIT_WAIT_S;
     int failure = 0;
     (void)pthread_mutex_lock(&queue.mutex);
-    while (failure == 0 && (queue.is_writing || queue.collecting->size_bytes > 0)) {
+    while (failure == 0 && queue.collecting != NULL &&
+           (queue.is_writing || queue.collecting->size_bytes > 0)) {
         failure = pthread_cond_clockwait(&queue.changed, &queue.mutex, CLOCK_MONOTONIC, &until);
     }
     (void)pthread_mutex_unlock(&queue.mutex);
@@ -104,7 +105,7 @@ void log_queue_start(log_queue_gap_cb on_gap) {
         queue.on_gap = on_gap;
         queue.collecting = &batches[0];
         (void)pthread_detach(thread);
-        (void)atexit(wait_at_exit);
+        (void)atexit(log_queue_flush);
     }
     (void)pthread_mutex_unlock(&queue.mutex);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);

@@ -16,6 +16,7 @@ void log_queue_start(log_queue_gap_cb on_gap);
 /* Never waits for the reader. False: the queue isn't in use, and the caller writes the line. */
 bool log_queue_add(const char *line, size_t size_bytes);
 
+void log_queue_flush(void);
 uint64_t log_queue_dropped_count(void);
 
 #endif

@@ -347,6 +347,14 @@ void pager_inherit(struct pager *pager, const struct incident *incident) {
     }
 }
 
+void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail) {
+    struct page *page = find_or_add_page(pager, key);
+    if (page != NULL) {
+        page->incident.holds = false; /* for pager_begin alone: no end is sent */
+        pager_begin(pager, key, detail, NULL);
+    }
+}
+
 void pager_end(struct pager *pager, const struct incident_key *key) {
     struct page *page = find_page(pager, key);
     if (page != NULL && page->incident.holds) {

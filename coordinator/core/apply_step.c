@@ -476,6 +476,9 @@ enum core_error apply_outcome(struct apply *a) {
                : c->outcome == STEP_REFUSED ? EVENT_STEP_REFUSED
                                             : EVENT_STEP_UNKNOWN,
                step);
+    if (a->state->feature_level >= 3 && step->kind == STEP_CAPACITY && row->to == STEP_REFUSED) {
+        service->execution.withdrawn = service->execution.automatic; /* users have stayed */
+    }
     if (step->kind == STEP_FORCE && row->to == STEP_DONE) {
         service->forced_epoch = service->execution.epoch;
     }

@@ -573,3 +573,13 @@ void runs_note_spec(struct apply *a, const struct spec *spec) {
         }
     }
 }
+
+bool run_gave_way(const struct run *run) {
+    bool gave = false;
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        const char *why = run->steps[i].detail;
+        gave = gave || text_equal(why, WORDS_SPEC) || text_equal(why, WORDS_LEFT_ALONE) ||
+               (run->scheduled && text_equal(why, WORDS_MOVED));
+    }
+    return gave;
+}

@@ -39,11 +39,16 @@ bool steady_holds_switch(const struct state *state, uint32_t service) {
         return false;
     }
     bool is_to_switch = false;
+    bool is_raised = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         is_to_switch = is_to_switch || (step->kind == STEP_SWITCH && step->phase == STEP_WAITING);
+        is_raised = is_raised || (step->kind == STEP_CAPACITY && step->phase == STEP_DONE);
     }
-    return is_to_switch && !steady_region_is(state, service, execution->to);
+    /* This adds only a cold standby that has had its time, while users are served at home. */
+    bool is_worse = is_raised && steady_is_voted_down(state, service, execution->to) &&
+                    votes_say_alive(state, service, state->services[service].active);
+    return is_to_switch && (is_worse || !steady_region_is(state, service, execution->to));
 }
 
 bool execution_has_promoted(const struct execution *execution) {

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/steady.h"
 #include "target.h"
 #include "task.h"
 #include "test_point.h"
@@ -309,11 +310,15 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
 
 /* No more copies are waited for: the move goes on, or waits no longer than copies may take. */
 static void end_waiting(struct task *task, uint32_t service, bool late, const char *missing) {
-    const char *objection = capacity_objection(executor_state(task->executor), service);
+    const struct state *state = executor_state(task->executor);
+    const struct service *s = &state->services[service];
+    const char *objection = capacity_objection(state, service);
+    /* A region that answers for a moment ends no failover. */
+    bool may_end = !s->execution.automatic || steady_region_is(state, service, s->active);
     if (objection == NULL) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, missing);
-    } else if (late) {
+    } else if (late && may_end) {
         task_propose_outcome(task, service, STEP_REFUSED, objection);
     } else {
         (void)TEXT_COPY(task->trouble, objection);

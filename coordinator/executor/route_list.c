@@ -108,6 +108,13 @@ static void add(struct listing *listing, enum target_kind kind, uint32_t service
     uint64_t id = route_id_of(kind, &target);
     struct target_route *listed = route_list_find(&listing->now, id);
     if (listed != NULL) {
+        /* The rights for a service that nobody has adopted may not be given yet. */
+        const struct service *services = listing->state->services;
+        if (!service_is_managed(&services[listed->service]) &&
+            service_is_managed(&services[service])) {
+            listed->service = service;
+            listed->place = place;
+        }
         listed->route.services |= UINT64_C(1) << service;
         return;
     }

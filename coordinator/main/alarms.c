@@ -97,6 +97,7 @@ static void note_concern(void *context, const struct concern *concern) {
         .is_crowded = of_region && is_crowded(state, concern->region),
         .page_after_ms = concern->page_after_ms,
         .told_once = concern->told_once,
+        .news = concern->news,
         .line = line,
     };
     incidents_note(&look->node->paging.incidents, &cause, look->facts->now_ms);
@@ -189,6 +190,9 @@ void node_on_alarm_timer(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     struct api_facts facts;
     node_facts(node, &facts);
+    if (!facts.was_caught_up && facts.now_ms - node->began_ms >= HEARS_LEADER_MS) {
+        node_shown_facts(node, &facts); /* the snapshot may name a region that was left since */
+    }
     struct look look = {node, &facts, choose_alarms(node, &facts)};
     node_inherit_incidents(node, &facts);
     concerns_of_alarms(&facts, look.alarms, note_concern, &look);

@@ -29,6 +29,7 @@ static void on_late(int number) { /* NOLINT(bugprone-signal-handler,cert-sig30-c
     (void)number;
     (void)alarm(LAST_LINE_S);
     LOG_EVENT(NODE_CUT_SHORT, LOG_U64("after_s", END_MAX_S));
+    log_flush();
     _exit(EXIT_FAILURE);
 }
 

@@ -27,6 +27,8 @@ struct watch {
     bool is_noted, is_due; /* in this look */
     bool is_crowded;
     bool is_only_page;   /* of an outage that a person has decided about */
+    bool has_news;       /* in this look */
+    uint64_t news;       /* the highest that was paged */
     uint64_t since_ms;   /* the cause holds */
     uint64_t noted_ms;   /* last */
     uint64_t due_ms;     /* first; 0: not yet */
@@ -100,6 +102,11 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
         return;
     }
     struct watch *watch = note_watch(incidents, cause->alarm, cause->service, now_ms);
+    if (watch != NULL && watch->phase == WATCH_ALONE && cause->news > watch->news) {
+        watch->has_news = watch->is_due = true;
+        watch->news = cause->news;
+        (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
+    }
     if (watch == NULL || watch->is_due) {
         return;
     }
@@ -114,6 +121,7 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     }
     if (watch->phase == WATCH_WAITS) {
         watch->is_only_page = cause->told_once;
+        watch->news = cause->news;
     }
     watch->due_ms = watch->due_ms == 0 ? now_ms : watch->due_ms;
     watch->is_crowded = cause->is_crowded;
@@ -256,7 +264,10 @@ static void page(struct incidents *incidents, struct watch *watch, uint64_t now_
     } else if (watch->phase == WATCH_GROUPED) {
         look_whether_behind(incidents, watch, now_ms);
     }
-    if (watch->phase == WATCH_ALONE) {
+    if (watch->has_news) {
+        pager_begin_again(incidents->pager, &watch->key, watch->line);
+        watch->has_news = false;
+    } else if (watch->phase == WATCH_ALONE) {
         pager_begin(incidents->pager, &watch->key, watch->line, NULL);
     }
     struct watch *outage = watch->phase == WATCH_WAITS || watch->region[0] == '\0'

@@ -29,6 +29,7 @@ struct incident_cause {
     bool is_crowded;     /* more than INCIDENTS_ALONE_MAX services may run in that region */
     uint32_t page_after_ms;
     bool told_once; /* with a region: pages only if nobody was paged for the outage yet */
+    uint64_t news;  /* as in struct concern */
     const char *line;
 };
 

@@ -243,6 +243,7 @@ static void on_failed(void *context, const struct error *error) {
     LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error->code)),
               LOG_TEXT("why", error->message));
     node_spawn_last_word(node, error->message);
+    log_flush();
     /* Fail-stop: nothing of this process can be trusted to end in order. Not by exit(3): libuv's
      * destructor waits for its pool, where a write to a disk that hangs may be the very failure. */
     _exit(EXIT_FAILURE);

@@ -99,7 +99,9 @@ void node_shown_facts(struct noctuad *node, struct api_facts *ret) {
     ret->is_from_disk = true;
     ret->disk_age_ms = disk_age_ms(node->restart, ret);
     /* These go by the places of the applied spec, which may be an older one. */
-    ret->own_report = NULL;
+    if (ret->own_report != NULL && ret->own_report->spec_index != ret->state->spec_index) {
+        ret->own_report = NULL;
+    }
     for (uint32_t s = 0; s < ret->state->spec.service_count; s++) {
         ret->primaries[s] = (struct primary_facts){
             .is_watched = ret->state->spec.services[s].mongo.used, .region = NONE_INDEX};

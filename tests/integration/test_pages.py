@@ -239,3 +239,24 @@ def test_an_upgrade_takes_the_old_keys_back(tmp_path, world, receiver, monkeypat
         wait_for(receiver, "suspect")
         wait_for(receiver, "foreign_change")
         noctua.wait_until(lambda: last_actions() == [["resolve"]] * len(old), 30, "the old keys are closed")
+
+
+@pytest.mark.slow
+def test_a_move_that_waits_for_route_53_hides_no_outage(group, world, receiver):
+    serve(group)
+    world.fault(kind="hang", operation="change", count=0)
+    group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes")
+    group.wait_for_active(OTHER)
+    world.region(OTHER, "refuse")
+    noctua.wait_until(lambda: paged(receiver, "down") == ["trigger"], 60, "the outage is paged")
+    assert f"{OTHER} is down" in group.ctl("status").stdout
+
+
+@pytest.mark.slow
+def test_each_run_that_waits_is_paged(group, receiver):
+    group.wait_for_level()
+    serve(group, extra="    runbooks:\n      drill: [{approve: now}]\n      restore: [{approve: really}]\n")
+    for runbook in ("drill", "restore"):
+        group.ctl("run", "nocturnal", runbook, "--yes")
+        noctua.wait_until(lambda: any(f"{runbook}, step 1" in page["summary"] for page in receiver.bodies("/hook")),
+                          40, f"a page names {runbook}")

@@ -93,3 +93,14 @@ def test_a_leader_that_lacks_a_voter_hands_over(tmp_path, world):
         world.region(HOME, "refuse")
         noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[STANDBY]], 50, "users have moved")
         assert group.nodes["n2"].is_leader()
+
+
+@pytest.mark.slow
+def test_the_heir_needs_no_link_to_the_failed_region(tmp_path, world, closed_port):
+    with networked_group(tmp_path / "group", world) as group:
+        serve(group)
+        restart(group.nodes["n2"], AWS_ENDPOINT_URL_ROUTE_53=f"http://127.0.0.1:{closed_port}")
+        noctua.wait_until(lambda: group.ctl("transfer-leader", "n2", check=False).returncode == 0, 20, "n2 leads")
+        group.network.cut("n1", "n3")
+        world.region(HOME, "refuse")
+        noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[STANDBY]], 60, "users have moved")

@@ -204,6 +204,7 @@ def test_spec_diff_with_the_groups(bare_group, tmp_path):
     path.write_text(group.spec_text())
     done = group.ctl("spec", "diff", path, check=False)
     assert done.returncode == 3 and "there is no spec yet" in done.stderr, done
+    assert group.ctl("spec", "get").stdout == ""
     group.apply_spec()
     assert group.ctl("spec", "diff", path).stdout == ""
     path.write_text(group.spec_text(confirm="7s"))

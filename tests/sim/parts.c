@@ -265,6 +265,9 @@ uint64_t log_dropped_count(void) {
     return 0;
 }
 
+void log_flush(void) {
+}
+
 void log_write(enum log_event event, const struct log_field *fields, size_t field_count) {
     const struct sim_node *node = sim_current();
     char line[1024];

@@ -204,6 +204,13 @@ static uint32_t count_unavailable(const json_t *object, const json_t *rolling, u
     return most == NULL ? is_stateful(object) : driver_count(json_integer_value(most));
 }
 
+/* Without room for one more pod, a Deployment takes one away, whatever maxUnavailable says. */
+static bool has_no_surge(const json_t *rolling) {
+    const json_t *surge = json_object_get(rolling, "maxSurge");
+    return json_is_string(surge) ? strtoll(json_string_value(surge), NULL, 10) == 0
+                                 : json_is_integer(surge) && json_integer_value(surge) == 0;
+}
+
 /* A restart that ends every pod at once is an outage, and is followed by a failover. */
 static const char *object_to_strategy(const struct kubernetes_reading *reading, const char *eid) {
     const json_t *object = reading->object;
@@ -223,7 +230,9 @@ static const char *object_to_strategy(const struct kubernetes_reading *reading, 
     if (json_integer_value(json_object_get(rolling, "partition")) > 0) {
         return "not restarted: `partition` keeps some pods as they are. Set it to 0";
     }
-    return replicas > 0 && count_unavailable(object, rolling, replicas) >= replicas
+    bool ends_all = count_unavailable(object, rolling, replicas) >= replicas ||
+                    (replicas == 1 && has_no_surge(rolling));
+    return replicas > 0 && ends_all
                ? "not restarted: the rolling update would end every pod at once. Run more "
                  "replicas, or lower maxUnavailable"
                : NULL;

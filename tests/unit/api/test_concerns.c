@@ -349,7 +349,12 @@ static void test_runs(void **state) {
     show_status(0);
     EXPECT_CONCERNS({"RUNBOOK FAILED", "nocturnal", "restore, step 1 (approve): nobody answered",
                      "noctuactl runs 7"});
-    expect_text("concerns.0.alarm", "run_waits");
+    expect_text("concerns.0.alarm", "run_failed");
+    run->scheduled = true;
+    (void)TEXT_COPY(run->steps[0].detail, "the service moved meanwhile");
+    show_status(0);
+    expect_concerns(NULL, 0);
+    run->scheduled = false;
     (void)add_run(8, RUN_DONE);
     show_status(0);
     expect_concerns(NULL, 0);

@@ -32,8 +32,9 @@ struct concern {
 
     enum alarm alarm;       /* ALARM_NONE: this node doesn't page it */
     uint32_t page_after_ms; /* for so long (kind, service) must hold without a break */
-    bool told_once;         /* a person has decided about this outage: page only if nobody was */
-    bool hidden;            /* keeps its alarm open; screens leave it out */
+    uint64_t news; /* higher than that of the last page of its incident: it pages again; 0: never */
+    bool told_once; /* a person has decided about this outage: page only if nobody was */
+    bool hidden;    /* keeps its alarm open; screens leave it out */
 
     char sentence[CONCERN_TEXT_SIZE]; /* by itself, for anybody: "shop is between two regions." */
     char text[CONCERN_TEXT_SIZE];     /* the details, behind the service's name; no full stop */

@@ -38,4 +38,9 @@ bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t serv
  * lack one of its zones, or its replica set. */
 uint32_t reach_unable_nodes(const struct api_facts *facts, uint32_t service, uint32_t to);
 
+/* Whether users can't be served in `to` without this route: a zone, or a cold standby's capacity.
+ */
+bool reach_route_is_needed(const struct state *state, const struct report_route *route,
+                           uint32_t service, uint32_t to);
+
 #endif

@@ -55,5 +55,7 @@ const char *log_event_name(enum log_event event);
 #define LOG_QUEUE_BYTES (1 << 20)
 void log_never_block(void);
 uint64_t log_dropped_count(void);
+/* Before _exit(2): waits for the lines that are kept, a second at most. exit(3) does so itself. */
+void log_flush(void);
 
 #endif

@@ -40,6 +40,8 @@ void pager_configure(struct pager *pager, const struct pager_receivers *receiver
  * `services`: those of a region's incident, between blanks, else NULL. Another list pages again. */
 void pager_begin(struct pager *pager, const struct incident_key *key, const char *detail,
                  const char *services);
+/* The open incident has one more cause: receivers get the new text under the same key. */
+void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail);
 /* An earlier process or another node has begun the incident. The incident stays open, and nothing
  * is sent for it before pager_begin or pager_end. */
 void pager_inherit(struct pager *pager, const struct incident *incident);

@@ -149,7 +149,7 @@ struct execution {
     uint64_t start_ms, start_wall_ms, end_wall_ms;
     bool automatic;
     bool cancelled; /* an operator's cancel ended or is ending it */
-    bool withdrawn; /* cancelled by apply itself, before its switch: core/steady.h */
+    bool withdrawn; /* automatic, and given up before its switch: core/steady.h */
     uint32_t skipped_gates;
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];

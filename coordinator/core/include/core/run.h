@@ -93,4 +93,7 @@ const char *run_step_phase_text(enum run_step_phase phase);
 const char *run_phase_text(enum run_phase phase);
 const char *run_choice_text(enum run_choice choice);
 
+/* Whether a stopped run was ended by a move, a release or a new spec, and not by a failure. */
+bool run_gave_way(const struct run *run);
+
 #endif
