@@ -24,7 +24,7 @@ all: ## build the product, and the test world of the demo, into build/release (d
 	@$(NINJA) -C build/release demo
 
 DEMO_BUILD = $(or $(NOCTUA_BUILD),build/release)
-demo: ## three regions on loopback, one dies, the service and its replica set move; KEEP=1 leaves it running, MODE=observe only watches, CONTROL_PLANE=dead: Route 53 takes no changes, REAL=1: real MongoDB and Kubernetes
+demo: ## three regions on loopback, one dies, the service and its replica set move; KEEP=1 leaves it running, MODE=observe only watches, SICK=40: 40 % of its requests fail instead, CONTROL_PLANE=dead: Route 53 takes no changes, REAL=1: real MongoDB and Kubernetes
 	@deploy/bootstrap/install $(if $(filter dead,$(CONTROL_PLANE)),demo-latch,demo)
 	@$(if $(filter 1,$(REAL)),deploy/bootstrap/servers mongodb kubernetes && deploy/bootstrap/install demo-real)
 	@$(if $(NOCTUA_BUILD),,deploy/bootstrap/configure release)
@@ -44,7 +44,7 @@ sim: ## whole groups on virtual time: SEEDS=1000 from SEED=1 on, JOBS=2; SEED=7 
 	@build/$(SIM_BUILD)/tests/sim/noctua-sim $(if $(SEED),--seed $(SEED)) $(if $(MONTH),--month) \
 	    $(if $(SECONDS),--seconds $(SECONDS)) $(if $(WITHOUT),--without $(WITHOUT)) \
 	    $(if $(SMALL),--small) $(if $(SET),--set) $(if $(CAPACITY),--capacity) $(if $(RUNBOOKS),--runbooks) $(if $(LATCH),--latch) $(if $(SALT),--salt $(SALT)) \
-	    $(if $(STAGED),--staged $(STAGED)) $(if $(READY),--ready) \
+	    $(if $(STAGED),--staged $(STAGED)) $(if $(READY),--ready) $(if $(STORY),--story $(STORY)) \
 	    $(if $(TRACE),--trace,$(if $(SHRINK),--shrink,--seeds $(SEEDS) --jobs $(JOBS)$(if $(MONTH), --batch 1)))
 
 mutants: ## deliberate bugs, each of which the simulator must find; some minutes to half an hour

@@ -34,10 +34,10 @@ enum mood screen_mood(const char *result) {
         "vetoed",      "paused",    "skipped", "warning",    "maintenance",   "released",
         "not-adopted", "cancelled", "lapsed",  "aborted",    "waits for you", "waits for approval",
         NULL};
-    static const char *const bad[] = {"DOWN",    "down",    "looks-down", "FAIL",
-                                      "failed",  "refused", "stopped",    "half-moved",
-                                      "blocked", "stays",   "asks",       "records-elsewhere",
-                                      NULL};
+    static const char *const bad[] = {
+        "DOWN",   "down",    "looks-down",        "errors",     "FAIL",
+        "failed", "refused", "stopped",           "half-moved", "blocked",
+        "stays",  "asks",    "records-elsewhere", NULL};
     static const char *const *const results[] = {
         [MOOD_GOOD] = good, [MOOD_CARE] = care, [MOOD_BAD] = bad};
     size_t length = strcspn(result, ":"); /* "blocked: cooldown" */

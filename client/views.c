@@ -251,6 +251,17 @@ void view_capacity(const json_t *document, FILE *out) {
     print_capacity(capacities, out);
 }
 
+static void print_errors(const json_t *rows, FILE *out) {
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        (void)fprintf(out,
+                      "Failed probes in %s: %" PRIu64 "%% now (check %s), at worst %" PRIu64
+                      "%% in 24 hours.\n",
+                      field_text(row, "region"), field_u64(row, "percent"),
+                      field_text(row, "check"), field_u64(row, "day_percent"));
+    }
+}
+
 void view_service(const json_t *document, FILE *out) {
     const json_t *nodes = json_object_get(document, "nodes");
     const json_t *regions = json_object_get(document, "regions");
@@ -303,6 +314,7 @@ void view_service(const json_t *document, FILE *out) {
     }
     table_print(&table, out);
     table_finish(&table);
+    print_errors(json_object_get(document, "errors"), out);
     if (field_text(document, "sentence")[0] != '\0') {
         (void)fprintf(out, "%s\n", field_text(document, "sentence"));
     }
@@ -337,6 +349,7 @@ void view_explain(const json_t *document, FILE *out) {
         (void)fprintf(out, "%s.\n", field_text(document, "outage"));
     }
     print_gates(json_object_get(document, "gates"), out);
+    print_errors(json_object_get(document, "errors"), out);
     print_list(json_object_get(document, "unmade_checks"), "Not checked:\n  ", out);
     const char *loss = field_text(json_object_get(document, "loss"), "text");
     if (loss[0] != '\0') {

@@ -14,6 +14,8 @@ typedef bool concern_test(const struct api_facts *facts, uint32_t place, struct 
 
 /* concerns_outage.c */
 concern_test concern_blocked, concern_down, concern_approval, concern_suspect, concern_observed;
+/* concerns_errors.c */
+concern_test concern_errors, concern_standby_errors;
 /* concerns_group.c */
 concern_test concern_no_quorum, concern_halted, concern_clocks_differ, concern_clock_wrong,
     concern_certificate, concern_few_observers, concern_pause_forgotten, concern_veto,

@@ -32,6 +32,7 @@ static const struct row rows[] = {
     ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   approval,          NULL),
     ROW("SUSPECT",             SERVICE,  NOW,  SUSPECT,           suspect,           NULL),
     ROW("DOWN",                SERVICE,  NOW,  NONE,              observed,          NULL),
+    ROW("ERRORS",              SERVICE,  NOW,  ERRORS,            errors,            NULL),
     ROW("HALF MOVED",          SERVICE,  NOW,  MOVE_STOPPED,      half_moved,        "is between two regions"),
     ROW("STOPPED",             SERVICE,  NOW,  MOVE_STOPPED,      stopped,           "has an operation that stopped"),
     ROW("SWITCH WAITS",        SERVICE,  NOW,  MOVE_STOPPED,      switch_waits,      NULL),
@@ -56,6 +57,7 @@ static const struct row rows[] = {
     ROW("maintenance",         OVERRIDE, KNOW, NONE,              maintenance,       NULL),
     ROW("too few observers",   GROUP,    SOON, NONE,              few_observers,     NULL),
     ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now"),
+    ROW("standby errors",      SERVICE,  SOON, NONE,              standby_errors,    "has a standby that fails many probes"),
     ROW("not prepared",        SERVICE,  SOON, NONE,              unprepared,        "would need Route 53's control plane for its next move"),
 #undef ROW
 };

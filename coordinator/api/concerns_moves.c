@@ -6,6 +6,7 @@
 #include "concern_rows.h"
 #include "core/pending.h"
 #include "core/steady.h"
+#include "document_errors.h"
 #include "cure.h"
 #include "document_parts.h"
 
@@ -117,6 +118,13 @@ bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
     const char *to = document_region_name(state, execution->to);
     (void)document_duration(state->spec.services[service].policy.confirm_ms, confirm);
     concern->region = region_left(execution);
+    concern_advise(concern, ADVICE(explain, s->name));
+    if (steady_region_is(state, service, execution->to)) {
+        document_say_errors(facts, service, execution->to, concern->text);
+        concern_say(concern->text, ", so users stay in %s", from);
+        concern_say(concern->sentence, "The move of %s waits: %s.", s->name, concern->text);
+        return true;
+    }
     concern_say(concern->text, "%s %s down, so users stay in %s until %s has been up for %s", to,
                 steady_is_voted_down(state, service, execution->to) ? "is" : "was", from, to,
                 confirm);
@@ -126,7 +134,6 @@ bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
         concern_say(concern->text, ". The move ends if %s is up for %s first", from, confirm);
     }
     concern_say(concern->sentence, "The move of %s waits: %s.", s->name, concern->text);
-    concern_advise(concern, ADVICE(explain, s->name));
     return true;
 }
 

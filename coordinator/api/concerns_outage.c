@@ -4,6 +4,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "core/errors.h"
 #include "core/steady.h"
 #include "document_parts.h"
 #include "outage.h"
@@ -181,6 +182,10 @@ bool concern_suspect(const struct api_facts *facts, uint32_t service, struct con
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING;
+    /* Among errors, runs of failures open one window after the other. `errors` is their page. */
+    if (!outage.of_errors && errors_are_seen(facts->state, service, outage.region)) {
+        concern->alarm = ALARM_NONE;
+    }
     concern_describe_outage(facts, &outage, concern);
     return true;
 }

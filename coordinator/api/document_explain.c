@@ -5,8 +5,10 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "core/errors.h"
 #include "core/steady.h"
 #include "document_checks.h"
+#include "document_errors.h"
 #include "document_forced.h"
 #include "document_mongo.h"
 #include "document_parts.h"
@@ -89,7 +91,8 @@ static void begin_story(struct story *story, const struct api_facts *facts, uint
     /* The past is no news during an outage, unless that outage's own move has lapsed. */
     bool has_lapsed = ended_last && story->last->kind == EVENT_LAPSED &&
                       story->last->index > story->outage.since_index;
-    bool is_calm = !s->suspect.open && (!story->is_down || has_lapsed);
+    bool has_errors = service_is_managed(s) && errors_are_seen(facts->state, service, s->active);
+    bool is_calm = !s->suspect.open && ((!story->is_down && !has_errors) || has_lapsed);
     story->of_execution =
         asked == NULL &&
         (document_is_moving(s) || (is_calm && ended_last && s->execution.phase != EXECUTION_NONE));
@@ -227,6 +230,10 @@ static json_t *headline(const struct story *story) {
         char down[CONCERN_TEXT_SIZE] = "";
         outage_say_down(story->facts, &story->outage, down);
         return document_format("NOT MOVED: %s, and no confirm window runs", down);
+    }
+    struct concern errors = {0};
+    if (concern_errors(story->facts, story->service, &errors)) {
+        return document_format("NOT MOVED: %s", errors.text);
     }
     if (story->of_execution) {
         return ended_headline(story);
@@ -546,6 +553,7 @@ json_t *document_explain(const struct api_facts *facts, uint32_t service,
     document_set(object, "total", document_number(total));
     document_set(object, "failing", document_gate_words(story.failing));
     document_set(object, "unmade_checks", unmade);
+    document_set(object, "errors", document_errors(facts, service));
     document_set(object, "loss", loss_of(&story));
     document_set(object, "evidence", evidence_of(&story));
     document_set(object, "cited", cited_of(&story));

@@ -79,7 +79,9 @@ static json_t *event_sentence(const struct event *event) {
         return document_format("%s sees %s %s", event->subject, event->region,
                                opinion_text((enum opinion_value)event->value));
     case EVENT_SUSPECT:
-        return document_format("%s down, votes %" PRIu64, event->region, event->value);
+        return document_format("%s %s, votes %" PRIu64, event->region,
+                               event->detail[0] == '\0' ? "down" : "fails too many probes",
+                               event->value);
     case EVENT_UNSUSPECT:
         return document_format("%s: %s", event->region, event->detail);
     case EVENT_WOULD_HAVE:

@@ -8,6 +8,7 @@
 #include "core/steady.h"
 #include "document_capacity.h"
 #include "document_checks.h"
+#include "document_errors.h"
 #include "document_forced.h"
 #include "document_mongo.h"
 #include "document_parts.h"
@@ -386,6 +387,7 @@ json_t *document_service(const struct api_facts *facts, uint32_t service) {
     document_set(object, "age_ms", document_known(facts_age_ms(facts)));
     document_set(object, "nodes", node_names(state));
     document_set(object, "regions", regions_of(facts, service));
+    document_set(object, "errors", document_errors(facts, service));
     document_set(object, "mongo", document_set_of(facts, service));
     document_set(object, "capacity", document_capacities(facts, service));
     document_set(object, "suspect", suspect_object(facts, service, &preview));

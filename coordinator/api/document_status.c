@@ -4,8 +4,10 @@
 
 #include "api/rehearsal.h"
 #include "base/text.h"
+#include "core/errors.h"
 #include "core/steady.h"
 #include "cure.h"
+#include "document_errors.h"
 #include "document_mongo.h"
 #include "document_summary.h"
 #include "outage.h"
@@ -25,7 +27,9 @@ static const char *suspect_state(const struct api_facts *facts, uint32_t service
     if (suspect->note == NOTE_BLOCKED) {
         return "blocked";
     }
-    return votes_verdict(&votes) == OPINION_DOWN ? "confirming" : "suspect";
+    bool has_votes =
+        votes_verdict(&votes) == OPINION_DOWN || errors_are_the_reason(facts->state, service);
+    return has_votes ? "confirming" : "suspect";
 }
 
 /* Lowering a standby's copies moves nothing, and gives way to any failover. */
@@ -64,6 +68,9 @@ const char *document_service_state(const struct api_facts *facts, uint32_t servi
     struct outage outage;
     if (outage_judge(facts, service, &outage)) {
         return "looks-down";
+    }
+    if (errors_are_seen(facts->state, service, s->active)) {
+        return "errors";
     }
     if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
         return "maintenance";
@@ -229,6 +236,7 @@ static json_t *status_of_service(const struct api_facts *facts, uint32_t service
     document_set(row, "confirming_ms", document_known(document_confirming_ms(facts, service)));
     document_set(row, "confirm_ms", document_number(steady_confirm_ms(facts->state, service)));
     document_set(row, "verdict", verdict_of_active(state, service));
+    document_set(row, "errors", document_errors(facts, service));
     document_set(row, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
     document_set(row, "move", move_of_service(facts, service));
     return row;

@@ -2,6 +2,7 @@ api_dep = declare_dependency(
   link_with: static_library(
     'api',
     'concerns.c',
+    'concerns_errors.c',
     'concerns_group.c',
     'concerns_moves.c',
     'concerns_outage.c',
@@ -13,6 +14,7 @@ api_dep = declare_dependency(
     'document_choices.c',
     'document_clocks.c',
     'document_summary.c',
+    'document_errors.c',
     'document_explain.c',
     'document_forced.c',
     'document_history.c',

@@ -536,6 +536,27 @@ static void render_checks(const struct api_facts *facts, struct buffer *out) {
     }
 }
 
+static void render_shares(const struct api_facts *facts, bool of_day, struct buffer *out) {
+    const struct spec *spec = &facts->state->spec;
+    const char *name = of_day ? "noctua_check_failure_day_max_ratio" : "noctua_check_failure_ratio";
+    if (facts->probe_count > 0) {
+        metrics_family(out, name, "gauge",
+                       of_day
+                           ? "The highest noctua_check_failure_ratio of the last 24 hours."
+                           : "This node's failed probes, over the time of `errors` or 2 minutes.");
+    }
+    for (uint32_t i = 0; i < facts->probe_count; i++) {
+        const struct probe_facts *probe = &facts->probes[i];
+        uint32_t percent = of_day ? probe->errors_day_percent : probe->errors_percent;
+        if (probe->service < spec->service_count && probe->region < spec->region_count) {
+            buffer_append_format(
+                out, "%s{service=\"%s\",region=\"%s\",check=\"%s\"} %" PRIu32 ".%02" PRIu32 "\n",
+                name, spec->services[probe->service].name, spec->regions[probe->region].name,
+                probe->check, percent / 100, percent % 100);
+        }
+    }
+}
+
 static void render_overrides(const struct api_facts *facts, struct buffer *out) {
     uint32_t counts[OVERRIDE_KIND_COUNT] = {0};
     for (uint32_t i = 0; i < facts->state->override_count; i++) {
@@ -559,6 +580,8 @@ void metrics_render(const struct metrics *metrics, const struct api_facts *facts
     render_steps(facts, out);
     render_overrides(facts, out);
     render_checks(facts, out);
+    render_shares(facts, false, out);
+    render_shares(facts, true, out);
     render_counters(metrics, out);
     render_probe_counters(metrics, out);
 }

@@ -6,8 +6,10 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "concern_rows.h"
+#include "core/errors.h"
 #include "core/steady.h"
 #include "document_checks.h"
+#include "document_errors.h"
 #include "document_parts.h"
 
 #define UNHEARD_MS 15000 /* a leader commits a node's opinion within a second or two */
@@ -60,7 +62,8 @@ static void gather(const struct api_facts *facts, uint32_t service, uint32_t reg
 }
 
 static bool is_voted_down(const struct outage *outage) {
-    return !outage->is_alone && votes_verdict(&outage->votes) == OPINION_DOWN;
+    return outage->of_errors ||
+           (!outage->is_alone && votes_verdict(&outage->votes) == OPINION_DOWN);
 }
 
 /* Some node sees the region down, and no majority contradicts it. */
@@ -138,6 +141,7 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
         return false;
     }
     gather(facts, service, s->active, ret);
+    ret->of_errors = !ret->is_alone && errors_are_the_reason(facts->state, service);
     ret->stage = stage_of(ret, &s->suspect);
     if (ret->stage == OUTAGE_NONE) {
         return false;
@@ -163,6 +167,10 @@ bool outage_is_declined(const struct api_facts *facts, const struct outage *outa
 
 void outage_say_down(const struct api_facts *facts, const struct outage *outage,
                      char text[CONCERN_TEXT_SIZE]) {
+    if (outage->of_errors) {
+        document_say_errors(facts, outage->service, outage->region, text);
+        return;
+    }
     concern_say(text, "%s %s down", document_region_name(facts->state, outage->region),
                 is_voted_down(outage) ? "is"
                 : looks_down(outage)  ? "looks"
@@ -173,7 +181,7 @@ void outage_say_evidence(const struct api_facts *facts, const struct outage *out
                          char text[CONCERN_TEXT_SIZE]) {
     const struct report_opinion *worst =
         document_worst_opinion(facts, outage->service, outage->region);
-    if (worst != NULL && worst->failing_ms > 0) {
+    if (worst != NULL && worst->failing_ms > 0 && !outage->of_errors) {
         concern_say(text, " (check %s: %s)", worst->worst_check, worst->worst_code);
     }
 }
@@ -264,6 +272,8 @@ static void say_no_target(struct why *why) {
             outage_say_down(why->facts, &target, next(why));
             concern_say(why->text, ", too");
             outage_say_evidence(why->facts, &target, why->text);
+        } else if (why_not[r] == GATE_TARGET_HEALTHY && votes_say_alive(state, service, r)) {
+            concern_say(next(why), "%s isn't clearly better", name);
         } else if (why_not[r] == GATE_TARGET_HEALTHY) {
             concern_say(next(why), "too few regions see %s up", name);
         } else if (why_not[r] == GATE_TARGET_MAINTENANCE) {
@@ -363,17 +373,13 @@ bool outage_say_why(const struct api_facts *facts, const struct outage *outage,
 
 /* --- what to type --- */
 
-bool outage_find_way_out(const struct api_facts *facts, const struct outage *outage,
-                         char command[CONCERN_TEXT_SIZE]) {
+bool outage_find_failover(const struct api_facts *facts, uint32_t service, uint32_t to,
+                          char command[CONCERN_TEXT_SIZE]) {
     /* People's earlier decisions. Every other gate guards users or data. */
     const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
-    uint32_t service = outage->service;
-    uint32_t to = preview_choose_target(facts, service);
-    bool is_disputed = outage->votes.up + outage->votes.degraded > 0 && !is_voted_down(outage);
     struct move_preview move;
     char skips[GATE_TEXT_SIZE];
-    if (outage->is_alone || is_disputed || to == NONE_INDEX ||
-        preview_move(facts, service, EXECUTION_FAILOVER, to, 0, &move) != CORE_OK ||
+    if (preview_move(facts, service, EXECUTION_FAILOVER, to, 0, &move) != CORE_OK ||
         (move.failing & ~harmless) != 0) {
         return false;
     }
@@ -381,6 +387,14 @@ bool outage_find_way_out(const struct api_facts *facts, const struct outage *out
                      ADVICE(failover, facts->state->services[service].name,
                             document_region_name(facts->state, to), "",
                             document_gate_list(move.failing, skips, sizeof skips)));
+}
+
+bool outage_find_way_out(const struct api_facts *facts, const struct outage *outage,
+                         char command[CONCERN_TEXT_SIZE]) {
+    uint32_t to = preview_choose_target(facts, outage->service);
+    bool is_disputed = outage->votes.up + outage->votes.degraded > 0 && !is_voted_down(outage);
+    return !outage->is_alone && !is_disputed && to != NONE_INDEX &&
+           outage_find_failover(facts, outage->service, to, command);
 }
 
 /* --- the next outage --- */

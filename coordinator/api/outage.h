@@ -20,6 +20,7 @@ struct outage {
     struct votes votes;
     uint32_t down_nodes, up_nodes; /* bits of places: who sees the region so */
     bool is_alone;                 /* without a quorum: only this node's own probes count */
+    bool of_errors;                /* the region answers, but too many probes fail */
     uint64_t since_index;          /* of the log; UINT64_MAX: nothing of the outage is committed */
     uint64_t since_wall_ms;        /* 0: not known */
 };
@@ -50,6 +51,10 @@ bool outage_say_why(const struct api_facts *facts, const struct outage *outage,
  * none, and `explain` must show the choices. */
 bool outage_find_way_out(const struct api_facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]);
+
+/* The same towards a given region, whatever the votes say. */
+bool outage_find_failover(const struct api_facts *facts, uint32_t service, uint32_t to,
+                          char command[CONCERN_TEXT_SIZE]);
 
 /* How many regions' nodes can still fall silent before the service's active region can't be voted
  * down any more; -1: it can't now. A node that is making its first probes counts. */

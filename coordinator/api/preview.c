@@ -9,6 +9,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "document_memory.h"
+#include "core/errors.h"
 #include "document_parts.h"
 
 uint32_t preview_choose_target(const struct api_facts *facts, uint32_t service) {
@@ -31,9 +32,11 @@ uint32_t preview_read_gates(const struct api_facts *facts, uint32_t service, uin
     }
     if (s->suspect.open && s->active < state->spec.region_count) {
         votes_count(state, service, s->active, &votes);
-        bool down = votes_verdict(&votes) == OPINION_DOWN;
+        bool of_errors = errors_are_the_reason(state, service);
+        bool down = of_errors || votes_verdict(&votes) == OPINION_DOWN;
         gates[GATE_VERDICT].result = down ? GATE_PASS : GATE_FAIL;
-        gates[GATE_VERDICT].value = votes.down;
+        gates[GATE_VERDICT].value =
+            of_errors ? errors_votes(state, service, s->suspect.index) : votes.down;
         failing = down ? failing & ~GATE_BIT(GATE_VERDICT) : failing | GATE_BIT(GATE_VERDICT);
     }
     if (facts->policy == NULL) {

@@ -22,6 +22,7 @@ codec_sources = codec_level_sources + files(
   'spec_check.c',
   'spec_cross.c',
   'spec_dns.c',
+  'spec_errors.c',
   'spec_headers.c',
   'spec_latch.c',
   'spec_mongo.c',

@@ -84,6 +84,11 @@ static const struct bind_row opinion_rows[] = {
     ROW_ANY(struct report_opinion, failing_ms),
     ROW_NAME_OR_NONE(struct report_opinion, worst_check),
     ROW_TEXT(struct report_opinion, worst_code),
+    ROW_ENUM(struct report_opinion, errors, OPINION_ERRORS_COUNT),
+    ROW_BOOL(struct report_opinion, is_better),
+    ROW_NUMBER(struct report_opinion, errors_check, CHECK_MAX),
+    ROW_NUMBER(struct report_opinion, errors_percent, 100),
+    ROW_NUMBER(struct report_opinion, errors_day_percent, 100),
 };
 const struct bind_table report_opinion_table =
     BIND_TABLE(struct report_opinion, noctua__observed_opinion__descriptor, opinion_rows);

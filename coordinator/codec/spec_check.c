@@ -38,6 +38,10 @@ static const struct value_row check_rows[] = {
      .doc = "down after this many failures in a row"},
     {"rise", VALUE_NUMBER, AT(rise), .low = 1, .high = CHECK_RUN_MAX, .standard = "2",
      .doc = "up after this many successes in a row"},
+    {"errors", VALUE_OTHER,
+     .doc = "as in `20% in 2m`: this share of failed probes moves the service to a region that is "
+            "clearly better; without the key, 20% in 2m only pages",
+     .schema = "{\"type\": \"string\"}"},
     {"critical", VALUE_BOOL, AT(critical), .standard = "true",
      .doc = "when the check fails, the region is down (`true`) or only degraded (`false`)"},
     {"standby", VALUE_WORD, AT(standby), .words = standby_words, .standard = "up",
@@ -317,6 +321,7 @@ static void read_check(const struct service_reader *s, const struct yaml_node *n
     check_scheme_keys(s, check, node);
     if (findings->error_count == errors_before) {
         check_values(s, check, node);
+        read_errors(s, check, yaml_find(node, "errors"));
     }
 }
 

@@ -135,6 +135,9 @@ void read_expect(const struct service_reader *s, const struct yaml_node *node,
                  struct status_range expect[STATUS_RANGE_MAX], uint32_t *count);
 
 /* spec_headers.c: of a check; NULL: not given. */
+/* After the check's other keys. node: NULL where the check has no `errors`. */
+void read_errors(const struct service_reader *s, struct spec_check *check,
+                 const struct yaml_node *node);
 void read_headers(const struct service_reader *s, struct spec_check *check,
                   const struct yaml_node *node);
 

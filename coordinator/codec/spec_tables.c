@@ -40,6 +40,8 @@ static const struct bind_row spec_check_rows[] = {
     ROW_TEXT(struct spec_check, key_file),
     ROW_TEXT(struct spec_check, server_name),
     ROW_TEXT(struct spec_check, headers),
+    ROW_NUMBER(struct spec_check, errors_percent, 100),
+    ROW_NUMBER(struct spec_check, errors_window_ms, ERRORS_WINDOW_MAX_MS),
 };
 const struct bind_table spec_check_table =
     BIND_TABLE(struct spec_check, noctua__spec_check__descriptor, spec_check_rows);

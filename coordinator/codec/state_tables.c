@@ -24,6 +24,9 @@ const struct bind_table node_table = BIND_TABLE(struct node, noctua__node__descr
 static const struct bind_row opinion_rows[] = {
     ROW_ENUM(struct opinion, value, OPINION_VALUE_COUNT),
     ROW_INDEX(struct opinion, last_alive_index),
+    ROW_ENUM(struct opinion, errors, OPINION_ERRORS_COUNT),
+    ROW_BOOL(struct opinion, is_better),
+    ROW_INDEX(struct opinion, too_many_index),
 };
 const struct bind_table opinion_table =
     BIND_TABLE(struct opinion, noctua__opinion__descriptor, opinion_rows);
@@ -52,6 +55,7 @@ static const struct bind_row suspect_rows[] = {
     ROW_TEXT(struct suspect, approved_by),
     ROW_NUMBER(struct suspect, note, SUSPECT_NOTE_COUNT - 1),
     ROW_NUMBER(struct suspect, noted_gates, GATE_BITS),
+    ROW_BOOL(struct suspect, of_errors),
 };
 const struct bind_table suspect_table =
     BIND_TABLE(struct suspect, noctua__suspect__descriptor, suspect_rows);

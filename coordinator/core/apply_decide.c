@@ -5,6 +5,7 @@
 #include "apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/errors.h"
 #include "mongo_judge.h"
 #include "plan_rules.h"
 #include "words.h"
@@ -63,9 +64,8 @@ static enum core_error check_citation(const struct apply *a, const struct cited_
     if (!cited->down) {
         return CORE_OK;
     }
-    const struct opinion *opinion =
-        &state->services[service].opinions[suspect->region][cited->node];
-    bool down_since = opinion->value == OPINION_DOWN && opinion->last_alive_index < suspect->index;
+    bool down_since =
+        errors_may_cite(state, service, cited->node, errors_are_the_reason(state, service));
     bool fresh = cited->first_index >= suspect->index && cited->last_index >= cited->first_index &&
                  cited->last_index >= state->leader_index &&
                  cited->last_index >= state->tick_index && cited->last_index < a->index;
@@ -186,6 +186,10 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     }
     if (service->debt_count >= DEBT_MAX || !target_is_healthy(state, c->service, c->to) ||
         !steady_region_is(state, c->service, c->to) || !target_has_room(state, c->service, c->to)) {
+        return CORE_GATE;
+    }
+    if (errors_are_the_reason(state, c->service) &&
+        !errors_region_is_better(state, c->service, c->to)) {
         return CORE_GATE;
     }
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {

@@ -4,6 +4,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/errors.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -196,36 +197,22 @@ static void set_opinion(struct apply *a, struct opinion *opinion, enum opinion_v
     opinion->value = value;
 }
 
+static void set_errors(struct apply *a, struct opinion *opinion, enum opinion_errors errors,
+                       bool is_better) {
+    if (errors != opinion->errors) {
+        opinion->too_many_index = errors == ERRORS_TOO_MANY ? a->index : 0;
+    }
+    opinion->errors = errors;
+    opinion->is_better = is_better;
+}
+
 static void forget_opinions(struct apply *a, uint32_t node) {
     for (uint32_t s = 0; s < a->state->spec.service_count; s++) {
         for (uint32_t r = 0; r < a->state->spec.region_count; r++) {
             set_opinion(a, &a->state->services[s].opinions[r][node], OPINION_UNKNOWN);
+            set_errors(a, &a->state->services[s].opinions[r][node], ERRORS_FEW, false);
         }
     }
-}
-
-/* Down votes of nodes that were not alive at SUSPECT nor since: the only ones that DECIDE takes. */
-static uint32_t votes_since_suspect(const struct state *state, uint32_t service,
-                                    const struct suspect *suspect) {
-    uint32_t votes = 0;
-    const struct opinion *opinions = state->services[service].opinions[suspect->region];
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        const char *region = state->nodes[n].region;
-        if (region[0] == '\0' || !votes_is_first_of_region(state, n) ||
-            text_equal(region, region_name(state, suspect->region))) {
-            continue;
-        }
-        uint32_t nodes = 0;
-        uint32_t down = 0;
-        for (uint32_t i = n; i < state->node_count; i++) {
-            bool here = text_equal(state->nodes[i].region, region);
-            nodes += here;
-            down += here && opinions[i].value == OPINION_DOWN &&
-                    opinions[i].last_alive_index < suspect->index;
-        }
-        votes += down * 2 > nodes;
-    }
-    return votes;
 }
 
 /* UNSUSPECT: the down votes are short and another region sees it alive. Missing votes only pause
@@ -236,19 +223,23 @@ static void derive_unsuspect(struct apply *a) {
     struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         struct service *service = &state->services[s];
-        if (!service->suspect.open) {
+        if (!service->suspect.open || errors_are_the_reason(state, s)) {
             continue;
         }
         struct votes votes;
         votes_count(state, s, service->suspect.region, &votes);
-        if (votes.down < votes.need && votes.up + votes.degraded > 0) {
+        bool is_alive_again = votes.down < votes.need && votes.up + votes.degraded > 0;
+        if (is_alive_again && errors_call_for_move(state, s)) {
+            unsuspect(a, s, WORDS_ERRORS_NOW);
+        } else if (is_alive_again && service->suspect.of_errors) {
+            unsuspect(a, s, WORDS_ERRORS_OVER);
+        } else if (is_alive_again) {
             /* 0 says "never" in the ring. */
             service->unsuspect_ms[service->unsuspect_next] =
                 state->time_ms > 0 ? state->time_ms : 1;
             service->unsuspect_next = (service->unsuspect_next + 1) % RECENT_MOVE_MAX;
             unsuspect(a, s, WORDS_ALIVE);
-        } else if (votes.down >= votes.need &&
-                   votes_since_suspect(state, s, &service->suspect) < votes.need) {
+        } else if (votes.down >= votes.need && votes_down_since_suspect(state, s) < votes.need) {
             unsuspect(a, s, WORDS_OTHER_REGIONS);
         }
     }
@@ -276,8 +267,12 @@ enum core_error apply_opinion(struct apply *a) {
     if (c->region >= state->spec.region_count) {
         return CORE_NO_REGION;
     }
-    if ((unsigned)c->value >= OPINION_VALUE_COUNT || c->boot == 0) {
+    if ((unsigned)c->value >= OPINION_VALUE_COUNT || c->boot == 0 ||
+        (unsigned)c->errors >= OPINION_ERRORS_COUNT) {
         return CORE_MALFORMED;
+    }
+    if (state->feature_level < 3 && (c->errors != ERRORS_FEW || c->is_better)) {
+        return CORE_NOT_SUPPORTED;
     }
     struct node *node = &state->nodes[n];
     if (report_is_stale(node, c->boot, c->sequence)) {
@@ -292,6 +287,7 @@ enum core_error apply_opinion(struct apply *a) {
     struct opinion *opinion = &state->services[c->service].opinions[c->region][n];
     bool changed = opinion->value != c->value;
     set_opinion(a, opinion, c->value);
+    set_errors(a, opinion, c->errors, c->is_better);
     steady_note_votes(state, c->service, c->region);
     if (changed) {
         struct event *event = event_add_service(a, EVENT_OPINION, c->service);
@@ -402,18 +398,21 @@ enum core_error apply_suspect(struct apply *a) {
     }
     struct votes votes;
     votes_count(state, s, region, &votes);
-    if (votes_verdict(&votes) != OPINION_DOWN) {
+    bool of_errors = errors_call_for_move(state, s);
+    if (votes_verdict(&votes) != OPINION_DOWN && !of_errors) {
         return CORE_VOTES;
     }
     memset(&service->suspect, 0, sizeof service->suspect);
     service->suspect.open = true;
+    service->suspect.of_errors = of_errors;
     service->suspect.region = region;
     service->suspect.index = a->index;
     service->suspect.since_ms = state->time_ms;
     service->suspect.since_wall_ms = a->command->wall_ms;
     struct event *event = event_add_service(a, EVENT_SUSPECT, s);
     (void)TEXT_COPY(event->region, region_name(state, region));
-    event->value = votes.down;
+    event->value = of_errors ? errors_votes(state, s, a->index) : votes.down;
+    (void)TEXT_COPY(event->detail, of_errors ? WORDS_ERRORS : "");
     return CORE_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/clocks.h"
+#include "core/errors.h"
 #include "mongo_judge.h"
 #include "plan_rules.h"
 #include "policy_private.h"
@@ -55,6 +56,9 @@ static enum gate target_fails(const struct state *state, const struct policy_inp
     enum opinion_value verdict = votes_verdict(&votes);
     if (verdict != OPINION_UP && verdict != OPINION_DEGRADED &&
         !capacity_is_cold(state, service, region)) {
+        return GATE_TARGET_HEALTHY;
+    }
+    if (errors_are_the_reason(state, service) && !errors_region_is_better(state, service, region)) {
         return GATE_TARGET_HEALTHY;
     }
     if (under_maintenance(state, service, region)) {
@@ -122,6 +126,7 @@ uint32_t policy_choose_target(const struct state *state, const struct policy_inp
         }
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
         risky = risky || !steady_region_is(state, service, region);
+        risky = risky || errors_are_seen(state, service, region);
         risky =
             risky || (capacity_is_cold(state, service, region) && has_fallen_silent(state, region));
         if (!risky || (suspect->approved && region == suspect->approved_to)) {

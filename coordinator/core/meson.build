@@ -7,6 +7,7 @@ core_sources = files(
   'apply_step.c',
   'capacity.c',
   'clocks.c',
+  'errors.c',
   'execution.c',
   'fence.c',
   'gates.c',

@@ -5,6 +5,7 @@
 #include "apply.h"
 #include "base/text.h"
 #include "core/clocks.h"
+#include "core/errors.h"
 #include "core/schedule.h"
 #include "plan_rules.h"
 #include "policy_private.h"
@@ -114,6 +115,11 @@ static bool is_probed(const struct state *state, uint32_t service, uint32_t regi
     return spec_may_serve(&state->spec, service, region);
 }
 
+static bool is_committed(const struct report_opinion *said, const struct opinion *committed) {
+    return said->value == committed->value && said->errors == committed->errors &&
+           said->is_better == committed->is_better;
+}
+
 /* OPINION whenever it differs from the committed one (not only on a change: one may have been lost
  * with a dead leader, or by an EXPIRE). */
 static void propose_opinions_of(struct round *r, uint32_t n) {
@@ -123,9 +129,10 @@ static void propose_opinions_of(struct round *r, uint32_t n) {
     bool proposed = false;
     for (uint32_t s = 0; s < r->state->spec.service_count; s++) {
         for (uint32_t g = 0; g < r->state->spec.region_count; g++) {
-            enum opinion_value committed =
-                new_boot ? OPINION_UNKNOWN : r->state->services[s].opinions[g][n].value;
-            if (!is_probed(r->state, s, g) || report->opinions[s][g].value == committed) {
+            static const struct opinion unknown;
+            const struct report_opinion *said = &report->opinions[s][g];
+            if (!is_probed(r->state, s, g) ||
+                is_committed(said, new_boot ? &unknown : &r->state->services[s].opinions[g][n])) {
                 continue;
             }
             struct command *command = propose(r, COMMAND_OPINION);
@@ -137,7 +144,9 @@ static void propose_opinions_of(struct round *r, uint32_t n) {
                                                         .sequence = report->sequence,
                                                         .service = s,
                                                         .region = g,
-                                                        .value = report->opinions[s][g].value,
+                                                        .value = said->value,
+                                                        .errors = said->errors,
+                                                        .is_better = said->is_better,
                                                         .spec_index = report->spec_index};
             proposed = true;
         }
@@ -188,6 +197,7 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
         return;
     }
     uint32_t region = s->suspect.region;
+    bool by_errors = errors_are_the_reason(state, service);
     uint64_t ages[NODE_MAX] = {0};
     bool down_but_tick[NODE_MAX] = {false};
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -208,9 +218,9 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
         cited->knows_suspect = window->suspect_index == s->suspect.index;
         cited->suspect_age_ms = cited->knows_suspect ? window->age_ms : 0;
         ages[n] = cited->suspect_age_ms;
-        const struct opinion *committed = &s->opinions[region][n];
-        down_but_tick[n] = opinion->value == OPINION_DOWN && committed->value == OPINION_DOWN &&
-                           committed->last_alive_index < s->suspect.index &&
+        bool says_so =
+            opinion->value == OPINION_DOWN || (by_errors && opinion->errors == ERRORS_TOO_MANY);
+        down_but_tick[n] = says_so && errors_may_cite(state, service, n, by_errors) &&
                            opinion->first_index >= s->suspect.index &&
                            opinion->last_index >= opinion->first_index &&
                            opinion->last_index >= state->leader_index;
@@ -399,7 +409,7 @@ static void propose_suspect(struct round *r, uint32_t s) {
     }
     struct votes votes;
     votes_count(state, s, service->active, &votes);
-    if (votes_verdict(&votes) != OPINION_DOWN) {
+    if (votes_verdict(&votes) != OPINION_DOWN && !errors_call_for_move(state, s)) {
         return;
     }
     if (tick_age_ms(r) > TICK_FRESH_MS) {

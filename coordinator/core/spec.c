@@ -83,6 +83,11 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
         if (has_kubernetes_role(&spec->services[i])) {
             return "`role` of `kubernetes`";
         }
+        for (uint32_t c = 0; c < spec->services[i].check_count; c++) {
+            if (spec->services[i].checks[c].errors_percent != 0) {
+                return "`errors` of a check";
+            }
+        }
     }
     for (uint32_t i = 0; level < 2 && i < spec->service_count; i++) {
         const struct spec_service *service = &spec->services[i];
@@ -126,6 +131,10 @@ static const char *check_rule(const struct spec_check *check) {
     }
     if (check->interval_ms == 0 || check->timeout_ms == 0) {
         return "a check's interval or timeout is zero";
+    }
+    if (check->errors_percent > 100 || check->errors_window_ms > ERRORS_WINDOW_MAX_MS ||
+        (check->errors_percent == 0) != (check->errors_window_ms == 0)) {
+        return "a check's errors is out of range";
     }
     return NULL;
 }

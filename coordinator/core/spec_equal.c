@@ -25,9 +25,11 @@ static bool check_is_equal(const struct spec_check *a, const struct spec_check *
                  a->expect_count == b->expect_count && text_equal(a->match, b->match) &&
                  a->interval_ms == b->interval_ms && a->timeout_ms == b->timeout_ms &&
                  a->fall == b->fall && a->rise == b->rise && a->critical == b->critical &&
-                 a->keep_alive == b->keep_alive && a->insecure == b->insecure &&
-                 a->standby == b->standby && text_equal(a->ca_file, b->ca_file) &&
-                 text_equal(a->cert_file, b->cert_file) && text_equal(a->key_file, b->key_file) &&
+                 a->errors_percent == b->errors_percent &&
+                 a->errors_window_ms == b->errors_window_ms && a->keep_alive == b->keep_alive &&
+                 a->insecure == b->insecure && a->standby == b->standby &&
+                 text_equal(a->ca_file, b->ca_file) && text_equal(a->cert_file, b->cert_file) &&
+                 text_equal(a->key_file, b->key_file) &&
                  text_equal(a->server_name, b->server_name) && text_equal(a->headers, b->headers);
     for (uint32_t i = 0; equal && i < a->expect_count; i++) {
         equal = a->expect[i].low == b->expect[i].low && a->expect[i].high == b->expect[i].high;

@@ -3,6 +3,7 @@
 #include "apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/errors.h"
 #include "core/policy.h"
 #include "plan_rules.h"
 #include "words.h"
@@ -48,7 +49,10 @@ bool steady_holds_switch(const struct state *state, uint32_t service) {
     /* This adds only a cold standby that has had its time, while users are served at home. */
     bool is_worse = is_raised && steady_is_voted_down(state, service, execution->to) &&
                     votes_say_alive(state, service, state->services[service].active);
-    return is_to_switch && (is_worse || !steady_region_is(state, service, execution->to));
+    bool is_useless = errors_make_move_useless(state, service, execution->to) &&
+                      !execution_has_promoted(execution);
+    return is_to_switch &&
+           (is_worse || is_useless || !steady_region_is(state, service, execution->to));
 }
 
 bool execution_has_promoted(const struct execution *execution) {

@@ -25,6 +25,8 @@ static void fill_probe(void *context, const struct probe_check_view *check) {
         .http_status = debounce->has_result ? last->http_status : 0,
         .duration_ms = debounce->has_result ? (uint32_t)(last->finish_ms - last->start_ms) : 0,
         .failing_ms = since_ms != 0 && since_ms < now_ms ? now_ms - since_ms : 0,
+        .errors_percent = probe_share_percent(&debounce->share),
+        .errors_day_percent = probe_share_day_percent(&debounce->share),
     };
 }
 

@@ -52,6 +52,8 @@ static void fill_target(const struct noctuad *node, const struct spec_check *che
     ret->interval_ms = check->interval_ms;
     ret->fall = check->fall;
     ret->rise = check->rise;
+    ret->errors_percent = check->errors_percent;
+    ret->errors_window_ms = check->errors_window_ms;
     ret->critical = check->critical;
     ret->keep_alive = check->keep_alive;
     ret->insecure = check->insecure;

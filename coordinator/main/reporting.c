@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "codec/control.h"
+#include "core/errors.h"
+#include "core/steady.h"
 #include "executor/latch_watch.h"
 #include "node.h"
 
@@ -27,6 +29,55 @@ void node_note_windows(struct noctuad *node) {
     memcpy(node->windows, kept, sizeof kept);
 }
 
+/* Failures that aren't in a row are evidence only if they go on after `confirm` (invariant 5). */
+static bool has_outlasted_window(const struct noctuad *node, uint32_t service, uint64_t failed_ms) {
+    const struct seen_window *seen = &node->windows[service];
+    return seen->suspect_index != 0 &&
+           failed_ms >= seen->seen_ms + steady_confirm_ms(replica_state(node->replica), service);
+}
+
+static void fill_errors(const struct noctuad *node, uint32_t service,
+                        const struct probe_opinion *opinion, struct report_opinion *ret) {
+    const struct state *state = replica_state(node->replica);
+    const struct spec_service *spec = &state->spec.services[service];
+    if (opinion->value != OPINION_DOWN &&
+        !has_outlasted_window(node, service, opinion->errors_evidence_ms)) {
+        ret->first_index = ret->last_index = 0;
+    }
+    if (state->feature_level < 3 || opinion->errors_check[0] == '\0') {
+        return;
+    }
+    ret->errors = opinion->errors;
+    ret->errors_percent = opinion->errors_percent;
+    ret->errors_day_percent = opinion->errors_day_percent;
+    ret->errors_check = CHECK_MAX;
+    for (uint32_t c = 0; c < spec->check_count; c++) {
+        if (text_equal(spec->checks[c].name, opinion->errors_check)) {
+            ret->errors_check = c;
+        }
+    }
+}
+
+/* Each node compares its own shares, so its own losses on the way count on both sides. */
+static void compare_regions(const struct state *state, uint32_t service,
+                            struct report_opinion opinions[REGION_MAX]) {
+    uint32_t active = state->services[service].active;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (opinions[r].value == OPINION_UNKNOWN) {
+            opinions[r].errors = ERRORS_FEW;
+        }
+    }
+    if (active >= state->spec.region_count || opinions[active].errors == ERRORS_FEW) {
+        return;
+    }
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        struct report_opinion *other = &opinions[r];
+        other->is_better =
+            r != active && (other->value == OPINION_UP || other->value == OPINION_DEGRADED) &&
+            other->errors_percent * ERRORS_BETTER_FACTOR <= opinions[active].errors_percent;
+    }
+}
+
 static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region,
                          struct report_opinion *ret) {
     struct probe_opinion opinion;
@@ -37,6 +88,7 @@ static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region
     ret->value = opinion.value;
     ret->first_index = opinion.first_start_index;
     ret->last_index = opinion.last_start_index;
+    fill_errors(node, service, &opinion, ret);
     uint64_t now_ms = clock_boottime_ms(node->clock);
     bool failing = opinion.failing_since_ms != 0 && opinion.failing_since_ms < now_ms;
     uint64_t failing_ms = failing ? now_ms - opinion.failing_since_ms : 0;
@@ -107,6 +159,7 @@ void node_build_report(struct noctuad *node) {
                 report->opinions[s][r].value = OPINION_UNKNOWN;
             }
         }
+        compare_regions(state, s, report->opinions[s]);
     }
 }
 

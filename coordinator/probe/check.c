@@ -29,7 +29,10 @@ struct probe_check *probe_check_create(struct probe_engine *engine,
     struct probe_rule rule = {.rise = endpoint->is_unusable ? 1 : target->rise,
                               .fall = endpoint->is_unusable ? 1 : target->fall,
                               .timeout_ms = target->timeout_ms,
-                              .slack_ms = PROBE_SLACK_MS};
+                              .slack_ms = PROBE_SLACK_MS,
+                              .interval_ms = target->interval_ms,
+                              .errors_percent = target->errors_percent,
+                              .errors_window_ms = target->errors_window_ms};
     probe_debounce_init(&check->debounce, &rule);
     if (endpoint->is_unusable) {
         check->debounce.last.code = PROBE_INTERNAL; /* what status shows of it, for ever */

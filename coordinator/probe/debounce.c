@@ -7,9 +7,12 @@ void probe_debounce_init(struct probe_debounce *debounce, const struct probe_rul
     assert(rule->rise >= 1 && rule->rise <= PROBE_RUN_MAX);
     assert(rule->fall >= 1 && rule->fall <= PROBE_RUN_MAX);
     *debounce = (struct probe_debounce){.rule = *rule};
+    probe_share_init(&debounce->share, rule->errors_percent, rule->errors_window_ms,
+                     rule->interval_ms);
 }
 
 static void count_ok(struct probe_debounce *debounce) {
+    probe_share_feed(&debounce->share, false, debounce->last.finish_ms);
     debounce->ok_count++;
     debounce->ok_run++;
     debounce->fail_run = 0;
@@ -27,7 +30,9 @@ static void count_fail(struct probe_debounce *debounce, const struct probe_resul
     } else if (debounce->shared_code != result->code) {
         debounce->shared_code = PROBE_OK;
     }
-    debounce->start_indexes[debounce->fail_run % PROBE_RUN_MAX] = result->start_index;
+    probe_share_feed(&debounce->share, true, result->finish_ms);
+    debounce->start_indexes[debounce->fail_count % PROBE_RUN_MAX] = result->start_index;
+    debounce->last_fail_start_ms = result->start_ms;
     debounce->last_fail_code = result->code;
     debounce->last_fail_http_status = result->http_status;
     debounce->fail_count++;
@@ -40,6 +45,7 @@ static void count_void(struct probe_debounce *debounce) {
     debounce->void_count++;
     debounce->void_run++;
     if (debounce->void_run == PROBE_VOID_MAX) {
+        probe_share_forget(&debounce->share);
         debounce->ok_run = 0;
         debounce->fail_run = 0;
         debounce->failing_since_ms = 0;
@@ -93,6 +99,7 @@ bool probe_debounce_excuse(struct probe_debounce *debounce, enum probe_result_co
     debounce->fail_run = 0;
     debounce->failing_since_ms = 0;
     debounce->shared_code = PROBE_OK;
+    probe_share_forget(&debounce->share);
     if (!is_down) {
         return false;
     }
@@ -101,14 +108,21 @@ bool probe_debounce_excuse(struct probe_debounce *debounce, enum probe_result_co
     return true;
 }
 
+/* The starts of the last `fall` failures. */
+static void cite_failures(const struct probe_debounce *debounce, uint64_t *ret_first_index,
+                          uint64_t *ret_last_index) {
+    uint64_t count = debounce->fail_count;
+    *ret_first_index = debounce->start_indexes[(count - debounce->rule.fall) % PROBE_RUN_MAX];
+    *ret_last_index = debounce->start_indexes[(count - 1) % PROBE_RUN_MAX];
+}
+
 bool probe_debounce_evidence(const struct probe_debounce *debounce, uint64_t *ret_first_index,
                              uint64_t *ret_last_index) {
     uint32_t fall = debounce->rule.fall;
     if (debounce->state != PROBE_DOWN || debounce->fail_run < fall) {
         return false;
     }
-    *ret_first_index = debounce->start_indexes[(debounce->fail_run - fall) % PROBE_RUN_MAX];
-    *ret_last_index = debounce->start_indexes[(debounce->fail_run - 1) % PROBE_RUN_MAX];
+    cite_failures(debounce, ret_first_index, ret_last_index);
     return true;
 }
 
@@ -167,6 +181,52 @@ static void name_worst(struct probe_opinion *opinion, const struct probe_opinion
     opinion->failing_since_ms = check->debounce->failing_since_ms;
 }
 
+static bool has_worse_share(const struct probe_share *a, const struct probe_share *b) {
+    if (a->errors != b->errors) {
+        return a->errors > b->errors;
+    }
+    return probe_share_percent(a) > probe_share_percent(b);
+}
+
+/* Adds the critical checks' errors to an opinion that has its value. */
+static void add_errors(const struct probe_opinion_check *checks, size_t count,
+                       struct probe_opinion *opinion) {
+    const struct probe_opinion_check *worst = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct probe_share *share = &checks[i].debounce->share;
+        uint32_t day_percent = probe_share_day_percent(share);
+        if (!checks[i].critical || day_percent == 0) {
+            continue;
+        }
+        if (worst == NULL || has_worse_share(share, &worst->debounce->share)) {
+            worst = &checks[i];
+        }
+        if (day_percent > opinion->errors_day_percent) {
+            opinion->errors_day_percent = day_percent;
+        }
+    }
+    if (worst == NULL) {
+        return;
+    }
+    const struct probe_debounce *debounce = worst->debounce;
+    (void)snprintf(opinion->errors_check, sizeof opinion->errors_check, "%s", worst->name);
+    opinion->errors_percent = probe_share_percent(&debounce->share);
+    opinion->errors = debounce->share.errors;
+    if (opinion->errors == ERRORS_FEW || opinion->value == OPINION_UNKNOWN ||
+        opinion->value == OPINION_DOWN) {
+        return;
+    }
+    opinion->value = OPINION_DEGRADED;
+    name_worst(opinion, worst);
+    opinion->worst_code = debounce->last_fail_code;
+    if (opinion->errors == ERRORS_TOO_MANY && debounce->share.is_at_limit &&
+        debounce->fail_count >= debounce->rule.fall) {
+        opinion->has_evidence = true;
+        opinion->errors_evidence_ms = debounce->last_fail_start_ms;
+        cite_failures(debounce, &opinion->first_start_index, &opinion->last_start_index);
+    }
+}
+
 void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
                         struct probe_opinion *ret_opinion) {
     struct probe_opinion opinion = {.value = OPINION_UP};
@@ -188,5 +248,6 @@ void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
         opinion.value = OPINION_DEGRADED;
         name_worst(&opinion, other);
     }
+    add_errors(checks, count, &opinion);
     *ret_opinion = opinion;
 }

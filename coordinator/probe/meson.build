@@ -16,6 +16,7 @@ probe_dep = declare_dependency(
     'result.c',
     'set.c',
     'shard.c',
+    'share.c',
     'target.c',
     'tcp.c',
     include_directories: include_directories('include'),

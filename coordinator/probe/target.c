@@ -235,6 +235,7 @@ bool probe_target_same(const struct probe_target *a, const struct probe_target *
            same_expect(a, b) && text_equal(a->match, b->match) &&
            text_equal(a->headers, b->headers) && a->timeout_ms == b->timeout_ms &&
            a->interval_ms == b->interval_ms && a->fall == b->fall && a->rise == b->rise &&
+           a->errors_percent == b->errors_percent && a->errors_window_ms == b->errors_window_ms &&
            a->critical == b->critical && a->keep_alive == b->keep_alive &&
            a->insecure == b->insecure && text_equal(a->ca_file, b->ca_file) &&
            text_equal(a->cert_file, b->cert_file) && text_equal(a->key_file, b->key_file) &&

@@ -190,11 +190,15 @@ void judge_restored(struct sim_node *node) {
 /* --- decisions --- */
 
 static bool saw_it_down(const struct sim *sim, const struct seen *seen, uint64_t suspect_us) {
-    return seen->down_us >= suspect_us && seen->last_bad_us >= sim->judged->evidence_since_us;
+    bool errors_go_on =
+        sim->errors_percent != 0 && seen->last_bad_us >= suspect_us + sim->confirm_ms * 995;
+    return (seen->down_us >= suspect_us || errors_go_on) &&
+           seen->last_bad_us >= sim->judged->evidence_since_us;
 }
 
 /* Invariant 5, by the truth: nodes in enough other regions have had WORLD_FALL bad probes in a row
- * that all began after the suspicion, the last one after LEADER and the last TICK. */
+ * that all began after the suspicion, the last one after LEADER and the last TICK. With `errors`, a
+ * bad probe after `confirm` takes the place of the row. */
 static uint32_t regions_that_saw_it_down(struct sim *sim, const struct state *state,
                                          uint32_t service, uint32_t region, uint64_t suspect_us) {
     uint32_t regions = 0;

@@ -27,7 +27,10 @@ static void report_again(const struct state *state, const struct command_decide 
     memcpy(ret->storage, node->storage, sizeof ret->storage);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
-            ret->opinions[s][r].value = state->services[s].opinions[r][cited->node].value;
+            const struct opinion *committed = &state->services[s].opinions[r][cited->node];
+            ret->opinions[s][r].value = committed->value;
+            ret->opinions[s][r].errors = committed->errors;
+            ret->opinions[s][r].is_better = committed->is_better;
         }
     }
     struct report_opinion *opinion = &ret->opinions[decide->service][decide->from];

@@ -24,7 +24,7 @@ static const char help[] =
     "usage: noctua-sim [--seed N] [--seeds N] [--jobs N] [--seconds N] [--trace]\n"
     "                  [--batch N] [--shrink] [--without FAULT,...] [--small] [--set] "
     "[--capacity] [--latch]\n"
-    "                  [--runbooks] [--month] [--ready] [--salt N] [--staged NAME]\n"
+    "                  [--runbooks] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -34,6 +34,7 @@ static const char help[] =
     "--capacity, --runbooks, --latch: in each world services have capacity, runbooks or latches.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
     "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
+    "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
     "--staged: in each world people and faults bring one moment about, again and again.\n"
     "Ctrl-C ends a run after the worlds that have begun, with its table; a second one at once.\n"
     "Exit status: 0 all held, 1 one was broken, 2 usage.\n";
@@ -44,6 +45,7 @@ struct totals {
     uint64_t simulated_s, worlds;
     uint64_t demanded, latched, skipped[LAST_FAILURE_SKIP_COUNT]; /* by last failures */
     struct ready_counts ready;
+    struct story_counts stories;
 };
 
 static void add_counts(struct totals *totals, const uint64_t counts[SIM_FAULT_COUNT],
@@ -104,6 +106,14 @@ static enum sim_staging staging_named(const char *name) {
     exit(2);
 }
 
+static enum story_kind story_of(const char *name) {
+    if (story_named(name) == STORY_NONE) {
+        (void)fprintf(stderr, "noctua-sim: no story is called '%s'; README.md has them\n", name);
+        exit(2);
+    }
+    return story_named(name);
+}
+
 static void run_one(const struct sim_options *options, struct totals *totals) {
     static struct sim sim;
     rerun_watch(options);
@@ -113,6 +123,7 @@ static void run_one(const struct sim_options *options, struct totals *totals) {
     add_demands(totals, sim.last_failure.demanded, sim.last_failure.latched,
                 sim.last_failure.skipped);
     ready_add_counts(&totals->ready, &sim.ready);
+    story_add_counts(&totals->stories, &sim.stories);
     totals->simulated_s += sim.now_us / SIM_SECOND;
     totals->worlds++;
     world_destroy(&sim);
@@ -186,16 +197,20 @@ static void print_faults(const struct totals *totals) {
     last_failure_print(totals->demanded, totals->latched, totals->skipped);
 }
 
-static void print_totals(const struct sim_options *options, const struct totals *totals,
-                         double seconds, uint64_t broken) {
+/* Returns how much is broken, with the goals that only the totals show. */
+static uint64_t print_totals(const struct sim_options *options, const struct totals *totals,
+                             double seconds, uint64_t broken) {
     if (options->of_ready) {
         ready_print(&totals->ready);
+    } else if (options->story != STORY_NONE) {
+        broken += story_print(&totals->stories);
     } else {
         print_faults(totals);
     }
     (void)printf("%llu worlds, %llu simulated seconds in %.1f s (%.0f a second); %llu broken\n",
                  (unsigned long long)totals->worlds, (unsigned long long)totals->simulated_s,
                  seconds, (double)totals->simulated_s / seconds, (unsigned long long)broken);
+    return broken;
 }
 
 static double now_s(void) {
@@ -219,6 +234,7 @@ static void reap(struct job *jobs, uint64_t job_count, struct totals *totals, ui
                 add_counts(totals, part.counts, part.wishes);
                 add_demands(totals, part.demanded, part.latched, part.skipped);
                 ready_add_counts(&totals->ready, &part.ready);
+                story_add_counts(&totals->stories, &part.stories);
                 totals->simulated_s += part.simulated_s;
                 totals->worlds += part.worlds;
             }
@@ -243,25 +259,16 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},
-        {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'},
-        {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},
-        {"salt", required_argument, NULL, 'a'},
-        {"latch", no_argument, NULL, 'l'},
-        {"capacity", no_argument, NULL, 'c'},
-        {"runbooks", no_argument, NULL, 'r'},
-        {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},
-        {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},
-        {"ready", no_argument, NULL, 'R'},
-        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
+        {"latch", no_argument, NULL, 'l'},         {"capacity", no_argument, NULL, 'c'},
+        {"runbooks", no_argument, NULL, 'r'},      {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
+        {"story", required_argument, NULL, 'S'},   {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -312,6 +319,9 @@ int main(int argc, char **argv) {
         case 'R':
             options.of_ready = true;
             break;
+        case 'S':
+            options.story = story_of(optarg);
+            break;
         case 'a':
             options.salt = (uint32_t)number(optarg);
             break;
@@ -343,8 +353,7 @@ int main(int argc, char **argv) {
     }
     if (seeds == 1) {
         run_one(&options, &totals);
-        print_totals(&options, &totals, now_s() - begun, 0);
-        return 0;
+        return print_totals(&options, &totals, now_s() - begun, 0) > 0;
     }
     job_count = job_count == 0 ? 1 : job_count > 64 ? 64 : job_count;
     struct job jobs[64] = {{0, 0}};
@@ -376,6 +385,5 @@ int main(int argc, char **argv) {
             (void)fflush(stdout);
         }
     }
-    print_totals(&options, &totals, now_s() - begun, broken);
-    return broken > 0;
+    return print_totals(&options, &totals, now_s() - begun, broken) > 0;
 }

@@ -59,6 +59,7 @@ sim_sources = files(
   'shrink.c',
   'stagings.c',
   'storage_faults.c',
+  'story.c',
   'target.c',
   'transport.c',
   'versions.c',

@@ -827,4 +827,43 @@ MUTANTS = {
          (CORE + "schedule.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
         options=("--runbooks",),
     ),
+    "errors-ignored": Mutant(
+        "a region over its `errors` is never suspected",
+        ["users are served"],
+        [(CORE + "policy.c", " && !errors_call_for_move(state, s)) {", ") {")],
+        options=("--story", "half"),
+    ),
+    "errors-anywhere": Mutant(
+        "errors move a service to a region that fails just as often",
+        ["users are served"],
+        [(CORE + "include/core/errors.h", "#define ERRORS_BETTER_FACTOR 3", "#define ERRORS_BETTER_FACTOR 0")],
+        options=("--story", "both"),
+    ),
+    "errors-bar-the-way": Mutant(
+        "a standby with errors gets no users from a dead region",
+        ["users are served"],
+        [(CORE + "steady.c", "    return votes.down + (votes.own == OPINION_DOWN) >= votes.need;",
+          "    return votes.down + votes.degraded + (votes.own >= OPINION_DEGRADED) >= votes.need;")],
+        options=("--story", "sick-standby"),
+    ),
+    "outage-as-errors": Mutant(
+        "one short outage counts as errors, and a stray failure afterwards moves the service",
+        ["users are served"],
+        [("coordinator/probe/share.c", "    return share->failures - (longest - OUTAGE_FAILURES);",
+          "    return share->failures;"),
+         ("coordinator/main/reporting.c", "        ret->first_index = ret->last_index = 0;\n", "")],
+        options=("--story", "short"),
+    ),
+    "blink-gets-users": Mutant(
+        "a standby that answers for a moment gets the users",
+        ["users go to a steady region (24)"],
+        [(CORE + "steady.c", "        *back_ms = STEADY_DOWN;", "        *back_ms = 0;")],
+        options=("--story", "standby-blinks"),
+    ),
+    "false-alarms-stop": Mutant(
+        "five false alarms keep a service in a region that dies afterwards",
+        ["users are served"],
+        [(CORE + "include/core/steady.h", "#define FLAP_CONFIRM_FACTOR 4", "#define FLAP_CONFIRM_FACTOR 400")],
+        options=("--story", "then-dead"),
+    ),
 }

@@ -138,7 +138,8 @@ void node_start(struct sim_node *node) {
     node->daemon->clock = &node->clock;
     node->daemon->entropy = &node->entropy;
     node->daemon->documents_every_ms =
-        node->sim->options.month ? 30 * DOCUMENTS_EVERY_MS : DOCUMENTS_EVERY_MS;
+        node->sim->options.month || node->sim->options.story != STORY_NONE ? 30 * DOCUMENTS_EVERY_MS
+                                                                           : DOCUMENTS_EVERY_MS;
     node->daemon->feature_level = node->feature_level;
     fiber_create(&node->fiber, main_function, node);
     sim_say(node->sim, node->name, "starts");

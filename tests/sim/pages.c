@@ -15,6 +15,7 @@
 
 struct received {
     char key[KEY_MAX], service[NAME_SIZE];
+    char summary[2 * REASON_SIZE]; /* of its first beginning */
     enum alarm alarm;
     bool is_open;
     uint32_t senders;  /* bits of the nodes that have sent its beginning since it was last closed */
@@ -66,6 +67,7 @@ static struct received *add(struct sim_pages *pages, const json_t *body) {
     struct received *received = &pages->received[pages->count++];
     (void)TEXT_COPY(received->key, text_of(body, "key"));
     (void)TEXT_COPY(received->service, text_of(body, "service"));
+    (void)TEXT_COPY(received->summary, text_of(body, "summary"));
     received->alarm = ALARM_NONE + 1;
     while (!text_equal(alarm_word(received->alarm), text_of(body, "alarm"))) {
         received->alarm++;
@@ -138,6 +140,15 @@ uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_
         }
     }
     return alarms;
+}
+
+const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
+    for (uint32_t i = 0; i < pages->count; i++) {
+        if (pages->received[i].alarm == alarm) {
+            return pages->received[i].summary;
+        }
+    }
+    return "";
 }
 
 /* Limits (docs/alarms.md): nobody ends what only a node that is gone for good has seen; and a

@@ -36,7 +36,8 @@ struct sim_node *people_leader(struct sim *sim) {
     return NULL;
 }
 
-static void fill_checks(const struct sim *sim, struct spec_service *service) {
+static void fill_checks(const struct sim *sim, uint32_t feature_level,
+                        struct spec_service *service) {
     for (uint32_t c = 0; c < sim->check_count; c++) {
         struct spec_check *check = &service->checks[c];
         (void)TEXT_COPY(check->name, world_checks[c].name);
@@ -51,6 +52,10 @@ static void fill_checks(const struct sim *sim, struct spec_service *service) {
         check->fall = WORLD_FALL;
         check->rise = 2;
         check->critical = world_checks[c].critical;
+        if (sim->errors_percent != 0 && feature_level >= 3) {
+            check->errors_percent = sim->errors_percent;
+            check->errors_window_ms = 120000;
+        }
     }
     service->check_count = sim->check_count;
 }
@@ -74,7 +79,7 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
         service->home = EAST;
         service->targets[0] = WEST;
         service->target_count = 1;
-        fill_checks(sim, service);
+        fill_checks(sim, feature_level, service);
         service->zone_count = sim->zone_count;
         service->record_count = sim->zone_count;
         for (uint32_t z = 0; z < sim->zone_count; z++) {

@@ -160,7 +160,7 @@ static bool same_target(const struct probe_target *a, const struct probe_target 
     return a->service == b->service && a->region == b->region && text_equal(a->url, b->url) &&
            text_equal(a->check, b->check) && a->interval_ms == b->interval_ms &&
            a->timeout_ms == b->timeout_ms && a->fall == b->fall && a->rise == b->rise &&
-           a->critical == b->critical;
+           a->critical == b->critical && a->errors_percent == b->errors_percent;
 }
 
 enum error_code probe_engine_configure(struct probe_engine *engine,
@@ -172,8 +172,13 @@ enum error_code probe_engine_configure(struct probe_engine *engine,
     }
     for (size_t i = 0; i < count; i++) {
         checks[i].target = targets[i];
-        struct probe_rule rule = {targets[i].rise, targets[i].fall, targets[i].timeout_ms,
-                                  PROBE_SLACK_MS};
+        struct probe_rule rule = {.rise = targets[i].rise,
+                                  .fall = targets[i].fall,
+                                  .timeout_ms = targets[i].timeout_ms,
+                                  .slack_ms = PROBE_SLACK_MS,
+                                  .interval_ms = targets[i].interval_ms,
+                                  .errors_percent = targets[i].errors_percent,
+                                  .errors_window_ms = targets[i].errors_window_ms};
         probe_debounce_init(&checks[i].debounce, &rule);
         for (uint32_t old = 0; old < engine->count; old++) {
             if (same_target(&engine->checks[old].target, &targets[i])) {

@@ -183,7 +183,7 @@ static bool await_moves(struct sim *sim, const struct asking *before, uint32_t l
 
 /* --- the course of a world --- */
 
-static void adopt(struct sim *sim) {
+void ready_adopt(struct sim *sim) {
     people_first_spec(sim);
     world_run_until(sim, sim->now_us + ROUND_US);
     people_first_spec(sim); /* the feature level has risen meanwhile */
@@ -235,7 +235,7 @@ void ready_run(struct sim *sim) {
     enum lasting_fault faults[FAULT_MAX];
     uint32_t fault_count = draw_faults(sim, faults);
     bool begins_well = plant(sim, faults, fault_count, true) == 0;
-    adopt(sim);
+    ready_adopt(sim);
     (void)lead_from(sim, 0);
     if (begins_well) {
         await_no_doubt(sim);

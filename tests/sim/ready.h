@@ -19,6 +19,8 @@ struct ready_counts {
 
 /* After all other draws: what such a world is like. */
 void ready_draw(struct sim *sim);
+/* Applies the spec, and adopts its services. */
+void ready_adopt(struct sim *sim);
 /* The whole world, from the moment at which it has a leader. */
 void ready_run(struct sim *sim);
 

@@ -57,6 +57,9 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
     if (options->of_ready) {
         add(ret_line, " READY=1");
     }
+    if (options->story != STORY_NONE) {
+        add(ret_line, " STORY=%s", story_word(options->story));
+    }
     if (options->month) {
         add(ret_line, " MONTH=1");
     }

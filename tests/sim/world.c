@@ -265,6 +265,12 @@ enum probe_result_code world_probe(struct sim_node *node, const struct probe_tar
     uint32_t check = check_place(target->check);
     struct seen *seen = &sim->seen[node->place][target->service][region];
     uint64_t timeout_us = target->timeout_ms * SIM_MS;
+    enum probe_result_code told = serves(node, region) ? story_probe(node, region) : PROBE_OK;
+    if (told != PROBE_OK) {
+        note_bad(seen, check, sim->now_us);
+        *ret_took_us = told == PROBE_TIMEOUT ? timeout_us : 1000;
+        return told;
+    }
     if (serves(node, region)) {
         *ret_took_us = answer_us(sim, region, check, timeout_us);
         if (*ret_took_us < timeout_us) {
@@ -451,6 +457,9 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     if (options->of_ready) {
         ready_draw(sim);
     }
+    if (options->story != STORY_NONE) {
+        story_draw(sim);
+    }
     if (options->small) {
         sim->member_count = 3;
         sim->node_count = 3;
@@ -472,8 +481,10 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     sim->pages = pages_create(sim);
     sim->target = target_create(sim);
     set_begin(sim);
-    sim->clusters = options->month ? NULL : clusters_create(sim);
-    sim->runbooks = options->of_ready ? NULL : runbooks_create(sim);
+    bool is_story = options->story != STORY_NONE;
+    bool is_plain = options->month || (is_story && !sim->options.of_capacity);
+    sim->clusters = is_plain ? NULL : clusters_create(sim);
+    sim->runbooks = options->of_ready || is_story ? NULL : runbooks_create(sim);
     for (uint32_t i = 0; i < sim->node_count; i++) {
         char name[16];
         (void)snprintf(name, sizeof name, "n%u", i + 1);
@@ -521,12 +532,16 @@ void world_run(struct sim *sim) {
     }
     on_look(sim);
     judge_outages_begin(sim);
-    if (!sim->options.month) {
+    if (!sim->options.month && sim->options.story == STORY_NONE) {
         pollers_begin(sim);
     }
     await_leader(sim, 60);
     if (sim->options.of_ready) {
         ready_run(sim);
+        return;
+    }
+    if (sim->options.story != STORY_NONE) {
+        story_run(sim);
         return;
     }
     people_first_spec(sim);

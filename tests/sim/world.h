@@ -13,6 +13,7 @@
 #include "queue.h"
 #include "ready.h"
 #include "runbooks.h"
+#include "story.h"
 #include "target.h"
 
 #define WORLD_CLUSTER SIM_CLUSTER
@@ -70,6 +71,7 @@ struct sim_options {
     bool of_latch;    /* ... and latches */
     bool month;       /* month.h */
     bool of_ready;    /* ready.h */
+    enum story_kind story;
     enum sim_staging staging;
     uint32_t salt; /* another course of the same world; 0: the usual one */
 };
@@ -132,6 +134,7 @@ struct sim {
     uint32_t service_count, zone_count;
     uint32_t check_count;    /* of each service: the first of world_checks */
     uint64_t interval_ms;    /* of the checks */
+    uint32_t errors_percent; /* of their `errors`, in 2 minutes; 0: they have none */
     enum service_mode usual; /* mode of the services, unless somebody changes it */
     uint64_t lease_ms, confirm_ms, cooldown_ms;
     bool falls_often;   /* the active region does */
@@ -150,6 +153,7 @@ struct sim {
     struct sim_last_failure last_failure;
     struct sim_lasting lasting;
     struct ready_counts ready;
+    struct story_counts stories;
 
     /* how it is now */
     uint64_t cut_until_us[SIM_NODE_MAX][SIM_NODE_MAX];       /* from, to */

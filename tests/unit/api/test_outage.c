@@ -314,6 +314,57 @@ static void test_a_page_keeps_its_command_whole(void **state) {
     assert_string_equal(line, "nocturnal: a text that; noctuactl nodes");
 }
 
+static void let_fail(uint32_t region, enum opinion_errors errors, uint32_t percent) {
+    group.errors[region] = errors;
+    for (uint32_t n = 0; n < group.state->node_count; n++) {
+        group.reports[n]->opinions[0][region].errors_percent = percent + n;
+        group.reports[n]->opinions[0][region].errors_day_percent = 2 * percent;
+    }
+}
+
+static void test_errors_without_the_key(void **state) {
+    (void)state;
+    let_fail(EAST, ERRORS_MANY, 32);
+    group.is_better[WEST] = true;
+    pass_seconds(EVERYBODY, all_up, 2);
+    expect_alarms(EU, ALARM_BIT(ALARM_ERRORS));
+    expect_text("services.0.state", "errors");
+    expect_within("summary", "us-east-1 fails 33% of its probes");
+    expect_within("summary", FAILOVER);
+    assert_int_equal(json_integer_value(at("services.0.errors.0.day_percent")), 64);
+    pass_seconds(EVERYBODY, east_down, 4); /* a run of failures is no second page */
+    assert_true(group_service(&group)->suspect.open);
+    expect_alarms(EU, ALARM_BIT(ALARM_ERRORS));
+}
+
+static void test_errors_everywhere(void **state) {
+    (void)state;
+    let_fail(EAST, ERRORS_TOO_MANY, 40);
+    let_fail(WEST, ERRORS_TOO_MANY, 38);
+    pass_seconds(EVERYBODY, all_up, 60);
+    expect_alarms(EU, ALARM_BIT(ALARM_ERRORS));
+    expect_within("summary", "moving won't help: us-west-2 fails 39% of its probes");
+}
+
+static void test_errors_that_will_move_the_service(void **state) {
+    (void)state;
+    let_fail(EAST, ERRORS_TOO_MANY, 40);
+    group.is_better[WEST] = true;
+    pass_seconds(EVERYBODY, all_up, 10);
+    expect_alarms(EU, ALARM_BIT(ALARM_ERRORS) | ALARM_BIT(ALARM_SUSPECT));
+    expect_text("services.0.state", "confirming");
+    expect_within("summary", "us-east-1 fails 41% of its probes");
+    expect_within("summary", "nocturnal moves to us-west-2 in ");
+}
+
+static void test_errors_of_a_standby_page_nobody(void **state) {
+    (void)state;
+    let_fail(WEST, ERRORS_MANY, 30);
+    pass_seconds(EVERYBODY, all_up, 2);
+    expect_alarms(EU, 0);
+    expect_text("concerns.0.word", "standby errors");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_all_is_well),
@@ -337,6 +388,10 @@ int main(void) {
         SHOWN(test_first_probes_are_no_concern),
         SHOWN(test_the_sentence_names_every_service),
         SHOWN(test_a_page_keeps_its_command_whole),
+        SHOWN(test_errors_without_the_key),
+        SHOWN(test_errors_everywhere),
+        SHOWN(test_errors_that_will_move_the_service),
+        SHOWN(test_errors_of_a_standby_page_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -436,6 +436,8 @@ void group_report(struct group *group, uint32_t living, const enum opinion_value
         for (uint32_t s = 0; s < report->service_count; s++) {
             for (uint32_t r = 0; r < report->region_count; r++) {
                 report->opinions[s][r].value = seen[r];
+                report->opinions[s][r].errors = group->errors[r];
+                report->opinions[s][r].is_better = group->is_better[r];
                 report->opinions[s][r].first_index = group->index;
                 report->opinions[s][r].last_index = group->index;
             }

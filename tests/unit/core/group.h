@@ -31,8 +31,11 @@ struct group {
     uint64_t client_sequence;
     struct report *reports[NODE_MAX];
     const struct mongo_facts *mongo; /* what every node reports of service 0's set; NULL: nothing */
-    uint32_t dead;                   /* what the person who moves it says of its members ... */
-    const char *readmit;             /* ... and of one that shall come back; NULL: none */
+    /* By region: the errors that every node reports, and whether it calls the region better. */
+    enum opinion_errors errors[REGION_MAX];
+    bool is_better[REGION_MAX];
+    uint32_t dead;       /* what the person who moves it says of its members ... */
+    const char *readmit; /* ... and of one that shall come back; NULL: none */
     struct policy_input input;
     uint64_t suspect_seen_ms[SERVICE_MAX];    /* now_ms when SUSPECT was applied */
     uint64_t suspect_seen_index[SERVICE_MAX]; /* which */

@@ -5,6 +5,7 @@ foreach name : [
   'capacity',
   'clocks',
   'cold',
+  'errors',
   'evidence',
   'forced',
   'gates',

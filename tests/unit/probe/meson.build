@@ -13,6 +13,12 @@ test(
   suite: 'unit',
 )
 
+test(
+  'probe_share',
+  executable('test_probe_share', 'test_share.c', dependencies: probe_test_deps),
+  suite: 'unit',
+)
+
 foreach name : ['control', 'engine', 'http', 'load', 'names', 'tls']
   test(
     'probe_' + name,

@@ -31,6 +31,7 @@ struct probe_facts {
     uint32_t http_status;     /* 0: none */
     uint32_t duration_ms;     /* of the last one */
     uint64_t failing_ms;      /* 0: doesn't */
+    uint32_t errors_percent, errors_day_percent; /* failed probes: now, and at worst in 24 hours */
 };
 
 /* A node in this one's configuration that isn't among state->nodes. */

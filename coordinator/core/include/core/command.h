@@ -68,6 +68,8 @@ struct command_opinion {
     uint32_t service, region;
     enum opinion_value value;
     uint64_t spec_index; /* the spec whose places these are */
+    enum opinion_errors errors;
+    bool is_better;
 };
 
 struct command_expire {

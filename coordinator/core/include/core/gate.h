@@ -22,7 +22,7 @@
     X(VETOED, "vetoed", true, \
       "no veto covers the service, and nobody rejected this move") \
     X(VERDICT, "verdict", false, \
-      "enough regions vote that the active region is down, from fresh probes") \
+      "enough regions vote that the active region is down, or over a check's `errors`, from fresh probes") \
     X(CONFIRMED, "confirmed", false, \
       "a majority of nodes has seen the region down for `confirm`; after 5 false alarms in 30 minutes, for four times as long") \
     X(OBSERVERS, "observers", false, \
@@ -34,7 +34,7 @@
     X(FLAPPING, "flapping", false, \
       "fewer automatic moves than `max_moves` allows") \
     X(TARGET_HEALTHY, "target_healthy", true, \
-      "enough regions see the target up, or it is a cold standby, which the move raises and probes first; for an automatic move, a target that was down has been up for `confirm`") \
+      "enough regions see the target up, or it is a cold standby, which the move raises and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better") \
     X(TARGET_MAINTENANCE, "target_maintenance", true, \
       "the target is not in maintenance") \
     X(TARGET_READY, "target_ready", true, \

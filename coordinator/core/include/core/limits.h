@@ -72,6 +72,11 @@
 #define TICK_IN_WINDOW_MS 7000       /* then another TICK, and other probes; leaves room to begin */
 #define INTERVAL_AND_TIMEOUT_MS 6000 /* a probe that ends so late after a TICK is still in time */
 
+/* A check's `errors` */
+#define ERRORS_WINDOW_MAX_MS 600000
+#define ERRORS_PROBES_MIN 10  /* in its window */
+#define ERRORS_FAILURES_MIN 4 /* at its limit: more than one outage counts for */
+
 #define NONE_INDEX 0xffffffffu /* no region, service, node, blob */
 
 #endif

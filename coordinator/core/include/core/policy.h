@@ -24,6 +24,12 @@ struct report_opinion {
     uint32_t failing_ms; /* how long the worst check has failed */
     char worst_check[NAME_SIZE];
     char worst_code[24]; /* of probe's table of results */
+    /* From feature level 3 on: */
+    enum opinion_errors errors;
+    bool is_better;              /* core/errors.h */
+    uint32_t errors_check;       /* place of the check with the next; CHECK_MAX: the set's */
+    uint32_t errors_percent;     /* the highest share of failures among the critical checks */
+    uint32_t errors_day_percent; /* the same, at its worst in the last 24 hours */
 };
 
 struct report_window {      /* by service: the open window as this node knows it */

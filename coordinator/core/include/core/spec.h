@@ -34,6 +34,7 @@ struct spec_check {
     uint32_t expect_count;
     char match[URL_SIZE]; /* substring of the body; "": none */
     uint32_t interval_ms, timeout_ms, fall, rise;
+    uint32_t errors_percent, errors_window_ms; /* so many failures move the service; 0: none do */
     bool critical, keep_alive, insecure;
     enum check_standby standby; /* SKIP: says nothing about a region that is not active */
     char ca_file[URL_SIZE], cert_file[URL_SIZE], key_file[URL_SIZE]; /* "": default, none, none */

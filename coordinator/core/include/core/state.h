@@ -27,6 +27,7 @@
  *      reports tell of lost links and failing routes (core/reach.h)
  *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
  *      automatic moves go to steady regions only; false alarms lengthen `confirm`
+ *      `errors` of a check; opinions tell of errors
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -43,6 +44,14 @@ enum opinion_value {
     OPINION_VALUE_COUNT
 };
 
+/* A region's share of failed probes (core/errors.h). */
+enum opinion_errors {
+    ERRORS_FEW,
+    ERRORS_MANY,     /* worth a page */
+    ERRORS_TOO_MANY, /* over a check's `errors`: worth a move */
+    OPINION_ERRORS_COUNT
+};
+
 enum role { ROLE_NONE, ROLE_VIEWER, ROLE_OPERATOR, ROLE_ADMIN, ROLE_NODE, ROLE_COUNT };
 
 struct node {
@@ -57,7 +66,10 @@ struct node {
 /* One node's committed view of one (service, region). */
 struct opinion {
     enum opinion_value value;
+    enum opinion_errors errors;
     uint64_t last_alive_index; /* last entry at which it was up or degraded, or ceased to be */
+    uint64_t too_many_index;   /* since when `errors` is TOO_MANY; 0: it isn't */
+    bool is_better;            /* clearly, than the active region, which has errors */
 };
 
 struct suspect {
@@ -65,8 +77,9 @@ struct suspect {
     uint32_t region;
     uint64_t index; /* of its entry: the window's name */
     uint64_t since_ms, since_wall_ms;
-    bool rejected; /* an operator said no to this one */
-    bool approved; /* advise: one approval, for this window and target only */
+    bool of_errors; /* errors opened it, so its end is no false alarm */
+    bool rejected;  /* an operator said no to this one */
+    bool approved;  /* advise: one approval, for this window and target only */
     uint32_t approved_to;
     char approved_by[ACTOR_SIZE];
     uint32_t note;        /* enum suspect_note: what was last recorded about it */

@@ -26,7 +26,8 @@ bool steady_region_is(const struct state *state, uint32_t service, uint32_t regi
  * STEADY_UNDATED on: not known yet. */
 uint64_t steady_from_ms(const struct state *state, uint32_t service, uint32_t region);
 
-/* The open automatic move may not switch, because its new region isn't steady. */
+/* The open automatic move may not switch, because its new region isn't steady, or has errors
+ * and is no better than the old one. */
 bool steady_holds_switch(const struct state *state, uint32_t service);
 
 /* Whether the open move has sent anything that can move the replica set's primary. */

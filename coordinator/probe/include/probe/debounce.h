@@ -23,6 +23,7 @@
 #include "core/limits.h"
 #include "core/state.h"
 #include "probe/result.h"
+#include "probe/share.h"
 
 #define PROBE_RUN_MAX CHECK_RUN_MAX /* fall, rise */
 #define PROBE_VOID_MAX 10
@@ -34,13 +35,15 @@ struct probe_rule {
     uint32_t rise, fall; /* 1 .. PROBE_RUN_MAX */
     uint32_t timeout_ms;
     uint32_t slack_ms;
+    uint32_t interval_ms, errors_percent, errors_window_ms; /* of the share */
 };
 
 struct probe_debounce {
     struct probe_rule rule;
     enum probe_state state;
-    uint32_t ok_run, fail_run, void_run;       /* in a row; voids break neither of the others */
-    uint64_t start_indexes[PROBE_RUN_MAX];     /* of the run's last failures: ring by fail_run */
+    uint32_t ok_run, fail_run, void_run;   /* in a row; voids break neither of the others */
+    uint64_t start_indexes[PROBE_RUN_MAX]; /* of the last failures: ring by fail_count */
+    uint64_t last_fail_start_ms;
     uint64_t failing_since_ms;                 /* start of the run's first failure; 0: no run */
     uint64_t changed_at_ms;                    /* finish of the result that made the state */
     uint64_t ok_count, fail_count, void_count; /* ever */
@@ -52,6 +55,7 @@ struct probe_debounce {
      * before the first, and the code that they share. OK: none, or they differ. */
     enum probe_state state_before;
     enum probe_result_code shared_code;
+    struct probe_share share;
 };
 
 /* The rule's limits are the caller's to check (probe_engine does). */
@@ -79,25 +83,31 @@ struct probe_opinion_check {
 
 struct probe_opinion {
     enum opinion_value value;
-    bool has_evidence;                            /* only with DOWN */
+    bool has_evidence;                            /* only with DOWN or TOO_MANY errors */
     uint64_t first_start_index, last_start_index; /* 0 without evidence */
     char worst_check[NAME_SIZE];                  /* "" with UP */
     enum probe_result_code worst_code;            /* how it failed last; else its last result */
     uint32_t worst_http_status;                   /* with PROBE_STATUS */
     uint64_t failing_since_ms;                    /* CLOCK_BOOTTIME; 0: it has no run of failures */
     uint64_t changed_at_ms;                       /* CLOCK_BOOTTIME of the last change of value */
+    /* Of the critical checks: */
+    enum opinion_errors errors;
+    char errors_check[NAME_SIZE]; /* with the worst errors, else the highest share; "": none */
+    uint32_t errors_percent, errors_day_percent;
+    uint64_t errors_evidence_ms; /* start of the last cited failure, unless the value is DOWN */
 };
 
 /* The first rule that holds:
  *   no critical check                            UNKNOWN (nothing vouches for the service)
  *   a critical check is down                     DOWN
  *   a critical check is unknown                  UNKNOWN
+ *   a critical check has many errors (share.h)   DEGRADED
  *   another check is down                        DEGRADED
  *   otherwise                                    UP
  * DOWN cites the down critical check whose evidence began last (highest first index, then highest
  * last index, then first in order): the freshest; one without evidence is cited only when none has
- * any. DEGRADED and UNKNOWN name the first such check. Leaves changed_at_ms 0: the keeper of the
- * opinion knows. */
+ * any. A check at the limit of its `errors` cites its last `fall` failures. DEGRADED and UNKNOWN
+ * name the first such check. Leaves changed_at_ms 0: the keeper of the opinion knows. */
 void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
                         struct probe_opinion *ret_opinion);
 

@@ -68,6 +68,7 @@ struct probe_target {
     char headers[PROBE_HEADERS_SIZE]; /* "NAME: VALUE" or "NAME: file:SECRET", a line each */
     uint32_t timeout_ms, interval_ms;
     uint32_t fall, rise;
+    uint32_t errors_percent, errors_window_ms; /* share.h */
     bool critical;
     bool keep_alive;               /* else each probe takes a fresh connection */
     bool insecure;                 /* https: the server's certificate isn't checked */

@@ -1,0 +1,137 @@
+/* A check's share of failures, and what it adds to the opinion. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "probe/debounce.h"
+
+#define INTERVAL_MS 2000
+#define HOUR_MS UINT64_C(3600000)
+
+static struct probe_debounce check;
+static uint64_t now_ms, probes;
+
+/* 60 probes in the window, 12 failures at the limit. */
+static void begin(uint32_t errors_percent) {
+    probe_debounce_init(&check, &(struct probe_rule){.rise = 2,
+                                                     .fall = 3,
+                                                     .timeout_ms = 1000,
+                                                     .interval_ms = INTERVAL_MS,
+                                                     .errors_percent = errors_percent,
+                                                     .errors_window_ms = 120000});
+    now_ms = probes = 0;
+}
+
+/* results: + good, - bad, 0 void. Each probe's index is its number. */
+static void feed(const char *results, uint32_t times) {
+    for (uint32_t i = 0; i < times; i++) {
+        for (const char *at = results; *at != '\0'; at++) {
+            enum probe_result_code code = *at == '+'   ? PROBE_OK
+                                          : *at == '-' ? PROBE_STATUS
+                                                       : PROBE_STALLED;
+            now_ms += INTERVAL_MS;
+            (void)probe_debounce_feed(&check,
+                                      &(struct probe_result){code, 0, ++probes, now_ms, now_ms});
+        }
+    }
+}
+
+static struct probe_opinion opinion(void) {
+    struct probe_opinion formed;
+    probe_opinion_form(
+        &(struct probe_opinion_check){.name = "api", .critical = true, .debounce = &check}, 1,
+        &formed);
+    return formed;
+}
+
+static void test_errors_begin_at_the_limit_and_end_at_half(void **state) {
+    (void)state;
+    begin(0);
+    feed("+", 60);
+    feed("++-", 11);
+    assert_int_equal(opinion().value, OPINION_UP);
+    feed("++-", 1);
+    assert_int_equal(opinion().value, OPINION_DEGRADED);
+    assert_int_equal(opinion().errors, ERRORS_MANY);
+    assert_int_equal(opinion().errors_percent, 20);
+    assert_false(opinion().has_evidence);
+    feed("+++++++++-", 20);
+    assert_int_equal(opinion().errors, ERRORS_MANY);
+    feed("+", 10);
+    assert_int_equal(opinion().errors, ERRORS_FEW);
+    assert_int_equal(opinion().value, OPINION_UP);
+}
+
+static void test_one_outage_is_no_errors(void **state) {
+    (void)state;
+    for (uint32_t length = 1; length < 130; length++) {
+        begin(20);
+        feed("+", 7);
+        feed("-", length);
+        for (uint32_t i = 0; i < 60; i++) {
+            assert_int_equal(opinion().errors, ERRORS_FEW);
+            feed("+", 1);
+        }
+    }
+}
+
+static void test_the_last_failures_are_cited_while_the_share_lasts(void **state) {
+    (void)state;
+    begin(20);
+    feed("+-+", 20);
+    assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
+    assert_int_equal(opinion().first_start_index, 53);
+    assert_int_equal(opinion().last_start_index, 59);
+    assert_int_equal(opinion().errors_evidence_ms, 59 * INTERVAL_MS);
+    feed("+", 30);
+    assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
+    assert_false(opinion().has_evidence);
+}
+
+static void test_a_death_ends_the_call_for_a_better_region(void **state) {
+    (void)state;
+    begin(20);
+    feed("++-", 20);
+    feed("-", 60);
+    assert_int_equal(opinion().value, OPINION_DOWN);
+    assert_int_equal(opinion().errors, ERRORS_MANY);
+}
+
+static void test_a_node_that_cannot_probe_forgets(void **state) {
+    (void)state;
+    begin(20);
+    feed("++-", 20);
+    feed("0", PROBE_VOID_MAX);
+    assert_int_equal(opinion().errors, ERRORS_FEW);
+    assert_int_equal(opinion().errors_percent, 0);
+    assert_int_equal(opinion().errors_day_percent, 33);
+}
+
+static void test_the_worst_share_lasts_a_day(void **state) {
+    (void)state;
+    begin(0);
+    feed("-+++", 15);
+    feed("+", 60);
+    now_ms += 24 * HOUR_MS;
+    feed("+", 1);
+    assert_int_equal(probe_share_percent(&check.share), 0);
+    assert_int_equal(probe_share_day_percent(&check.share), 25);
+    now_ms += HOUR_MS;
+    feed("+", 1);
+    assert_int_equal(probe_share_day_percent(&check.share), 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_errors_begin_at_the_limit_and_end_at_half),
+        cmocka_unit_test(test_one_outage_is_no_errors),
+        cmocka_unit_test(test_the_last_failures_are_cited_while_the_share_lasts),
+        cmocka_unit_test(test_a_death_ends_the_call_for_a_better_region),
+        cmocka_unit_test(test_a_node_that_cannot_probe_forgets),
+        cmocka_unit_test(test_the_worst_share_lasts_a_day),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
