@@ -148,6 +148,13 @@ static bool is_overdue(const struct api_facts *facts, const struct outage *outag
            held_ms >= steady_confirm_ms(facts->state, outage->service);
 }
 
+/* After false alarms the window is so long that people must hear of the outage before it ends. */
+static bool is_drawn_out(const struct api_facts *facts, const struct outage *outage) {
+    const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
+    return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
+           steady_confirm_ms(facts->state, outage->service) > policy->confirm_ms;
+}
+
 /* Every outage that the group's own decision doesn't page about. */
 bool concern_down(const struct api_facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
@@ -156,7 +163,7 @@ bool concern_down(const struct api_facts *facts, uint32_t service, struct concer
     }
     concern->told_once = outage_is_declined(facts, &outage);
     concern->hidden = !concern->told_once && outage.stage != OUTAGE_UNDECIDED;
-    if (concern->hidden && !is_overdue(facts, &outage)) {
+    if (concern->hidden && !is_overdue(facts, &outage) && !is_drawn_out(facts, &outage)) {
         return false;
     }
     concern->page_after_ms = DOWN_PAGE_AFTER_MS;
