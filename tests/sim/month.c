@@ -47,8 +47,12 @@ void month_configure(struct node_config *config) {
     config->inspect.every_ms = 60000;
 }
 
+bool month_sets_pace(const struct sim *sim) {
+    return sim->options.month || sim->options.story == STORY_FEW;
+}
+
 uint64_t month_timer_ms(const struct sim *sim) {
-    return sim->options.month ? TIMER_MS : 0;
+    return month_sets_pace(sim) ? TIMER_MS : 0;
 }
 
 /* --- the spec --- */

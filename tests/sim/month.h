@@ -18,5 +18,7 @@ void month_fill_spec(struct spec_service *service);
 uint64_t month_timer_ms(const struct sim *sim);
 /* From the first spec on, as long as the faults go on. */
 void month_pass(struct sim *sim);
+/* Heartbeats and reports are as slow as they may be: the world is long, and little happens. */
+bool month_sets_pace(const struct sim *sim);
 
 #endif

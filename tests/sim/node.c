@@ -108,7 +108,7 @@ static void fill_config(const struct sim_node *node, struct node_config *config)
     config->alarm.not_ready_ms = 900000;
     config->alarm.pause_forgotten_ms = 14400000;
     config->alarm.primary_elsewhere_ms = 60000;
-    if (node->sim->options.month) {
+    if (month_sets_pace(node->sim)) {
         month_configure(config);
     }
     config->peer_count = world_node_count(node->sim);

@@ -157,6 +157,7 @@ void story_draw(struct sim *sim) {
     story.kind = sim->options.story != STORY_ALL
                      ? sim->options.story
                      : (enum story_kind)(1 + sim->options.seed % (STORY_ALL - 1));
+    sim->options.story = story.kind;
     ready_draw(sim); /* the default settings */
     sim->member_count = sim->node_count = 3;
     sim->service_count = sim->zone_count = sim->check_count = 1;

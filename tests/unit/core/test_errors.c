@@ -45,6 +45,7 @@ static void test_regions_that_fail_alike_stay_until_one_dies(void **state) {
     struct group *group = *state;
     see(group, ERRORS_TOO_MANY, ERRORS_TOO_MANY, false);
     assert_false(runs_into(group, 3 * CONFIRM_S, has_suspect));
+    assert_int_equal(group_tick(group), CORE_OK);
     struct command *suspect = group_new(COMMAND_SUSPECT);
     assert_int_equal(group_do(group, suspect), CORE_VOTES);
     assert_true(steady_region_is(group->state, 0, WEST));
@@ -87,7 +88,7 @@ static void test_apply_refuses_failures_from_before_the_tick(void **state) {
 
 static void test_a_veto_holds_the_move(void **state) {
     struct group *group = *state;
-    assert_int_equal(group_override(group, OVERRIDE_VETO, NULL, 3600000), CORE_OK);
+    assert_int_equal(group_override(group, OVERRIDE_VETO, "", 3600000), CORE_OK);
     see(group, ERRORS_TOO_MANY, ERRORS_FEW, true);
     assert_false(runs_into(group, 3 * CONFIRM_S, has_decided));
     assert_true(group_saw(group, EVENT_BLOCKED));
