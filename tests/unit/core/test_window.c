@@ -66,12 +66,20 @@ static void test_expire_is_refused_when_older(void **state) {
     assert_int_equal(group_do(group, command), CORE_OK);
     /* An opinion of the very report that fell silent came too late; the next one doesn't. */
     command = group_new(COMMAND_OPINION);
-    command->opinion = (struct command_opinion){node->id, node->boot, node->sequence,          0,
-                                                WEST,     OPINION_UP, group->state->spec_index};
+    command->opinion = (struct command_opinion){.node_id = node->id,
+                                                .boot = node->boot,
+                                                .sequence = node->sequence,
+                                                .region = WEST,
+                                                .value = OPINION_UP,
+                                                .spec_index = group->state->spec_index};
     assert_int_equal(group_do(group, command), CORE_STALE_REPORT);
     command = group_new(COMMAND_OPINION);
-    command->opinion = (struct command_opinion){node->id, node->boot, node->sequence + 1,      0,
-                                                WEST,     OPINION_UP, group->state->spec_index};
+    command->opinion = (struct command_opinion){.node_id = node->id,
+                                                .boot = node->boot,
+                                                .sequence = node->sequence + 1,
+                                                .region = WEST,
+                                                .value = OPINION_UP,
+                                                .spec_index = group->state->spec_index};
     assert_int_equal(group_do(group, command), CORE_OK);
     assert_false(node->expired);
 }
