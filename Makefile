@@ -85,7 +85,7 @@ test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clus
 	@$(NINJA) -C build/debug $(REAL_TARGETS)
 	@deploy/bootstrap/servers kubernetes -- $(PYTEST) tests/k8s
 
-test-moto: ## all tests of the drivers of ECS and Auto Scaling, on moto_server
+test-moto: ## all tests of ECS, Auto Scaling and CloudWatch, on moto_server
 	@deploy/bootstrap/install test
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug $(REAL_TARGETS)

@@ -97,11 +97,11 @@ static void print_execution(const json_t *execution, FILE *out) {
 }
 
 /* "SECONDARY", "PRIMARY, writes", "SECONDARY, hidden" */
-static void member_state(const json_t *member, char text[CELL_SIZE]) {
-    const char *more = field_true(member, "writable")     ? ", writes"
-                       : field_true(member, "hidden")     ? ", hidden"
-                       : field_u64(member, "delay_s") > 0 ? ", delayed"
-                                                          : "";
+static void member_state(const json_t *member, bool writes_fail, char text[CELL_SIZE]) {
+    const char *more = field_true(member, "writable") && !writes_fail ? ", writes"
+                       : field_true(member, "hidden")                 ? ", hidden"
+                       : field_u64(member, "delay_s") > 0             ? ", delayed"
+                                                                      : "";
     (void)snprintf(text, CELL_SIZE, "%s%s", field_text(member, "state"), more);
 }
 
@@ -161,9 +161,13 @@ static void print_set(const json_t *set, const char *service, FILE *out) {
         }
         (void)fputc('\n', out);
     } else {
-        (void)fprintf(out, "%s takes writes%s%s", field_text(set, "primary"),
-                      field_is_null(set, "primary_region") ? "" : ", in ",
-                      field_text(set, "primary_region"));
+        bool fails = field_true(set, "writes_fail");
+        (void)fprintf(
+            out, "%s %s%s%s", field_text(set, "primary"), fails ? "is primary" : "takes writes",
+            field_is_null(set, "primary_region") ? "" : ", in ", field_text(set, "primary_region"));
+        if (fails) {
+            (void)fprintf(out, ", but write_check fails (%s)", field_text(set, "write_trouble"));
+        }
         if (!field_is_null(set, "write_age_ms")) {
             (void)fprintf(out, "; w:majority write %s ago",
                           cell_duration(json_object_get(set, "write_age_ms"), age));
@@ -184,7 +188,7 @@ static void print_set(const json_t *set, const char *service, FILE *out) {
         char lag[CELL_SIZE];
         char priority[CELL_SIZE];
         char trouble[512];
-        member_state(member, state);
+        member_state(member, field_true(set, "writes_fail"), state);
         member_trouble(member, service, trouble, sizeof trouble);
         (void)snprintf(priority, sizeof priority, "%g",
                        json_number_value(json_object_get(member, "priority")));

@@ -28,6 +28,8 @@ concern_test concern_records_elsewhere, concern_foreign_change, concern_immovabl
     concern_primary_elsewhere, concern_unwatched, concern_unprepared, concern_not_ready;
 /* concerns_runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_backup_missing;
+/* concerns_writes.c */
+concern_test concern_writes_fail;
 
 /* Appends to one of a concern's texts; what doesn't fit is left out. */
 void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)

@@ -154,6 +154,32 @@ bool document_set_is_none(const struct api_facts *facts, uint32_t service, char 
     return view.facts.member_count > 0;
 }
 
+struct failing_writes document_failing_writes(const struct api_facts *facts, uint32_t service,
+                                              const struct mongo_view *view) {
+    const struct state *state = facts->state;
+    struct failing_writes failing = {0, ""};
+    if (view->primary == NONE_INDEX) {
+        return failing;
+    }
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        const struct report *report = document_report(facts, n);
+        if (report == NULL || report->spec_index != state->spec_index) {
+            continue;
+        }
+        /* A node that sees no primary has not tried. */
+        const char *trouble = report->mongo[service].write_trouble;
+        if (trouble[0] != '\0' && !text_equal(trouble, "no_primary")) {
+            failing = (struct failing_writes){failing.node_count + 1, trouble};
+        }
+    }
+    /* In that time each node that can write has written. */
+    const struct spec_mongo *mongo = &state->spec.services[service].mongo;
+    uint64_t round_ms = (uint64_t)MONGO_CANARY_MS + mongo->interval_ms + mongo->timeout_ms;
+    return view->facts.write_age_ms > round_ms + REPORT_INTERVAL_MS
+               ? failing
+               : (struct failing_writes){0, ""};
+}
+
 json_t *document_set_of(const struct api_facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     struct mongo_view view;
@@ -186,7 +212,11 @@ json_t *document_set_of(const struct api_facts *facts, uint32_t service) {
     bool counted = view.facts.write_rate_milli != MONGO_RATE_UNKNOWN && view.facts.member_total > 0;
     document_set(set, "writes_per_s",
                  counted ? json_real(view.facts.write_rate_milli / 1000.0) : NULL);
-    document_set(set, "write_trouble", document_text(view.facts.write_trouble));
+    struct failing_writes failing = document_failing_writes(facts, service, &view);
+    document_set(
+        set, "write_trouble",
+        document_text(failing.node_count > 0 ? failing.trouble : view.facts.write_trouble));
+    document_set(set, "writes_fail", document_bool(failing.node_count > 0));
     struct mongo_verdict verdict;
     mongo_judge(&state->spec.services[service].mongo, &view, NONE_INDEX, &verdict);
     document_set(set, "voters", document_number(verdict.voters));

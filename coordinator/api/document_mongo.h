@@ -57,4 +57,13 @@ bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost)
 /* A node's trouble with its credentials for the set; "": no node has any. */
 const char *document_set_login_trouble(const struct api_facts *facts, uint32_t service);
 
+struct failing_writes {
+    uint32_t node_count; /* whose last write_check failed */
+    const char *trouble; /* of one of them */
+};
+
+/* No node: the view has no primary, or some node has written lately. */
+struct failing_writes document_failing_writes(const struct api_facts *facts, uint32_t service,
+                                              const struct mongo_view *view);
+
 #endif

@@ -171,6 +171,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     ready_add_capacity(&ready);
     ready_add_reach(&ready);
     add_checks(&ready);
+    ready_add_check_warnings(&ready);
     add_certificates(&ready);
     add_secrets(&ready);
     add_survivors(&ready);

@@ -38,5 +38,6 @@ void ready_add_latch(struct ready *ready);
 void ready_add_records(struct ready *ready);
 void ready_add_set(struct ready *ready);
 void ready_add_capacity(struct ready *ready);
+void ready_add_check_warnings(struct ready *ready);
 
 #endif

@@ -84,7 +84,7 @@ static uint64_t detection_ms(const struct spec_service *spec) {
     for (uint32_t i = 0; i < spec->check_count; i++) {
         const struct spec_check *check = &spec->checks[i];
         uint64_t ms = (uint64_t)check->fall * check->interval_ms + check->timeout_ms;
-        if (check->critical && ms < soonest_ms) {
+        if (spec_check_vouches(check) && ms < soonest_ms) {
             soonest_ms = ms;
         }
     }

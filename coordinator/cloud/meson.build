@@ -8,6 +8,7 @@ cloud_dep = declare_dependency(
     'aws_partition.c',
     'aws_sign.c',
     'aws_text.c',
+    'cloudwatch.c',
     'credential_file.c',
     'credential_local.c',
     'credential_process.c',

@@ -31,6 +31,7 @@ codec_sources = codec_level_sources + files(
   'schedule_text.c',
   'spec_runbooks.c',
   'spec_settings.c',
+  'spec_sources.c',
   'spec_tables.c',
   'spec_yaml.c',
   'value_document.c',

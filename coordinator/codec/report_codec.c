@@ -77,6 +77,15 @@ static const struct bind_row window_rows[] = {
 const struct bind_table report_window_table =
     BIND_TABLE(struct report_window, noctua__observed_window__descriptor, window_rows);
 
+static const struct bind_row checks_rows[] = {
+    ROW_OPAQUE(struct report_checks, silences),
+    ROW_TIME(struct report_checks, certificate_end_wall_ms),
+    ROW_NUMBER(struct report_checks, certificate_check, CHECK_MAX - 1),
+    ROW_BOOL(struct report_checks, certificate_is_own),
+};
+const struct bind_table report_checks_table =
+    BIND_TABLE(struct report_checks, noctua__observed_checks__descriptor, checks_rows);
+
 static const struct bind_row opinion_rows[] = {
     ROW_ENUM(struct report_opinion, value, OPINION_VALUE_COUNT),
     ROW_INDEX(struct report_opinion, first_index),
@@ -84,6 +93,7 @@ static const struct bind_row opinion_rows[] = {
     ROW_ANY(struct report_opinion, failing_ms),
     ROW_NAME_OR_NONE(struct report_opinion, worst_check),
     ROW_TEXT(struct report_opinion, worst_code),
+    ROW_MESSAGE(struct report_opinion, checks, report_checks_table),
     ROW_ENUM(struct report_opinion, errors, OPINION_ERRORS_COUNT),
     ROW_BOOL(struct report_opinion, is_better),
     ROW_NUMBER(struct report_opinion, errors_check, CHECK_MAX),

@@ -13,15 +13,20 @@
 #define NOTICE_WARNING_MS 60000
 #define STATUS_LOW 100
 #define STATUS_HIGH 599
+#define URL_DOC "a URL with $region in it, or a mapping region: URL; http, https or tcp"
 
 static const char *const standby_words[] = {"up", "skip", NULL};
 
 #define AT(member) VALUE_AT(struct spec_check, member)
 
 static const struct value_row check_rows[] = {
-    {"url", VALUE_OTHER, .required = true,
-     .doc = "a URL with $region in it, or a mapping region: URL; http, https or tcp",
+    {"url", VALUE_OTHER, .doc = URL_DOC ". Required, except with `cloudwatch`",
      .schema = "{\"type\": [\"string\", \"object\"]}"},
+    {"prometheus", VALUE_OTHER,
+     .doc = "asks the Prometheus at `url` instead of the service: [sources](sources.md)",
+     .table = &spec_prometheus_keys},
+    {"cloudwatch", VALUE_OTHER, .doc = "fails while an alarm is in ALARM: [sources](sources.md)",
+     .table = &spec_cloudwatch_keys},
     {"expect", VALUE_OTHER, .doc = "accepted status: one, a range, or a list; default: 200-399",
      .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
     {"match", VALUE_TEXT, AT(match),
@@ -93,6 +98,12 @@ static void take_url(struct url_reader *u, uint32_t region, const struct yaml_no
     } else if (!find_type(url.scheme, &type)) {
         find_error(findings, node, "url: '%s' can't be probed; there are http, https and tcp",
                    url.scheme);
+    } else if (spec_check_is_source(u->check) &&
+               (type == CHECK_TCP || strpbrk(text, "?#") != NULL ||
+                strstr(text, "/api/v1") != NULL)) {
+        find_error(findings, node,
+                   "url: write the address of Prometheus, as in http://prometheus:9090; Noctua "
+                   "adds /api/v1/query");
     } else if (type == CHECK_TCP && url.port == 0) {
         find_error(findings, node, "url: tcp needs a port, as in tcp://%.80s:6379", url.host);
     } else if (type == CHECK_TCP && url.has_path) {
@@ -135,7 +146,8 @@ static void read_template(struct url_reader *u, const struct yaml_node *node) {
             used++;
         }
     }
-    if (used > 1 && !u->has_wrong && strstr(node->text, "$region") == NULL) {
+    if (used > 1 && !u->has_wrong && strstr(node->text, "$region") == NULL &&
+        strstr(u->check->source.query, "$region") == NULL) {
         find_warning(reader->findings, node,
                      "url: it is the same for every region, so it can't tell them apart; use "
                      "$region, or a mapping region: URL");
@@ -281,6 +293,30 @@ static void check_values(const struct service_reader *s, const struct spec_check
     }
 }
 
+/* Of a check that has a URL. */
+static void read_request(const struct service_reader *s, struct spec_check *check,
+                         const struct yaml_node *node) {
+    struct url_reader u = {.s = s, .check = check, .node = node};
+    const struct yaml_node *url = node->kind == YAML_MAPPING ? yaml_find(node, "url") : NULL;
+    if (url == NULL) {
+        find_error_at_key(s->reader->findings, node, "a check needs 'url': " URL_DOC);
+        return;
+    }
+    if (yaml_find(node, "prometheus") != NULL) {
+        read_prometheus(s, check, node);
+    }
+    read_url(&u, url);
+    if (!u.has_type) {
+        return; /* what the other keys mean depends on it */
+    }
+    const struct yaml_node *expect = yaml_find(node, "expect");
+    if (check->type != CHECK_TCP || expect != NULL) {
+        read_expect(s, expect, check->expect, &check->expect_count);
+    }
+    read_headers(s, check, yaml_find(node, "headers"));
+    check_scheme_keys(s, check, node);
+}
+
 static void read_check(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_findings *findings = s->reader->findings;
     uint32_t place = s->service->check_count;
@@ -304,21 +340,11 @@ static void read_check(const struct service_reader *s, const struct yaml_node *n
         check->critical = true; /* for all we know */
         return;
     }
-    struct url_reader u = {.s = s, .check = check, .node = node};
-    const struct yaml_node *url = node->kind == YAML_MAPPING ? yaml_find(node, "url") : NULL;
-    if (url == NULL) {
-        return;
+    if (node->kind == YAML_MAPPING && yaml_find(node, "cloudwatch") != NULL) {
+        read_cloudwatch(s, check, node);
+    } else {
+        read_request(s, check, node);
     }
-    read_url(&u, url);
-    if (!u.has_type) {
-        return; /* what the other keys mean depends on it */
-    }
-    const struct yaml_node *expect = yaml_find(node, "expect");
-    if (check->type != CHECK_TCP || expect != NULL) {
-        read_expect(s, expect, check->expect, &check->expect_count);
-    }
-    read_headers(s, check, yaml_find(node, "headers"));
-    check_scheme_keys(s, check, node);
     if (findings->error_count == errors_before) {
         check_values(s, check, node);
         read_errors(s, check, yaml_find(node, "errors"));
@@ -341,14 +367,21 @@ void read_checks(const struct service_reader *s, const struct yaml_node *node) {
         return;
     }
     bool critical = has_set;
+    bool vouches = has_set;
     for (const struct yaml_node *check = node->first; check != NULL; check = check->next) {
         read_check(s, check);
     }
     for (uint32_t i = 0; i < s->service->check_count; i++) {
         critical = critical || s->service->checks[i].critical;
+        vouches = vouches || spec_check_vouches(&s->service->checks[i]);
     }
     if (!critical) {
         find_error_at_key(findings, node,
                           "checks: no check is critical, so no region could count as down");
+    } else if (!vouches) {
+        find_error_at_key(
+            findings, node,
+            "checks: a dead region has no metrics, so Prometheus and CloudWatch can't "
+            "tell that it died; add a critical check of the service's own URL");
     }
 }

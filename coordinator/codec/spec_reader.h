@@ -15,7 +15,8 @@
 /* What each mapping of a spec may hold. */
 extern const struct value_table spec_keys, spec_region_keys, spec_service_keys, spec_check_keys,
     spec_mongo_keys, spec_capacity_keys, spec_zone_keys, spec_record_keys, spec_policy_keys,
-    spec_objective_keys, spec_runbook_keys, spec_run_step_keys;
+    spec_prometheus_keys, spec_cloudwatch_keys, spec_objective_keys, spec_runbook_keys,
+    spec_run_step_keys;
 
 struct service_places {
     const struct yaml_node *node;
@@ -140,6 +141,12 @@ void read_errors(const struct service_reader *s, struct spec_check *check,
                  const struct yaml_node *node);
 void read_headers(const struct service_reader *s, struct spec_check *check,
                   const struct yaml_node *node);
+
+/* spec_sources.c: `node` is the check, which has that key. */
+void read_prometheus(const struct service_reader *s, struct spec_check *check,
+                     const struct yaml_node *node);
+void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
+                     const struct yaml_node *node);
 
 /* spec_cross.c: rules between the parts, once all is read. */
 void check_spec(const struct spec_reader *reader);

@@ -21,6 +21,14 @@ static const struct bind_row status_range_rows[] = {
 const struct bind_table status_range_table =
     BIND_TABLE(struct status_range, noctua__status_range__descriptor, status_range_rows);
 
+static const struct bind_row check_source_rows[] = {
+    ROW_TEXT(struct check_source, query),       ROW_TEXT(struct check_source, above),
+    ROW_TEXT(struct check_source, below),       ROW_TEXT(struct check_source, role),
+    ROW_TEXT(struct check_source, external_id),
+};
+const struct bind_table check_source_table =
+    BIND_TABLE(struct check_source, noctua__check_source__descriptor, check_source_rows);
+
 static const struct bind_row spec_check_rows[] = {
     ROW_NAME(struct spec_check, name),
     ROW_ENUM(struct spec_check, type, CHECK_TYPE_COUNT),
@@ -40,6 +48,7 @@ static const struct bind_row spec_check_rows[] = {
     ROW_TEXT(struct spec_check, key_file),
     ROW_TEXT(struct spec_check, server_name),
     ROW_TEXT(struct spec_check, headers),
+    ROW_MESSAGE(struct spec_check, source, check_source_table),
     ROW_NUMBER(struct spec_check, errors_percent, 100),
     ROW_NUMBER(struct spec_check, errors_window_ms, ERRORS_WINDOW_MAX_MS),
 };

@@ -36,6 +36,8 @@ void spec_print_reference(struct buffer *out) {
         {"`regions: NAME:`", &spec_region_keys},
         {"`services: NAME:`", &spec_service_keys},
         {"`checks: NAME:`", &spec_check_keys},
+        {"`checks: NAME: prometheus:`", &spec_prometheus_keys},
+        {"`checks: NAME: cloudwatch:`", &spec_cloudwatch_keys},
         {"`mongo:`", &spec_mongo_keys},
         {"`dns:`", &spec_zone_keys},
         {"`dns: records: NAME:`", &spec_record_keys},

@@ -8,6 +8,7 @@
 extern const struct bind_table spec_region_table;
 extern const struct bind_table status_range_table;
 extern const struct bind_table spec_check_table;
+extern const struct bind_table check_source_table;
 extern const struct bind_table spec_zone_table;
 extern const struct bind_table spec_record_value_table;
 extern const struct bind_table spec_record_table;
@@ -57,6 +58,7 @@ extern const struct bind_table state_table;
 extern const struct bind_table report_program_table;
 extern const struct bind_table lost_link_table;
 extern const struct bind_table report_route_table;
+extern const struct bind_table report_checks_table;
 extern const struct bind_table report_head_table;
 extern const struct bind_table report_window_table;
 extern const struct bind_table report_opinion_table;

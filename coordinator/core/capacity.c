@@ -32,7 +32,7 @@ static bool is_skipped(const struct spec_service *spec, uint32_t region) {
     uint32_t skipping = 0;
     for (uint32_t i = 0; i < spec->check_count; i++) {
         const struct spec_check *check = &spec->checks[i];
-        if (check->critical && check->url[region][0] != '\0') {
+        if (spec_check_vouches(check) && check->url[region][0] != '\0') {
             checks++;
             skipping += check->standby == STANDBY_SKIP;
         }

@@ -78,6 +78,27 @@ static bool has_kubernetes_role(const struct spec_service *service) {
     return any;
 }
 
+uint32_t spec_find_check(const struct spec_service *service, const char *name) {
+    for (uint32_t c = 0; c < service->check_count; c++) {
+        if (text_equal(service->checks[c].name, name)) {
+            return c;
+        }
+    }
+    return NONE_INDEX;
+}
+
+/* As the spec names it; NULL: the service has no source. */
+static const char *find_source(const struct spec_service *service) {
+    for (uint32_t c = 0; c < service->check_count; c++) {
+        const struct spec_check *check = &service->checks[c];
+        if (spec_check_is_source(check)) {
+            return check->type == CHECK_CLOUDWATCH ? "`cloudwatch` of a check"
+                                                   : "`prometheus` of a check";
+        }
+    }
+    return NULL;
+}
+
 const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
     for (uint32_t i = 0; level < 3 && i < spec->service_count; i++) {
         if (has_kubernetes_role(&spec->services[i])) {
@@ -87,6 +108,10 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
             if (spec->services[i].checks[c].errors_percent != 0) {
                 return "`errors` of a check";
             }
+        }
+        const char *source = find_source(&spec->services[i]);
+        if (source != NULL) {
+            return source;
         }
     }
     for (uint32_t i = 0; level < 2 && i < spec->service_count; i++) {
@@ -433,7 +458,7 @@ static const char *service_rule(const struct spec *spec, const struct spec_servi
         if (broken != NULL) {
             return broken;
         }
-        critical = critical || service->checks[i].critical;
+        critical = critical || spec_check_vouches(&service->checks[i]);
         if (service->mode != MODE_OBSERVE && service->checks[i].critical &&
             service->checks[i].interval_ms > CRITICAL_INTERVAL_MAX_MS) {
             return "a critical check is too slow to decide on: its interval is over 5s";

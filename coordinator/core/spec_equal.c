@@ -19,6 +19,12 @@ static bool regions_are_equal(const struct spec *a, const struct spec *b) {
     return true;
 }
 
+static bool source_is_equal(const struct check_source *a, const struct check_source *b) {
+    return text_equal(a->query, b->query) && text_equal(a->above, b->above) &&
+           text_equal(a->below, b->below) && text_equal(a->role, b->role) &&
+           text_equal(a->external_id, b->external_id);
+}
+
 static bool check_is_equal(const struct spec_check *a, const struct spec_check *b,
                            uint32_t region_count) {
     bool equal = text_equal(a->name, b->name) && a->type == b->type &&
@@ -37,7 +43,7 @@ static bool check_is_equal(const struct spec_check *a, const struct spec_check *
     for (uint32_t r = 0; equal && r < region_count; r++) {
         equal = text_equal(a->url[r], b->url[r]);
     }
-    return equal;
+    return equal && source_is_equal(&a->source, &b->source);
 }
 
 static bool zone_is_equal(const struct spec_zone *a, const struct spec_zone *b) {

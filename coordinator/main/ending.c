@@ -58,6 +58,7 @@ static void stop(struct noctuad *node) {
             driver_close(node->drivers[kind], on_part_closed, one_more(node));
         }
     }
+    node_close_cloudwatch(node, on_part_closed, one_more(node));
     probe_mongo_destroy(node->sets, on_part_closed, one_more(node));
     mongo_client_destroy(node->mongo, on_part_closed, one_more(node));
     probe_engine_destroy(node->probes, on_part_closed, one_more(node));

@@ -65,6 +65,7 @@ struct incident_memory {
 };
 
 struct messenger; /* cloud/messenger.h */
+struct cloudwatch_checks;
 struct errand;
 struct receiver_routes;
 struct notify;
@@ -96,6 +97,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): by subject
     struct view *view; /* the last one, for its documents */
     struct probe_engine *probes;
     struct probe_control *control;
+    struct cloudwatch_checks *cloudwatch_checks; /* NULL: no spec has had one */
     struct mongo_client *mongo;
     struct probe_mongo *sets;  /* the replica sets, watched */
     uint32_t roster_proposals; /* under way */
@@ -339,6 +341,12 @@ void node_note_windows(struct noctuad *node);
 void node_configure_probes(struct noctuad *node);
 /* ... when other regions than before have members of a replica set. */
 void node_configure_checks(struct noctuad *node);
+
+/* cloudwatch_checks.c */
+/* From now on asks for the alarms among these targets of the committed spec. */
+enum error_code node_configure_cloudwatch(struct noctuad *node, const struct probe_target *targets,
+                                          uint32_t count, struct error *error);
+void node_close_cloudwatch(struct noctuad *node, void (*on_closed)(void *context), void *context);
 
 /* drivers.c */
 enum error_code node_create_drivers(struct noctuad *node, struct error *error);

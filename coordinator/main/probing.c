@@ -1,4 +1,5 @@
 /* From the committed spec to what this node probes. */
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "codec/control.h"
+#include "codec/sources.h"
 #include "core/capacity.h"
 #include "node.h"
 
@@ -32,9 +34,33 @@ static void secret_path(const struct noctuad *node, const char *name, char *path
     }
 }
 
-static void fill_target(const struct noctuad *node, const struct spec_check *check,
-                        uint32_t service, uint32_t region, struct probe_target *ret) {
-    static const enum probe_type types[] = {PROBE_TYPE_HTTP, PROBE_TYPE_HTTPS, PROBE_TYPE_TCP};
+static void fill_source(const struct spec_check *check, const char *url, const char *region,
+                        struct probe_target *target) {
+    const struct check_source *source = &check->source;
+    target->is_source = true;
+    if (check->type == CHECK_CLOUDWATCH) {
+        /* Fed by cloudwatch_checks.c. Its URL is there to tell checks apart. */
+        (void)snprintf(target->url, sizeof target->url, "%.63s %.255s %.190s", region, url,
+                       source->role);
+        return;
+    }
+    (void)snprintf(target->url, sizeof target->url, "%s%sapi/v1/query", url,
+                   url[strlen(url) - 1] == '/' ? "" : "/");
+    target->expect[0] = (struct probe_status_range){200, 200};
+    target->expect_count = 1;
+    target->query.above = source->above[0] == '\0' ? INFINITY : strtod(source->above, NULL);
+    target->query.below = source->below[0] == '\0' ? -INFINITY : strtod(source->below, NULL);
+    if (!source_expand_query(source, region, target->query.text)) {
+        target->query.text[0] = '\0';
+        target->url[0] = '\0'; /* the probes log it, and leave it unknown */
+    }
+}
+
+static void fill_target(const struct noctuad *node, const struct spec *spec,
+                        const struct spec_check *check, uint32_t service, uint32_t region,
+                        struct probe_target *ret) {
+    static const enum probe_type types[CHECK_TYPE_COUNT] = {PROBE_TYPE_HTTP, PROBE_TYPE_HTTPS,
+                                                            PROBE_TYPE_TCP, PROBE_TYPE_FED};
     memset(ret, 0, sizeof *ret);
     ret->service = service;
     ret->region = region;
@@ -61,6 +87,9 @@ static void fill_target(const struct noctuad *node, const struct spec_check *che
     secret_path(node, check->cert_file, ret->cert_file, sizeof ret->cert_file);
     secret_path(node, check->key_file, ret->key_file, sizeof ret->key_file);
     (void)TEXT_COPY(ret->server_name, check->server_name);
+    if (spec_check_is_source(check)) {
+        fill_source(check, check->url[region], spec->regions[region].name, ret);
+    }
 }
 
 /* Fed by the watcher of the replica set. Its URL is there to tell checks apart. */
@@ -100,7 +129,7 @@ static uint32_t fill_targets(const struct noctuad *node, const struct state *sta
                     continue;
                 }
                 if (targets != NULL) {
-                    fill_target(node, check, s, r, &targets[count]);
+                    fill_target(node, &state->spec, check, s, r, &targets[count]);
                 }
                 count++;
             }
@@ -166,6 +195,11 @@ void node_configure_checks(struct noctuad *node) {
         node->probed_spec_index = UINT64_MAX;
         free(targets);
         return;
+    }
+    /* Without CloudWatch its checks stay unknown, and are left out. */
+    if (node_configure_cloudwatch(node, targets, count, &error) != ERROR_OK) {
+        LOG_EVENT(PROBES_NOT_CONFIGURED, LOG_TEXT("why", error.message),
+                  LOG_U64("spec", state->spec_index));
     }
     free(targets);
     node->probed_spec_index = state->spec_index;

@@ -50,12 +50,8 @@ static void fill_errors(const struct noctuad *node, uint32_t service,
     ret->errors = opinion->errors;
     ret->errors_percent = opinion->errors_percent;
     ret->errors_day_percent = opinion->errors_day_percent;
-    ret->errors_check = CHECK_MAX;
-    for (uint32_t c = 0; c < spec->check_count; c++) {
-        if (text_equal(spec->checks[c].name, opinion->errors_check)) {
-            ret->errors_check = c;
-        }
-    }
+    uint32_t place = spec_find_check(spec, opinion->errors_check);
+    ret->errors_check = place == NONE_INDEX ? CHECK_MAX : place;
 }
 
 /* Each node compares its own shares, so its own losses on the way count on both sides. */
@@ -99,6 +95,53 @@ static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region
     if (opinion.worst_code == PROBE_STATUS) { /* a firewall's 403 is not the service's 503 */
         (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s %u",
                        probe_result_text(PROBE_STATUS), opinion.worst_http_status);
+    }
+}
+
+static enum source_silence silence_of(const struct probe_debounce *source) {
+    if (source->state != PROBE_UNKNOWN || probe_result_kind(source->last.code) != PROBE_KIND_VOID) {
+        return SILENCE_NONE;
+    }
+    switch (source->last.code) {
+    case PROBE_NO_DATA:
+        return SILENCE_NO_DATA;
+    case PROBE_NO_ANSWER:
+    case PROBE_STALLED:
+        return SILENCE_NO_ANSWER;
+    case PROBE_BAD_ANSWER:
+        return SILENCE_BAD_ANSWER;
+    case PROBE_BAD_QUERY:
+    case PROBE_NO_ALARM:
+        return SILENCE_BAD_QUESTION;
+    case PROBE_SOURCE_TLS:
+        return SILENCE_TLS;
+    case PROBE_AUTH:
+        return SILENCE_DENIED;
+    default:
+        return SILENCE_OWN;
+    }
+}
+
+static void note_check(void *context, const struct probe_check_view *check) {
+    struct noctuad *node = context;
+    const struct probe_target *target = check->target;
+    const struct probe_certificate *certificate = &check->debounce->last.certificate;
+    bool ends = certificate->end_wall_ms != 0 &&
+                certificate->end_wall_ms < node->report.wall_ms + CHECK_CERTIFICATE_WARNING_MS;
+    if (!ends && !target->is_source) {
+        return;
+    }
+    const struct spec *spec = &replica_state(node->replica)->spec;
+    uint32_t place = spec_find_check(&spec->services[target->service], target->check);
+    struct report_checks *checks = &node->report.opinions[target->service][target->region].checks;
+    if (target->is_source) {
+        checks->silences[place] = (uint8_t)silence_of(check->debounce);
+    }
+    if (ends && (checks->certificate_end_wall_ms == 0 ||
+                 certificate->end_wall_ms < checks->certificate_end_wall_ms)) {
+        checks->certificate_end_wall_ms = certificate->end_wall_ms;
+        checks->certificate_check = place;
+        checks->certificate_is_own = certificate->is_own;
     }
 }
 
@@ -160,6 +203,9 @@ void node_build_report(struct noctuad *node) {
             }
         }
         compare_regions(state, s, report->opinions[s]);
+    }
+    if (state->feature_level >= 3 && node->probed_spec_index == state->spec_index) {
+        probe_engine_each(node->probes, note_check, node);
     }
 }
 

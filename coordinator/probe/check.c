@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "http.h"
+#include "prometheus.h"
 #include "tcp.h"
 
 enum {
@@ -32,7 +33,8 @@ struct probe_check *probe_check_create(struct probe_engine *engine,
                               .slack_ms = PROBE_SLACK_MS,
                               .interval_ms = target->interval_ms,
                               .errors_percent = target->errors_percent,
-                              .errors_window_ms = target->errors_window_ms};
+                              .errors_window_ms = target->errors_window_ms,
+                              .is_source = target->is_source};
     probe_debounce_init(&check->debounce, &rule);
     if (endpoint->is_unusable) {
         check->debounce.last.code = PROBE_INTERNAL; /* what status shows of it, for ever */
@@ -237,11 +239,15 @@ void probe_check_finish(struct probe_check *check, enum probe_result_code code,
                         uint32_t http_status) {
     uint64_t now_ms = probe_engine_watch(check->engine);
     leave_flight(check);
+    if (check->target.query.text[0] != '\0') {
+        code = prometheus_code(code, http_status);
+    }
     struct probe_result result = {.code = check->is_void ? PROBE_STALLED : code,
                                   .http_status = http_status,
                                   .start_index = check->start_index,
                                   .start_ms = check->start_ms,
-                                  .finish_ms = now_ms};
+                                  .finish_ms = now_ms,
+                                  .certificate = check->http.certificate};
     (void)probe_debounce_feed(&check->debounce, &result);
     plan_next(check);
     probe_engine_report(check->engine, check);

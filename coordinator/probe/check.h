@@ -64,11 +64,12 @@ struct probe_http {
     CURL *easy; /* NULL: not an HTTP check */
     struct probe_shard *shard;
     struct curl_slist *resolve, *connect_to, *headers;
-    struct buffer body; /* only where there is a text to match */
+    struct buffer body; /* only where there is a text to match, or a query */
     size_t body_bytes, header_bytes;
     bool body_full, header_full;
     bool connected;                     /* in this probe: the handshake or the request has begun */
     enum probe_result_code looked_code; /* as it was last logged */
+    struct probe_certificate certificate;
     char message[CURL_ERROR_SIZE];
 };
 

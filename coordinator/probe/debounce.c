@@ -41,10 +41,14 @@ static void count_fail(struct probe_debounce *debounce, const struct probe_resul
     debounce->void_run = 0;
 }
 
+static uint32_t void_max(const struct probe_rule *rule) {
+    return rule->is_source ? rule->fall : PROBE_VOID_MAX;
+}
+
 static void count_void(struct probe_debounce *debounce) {
     debounce->void_count++;
     debounce->void_run++;
-    if (debounce->void_run == PROBE_VOID_MAX) {
+    if (debounce->void_run == void_max(&debounce->rule)) {
         probe_share_forget(&debounce->share);
         debounce->ok_run = 0;
         debounce->fail_run = 0;
@@ -53,7 +57,7 @@ static void count_void(struct probe_debounce *debounce) {
 }
 
 static enum probe_state next_state(const struct probe_debounce *debounce) {
-    if (debounce->void_run >= PROBE_VOID_MAX) {
+    if (debounce->void_run >= void_max(&debounce->rule)) {
         return PROBE_UNKNOWN;
     }
     if (debounce->ok_run >= debounce->rule.rise) {
@@ -166,6 +170,9 @@ static const struct probe_opinion_check *find_state(const struct probe_opinion_c
                                                     size_t count, bool critical,
                                                     enum probe_state state) {
     for (size_t i = 0; i < count; i++) {
+        if (checks[i].debounce->rule.is_source && state != PROBE_DOWN) {
+            continue;
+        }
         if (checks[i].critical == critical && checks[i].debounce->state == state) {
             return &checks[i];
         }
@@ -195,7 +202,8 @@ static void add_errors(const struct probe_opinion_check *checks, size_t count,
     for (size_t i = 0; i < count; i++) {
         const struct probe_share *share = &checks[i].debounce->share;
         uint32_t day_percent = probe_share_day_percent(share);
-        if (!checks[i].critical || day_percent == 0) {
+        /* A source's failures are no failed requests. */
+        if (day_percent == 0 || !checks[i].critical || checks[i].debounce->rule.is_source) {
             continue;
         }
         if (worst == NULL || has_worse_share(share, &worst->debounce->share)) {

@@ -11,6 +11,8 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "codec/secret.h"
+#include "certificate.h"
+#include "prometheus.h"
 #include "shard.h"
 
 enum {
@@ -22,14 +24,14 @@ enum {
     RESOLVE_SIZE = PIN_SIZE + 16 + PROBE_ADDRESS_MAX * (INET6_ADDRSTRLEN + 3),
 };
 
-/* CURLOPT_WRITEFUNCTION. Without a text to match the body is only counted. */
+/* CURLOPT_WRITEFUNCTION. Without a text to match, or a query, the body is only counted. */
 static size_t on_body(char *data, size_t size, size_t count, void *context) {
     struct probe_check *check = context;
     size_t size_bytes = size * count;
     size_t room_bytes = PROBE_BODY_MAX - check->http.body_bytes;
     size_t taken_bytes = size_bytes < room_bytes ? size_bytes : room_bytes;
     check->http.body_bytes += taken_bytes;
-    if (check->target.match[0] != '\0') {
+    if (check->target.match[0] != '\0' || check->target.query.text[0] != '\0') {
         (void)buffer_append(&check->http.body, data, taken_bytes);
     }
     if (taken_bytes < size_bytes) {
@@ -61,6 +63,9 @@ static int on_ready(void *context, char *remote_ip, char *local_ip, int remote_p
     (void)local_port;
     struct probe_check *check = context;
     check->http.connected = true;
+    if (check->target.type == PROBE_TYPE_HTTPS) {
+        check->http.certificate = probe_find_certificate(check->http.easy, !check->target.insecure);
+    }
     return CURL_PREREQFUNC_OK;
 }
 
@@ -90,6 +95,17 @@ static bool set_tls(struct probe_check *check, CURL *easy) {
     if (target->ca_file[0] != '\0') {
         SET(CURLOPT_CAINFO, NULL); /* ours come in on_handshake */
     }
+    return !failed;
+}
+
+/* As a form, which needs no room in the URL. */
+static bool set_query(CURL *easy, const struct probe_query *query) {
+    char form[sizeof "query=" + 3 * sizeof query->text];
+    char *escaped = curl_easy_escape(easy, query->text, 0);
+    bool failed = escaped == NULL;
+    (void)snprintf(form, sizeof form, "query=%s", failed ? "" : escaped);
+    curl_free(escaped);
+    SET(CURLOPT_COPYPOSTFIELDS, form);
     return !failed;
 }
 
@@ -137,6 +153,9 @@ static bool choose_connection(const struct probe_check *check) {
 bool probe_http_open(struct probe_check *check) {
     check->http.easy = curl_easy_init();
     if (check->http.easy == NULL || !set_options(check, check->http.easy)) {
+        return false;
+    }
+    if (check->target.query.text[0] != '\0' && !set_query(check->http.easy, &check->target.query)) {
         return false;
     }
     check->http.shard = probe_shard_acquire(check->engine, &check->target);
@@ -343,11 +362,14 @@ static enum probe_result_code judge_answer(const struct probe_check *check, long
     if (!is_expected(&check->target, status)) {
         return PROBE_STATUS;
     }
-    if (match[0] == '\0') {
-        return PROBE_OK;
-    }
     if (http->body.failed) {
         return PROBE_INTERNAL;
+    }
+    if (check->target.query.text[0] != '\0') {
+        return prometheus_judge(&check->target.query, http->body.data, http->body.size_bytes);
+    }
+    if (match[0] == '\0') {
+        return PROBE_OK;
     }
     bool found = http->body.size_bytes > 0 &&
                  memmem(http->body.data, http->body.size_bytes, match, strlen(match)) != NULL;

@@ -1,6 +1,7 @@
 probe_dep = declare_dependency(
   link_with: static_library(
     'probe',
+    'certificate.c',
     'check.c',
     'control.c',
     'debounce.c',
@@ -12,6 +13,7 @@ probe_dep = declare_dependency(
     'mongo_rate.c',
     'mongo_region.c',
     'mongo_round.c',
+    'prometheus.c',
     'resolver.c',
     'result.c',
     'set.c',
@@ -20,7 +22,7 @@ probe_dep = declare_dependency(
     'target.c',
     'tcp.c',
     include_directories: include_directories('include'),
-    dependencies: [base_dep, core_dep, codec_dep, net_dep, mongo_dep, uv_dep, curl_dep, thread_dep],
+    dependencies: [base_dep, core_dep, codec_dep, net_dep, mongo_dep, uv_dep, curl_dep, jansson_dep, thread_dep],
   ),
   include_directories: include_directories('include'),
   dependencies: [base_dep, core_dep, mongo_dep, uv_dep],

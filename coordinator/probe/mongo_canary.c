@@ -76,7 +76,7 @@ void mongo_canary_look(struct watched_set *set, uint32_t primary) {
         set_trouble(set, "no_primary");
         return;
     }
-    uint64_t pause_ms = set->watch->leads ? set->spec.interval_ms / 2 : PROBE_MONGO_CANARY_MS;
+    uint64_t pause_ms = set->watch->leads ? set->spec.interval_ms / 2 : MONGO_CANARY_MS;
     set->next_write_ms = now_ms + pause_ms;
     if (!open_writer(set, set->state.members[primary].config.host)) {
         set_trouble(set, mongo_result_text(MONGO_RESULT_INTERNAL));

@@ -19,6 +19,7 @@ static const char *const schemes[] = {[PROBE_TYPE_HTTP] = "http",
 enum error_code probe_target_check_texts(const struct probe_target *t, struct error *error) {
     bool ok = is_terminated(t->check, sizeof t->check) && is_terminated(t->url, sizeof t->url) &&
               is_terminated(t->match, sizeof t->match) &&
+              is_terminated(t->query.text, sizeof t->query.text) &&
               is_terminated(t->headers, sizeof t->headers) &&
               is_terminated(t->ca_file, sizeof t->ca_file) &&
               is_terminated(t->cert_file, sizeof t->cert_file) &&
@@ -230,9 +231,14 @@ static bool same_expect(const struct probe_target *a, const struct probe_target 
     return true;
 }
 
+static bool same_source(const struct probe_target *a, const struct probe_target *b) {
+    return a->is_source == b->is_source && text_equal(a->query.text, b->query.text) &&
+           a->query.above == b->query.above && a->query.below == b->query.below;
+}
+
 bool probe_target_same(const struct probe_target *a, const struct probe_target *b) {
     return text_equal(a->check, b->check) && a->type == b->type && text_equal(a->url, b->url) &&
-           same_expect(a, b) && text_equal(a->match, b->match) &&
+           same_expect(a, b) && same_source(a, b) && text_equal(a->match, b->match) &&
            text_equal(a->headers, b->headers) && a->timeout_ms == b->timeout_ms &&
            a->interval_ms == b->interval_ms && a->fall == b->fall && a->rise == b->rise &&
            a->errors_percent == b->errors_percent && a->errors_window_ms == b->errors_window_ms &&
@@ -254,6 +260,7 @@ static uint64_t hash_text(uint64_t hash, const char *text) {
 
 uint64_t probe_target_hash(const struct probe_target *target) {
     uint64_t hash = hash_text(UINT64_C(0xcbf29ce484222325), target->check);
+    hash = hash_text(hash, target->query.text);
     return hash_text(hash_text(hash, target->url), target->match);
 }
 

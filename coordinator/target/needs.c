@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cloud/aws_partition.h"
 #include "codec/secret.h"
+#include "codec/sources.h"
 #include "spec_reader.h"
 
 #define HTTPS_PORT 443
@@ -123,10 +124,30 @@ void needs_each_capacity(const struct needs *needs, uint32_t service, enum targe
     }
 }
 
+/* CloudWatch shows composite alarms only to a caller that may read all alarms. */
+static void tell_cloudwatch(const struct needs *needs, const struct spec_check *check) {
+    const struct spec *spec = needs->spec;
+    needs_aws(needs, &(struct aws_need){check->source.role, check->source.external_id,
+                                        .actions = {"cloudwatch:DescribeAlarms"}, .resource = "*"});
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        struct source_alarm alarm;
+        if (check->url[r][0] != '\0' &&
+            source_parse_alarm(check->url[r], spec->regions[r].name, &alarm)) {
+            needs_aws_host(needs, "monitoring", alarm.region, "cloudwatch", "CloudWatch");
+        }
+    }
+}
+
 static void tell_check(const struct needs *needs, const struct spec_check *check) {
     char headers[HEADERS_SIZE];
+    bool is_query = spec_check_is_source(check);
+    if (check->type == CHECK_CLOUDWATCH) {
+        tell_cloudwatch(needs, check);
+        return;
+    }
     for (uint32_t r = 0; r < needs->spec->region_count; r++) {
-        tell_url(needs, check->url[r], "checks", "health checks");
+        tell_url(needs, check->url[r], is_query ? "prometheus" : "checks",
+                 is_query ? "Prometheus" : "health checks");
     }
     needs_file(needs, check->ca_file, "checks");
     needs_file(needs, check->cert_file, "checks");

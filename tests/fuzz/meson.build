@@ -77,6 +77,7 @@ fuzz_targets = {
   'route53': {},
   'routes': {'dependencies': api_dep},
   'scaler': {},
+  'source': {'dependencies': probe_dep},
   'spec': {},
   'state': {'message': 'snapshot'},
   'text': {'dependencies': expat_dep},

@@ -17,6 +17,8 @@ ROLE = "arn:aws:iam::444455556666:role/noctua"
 EVERYTHING = EXAMPLE.replace("    dns:\n", """\
         ca: ca.pem
         headers: {Authorization: "env:PROBE"}
+      errors: {url: "http://prometheus.$region.internal:9090", prometheus: {query: errors, above: 0.2}}
+      users: {cloudwatch: {alarm: nocturnal-5xx}}
     dns:
       latch: {us-west-2: nocturnal-latch-usw2}
 """) + """\
@@ -102,6 +104,22 @@ def test_the_test_spec_has_every_kind_of_target():
     table = (noctua.ROOT / "coordinator/core/include/core/target_kinds.def").read_text()
     kinds = re.findall(r"^X\(\d+, \w+, (\w+),", table, re.M)
     assert [kind for kind in kinds if f"{kind}:" not in EVERYTHING] == ["route53"]
+
+
+def test_sources():
+    found = needs(EXAMPLE.replace("    checks:\n", f"""    checks:
+      errors: {{url: "http://prometheus.$region.internal:9090", prometheus: {{query: errors, above: 0.2}}}}
+      users:
+        cloudwatch:
+          alarm: {{us-east-1: a, us-west-2: "arn:aws:cloudwatch:eu-west-1:444455556666:alarm:b"}}
+          role: {ROLE}
+"""))
+    hosts = {(host["host"], host["port"]) for host in found["hosts"] if host["key"] in ("prometheus", "cloudwatch")}
+    assert hosts == {("prometheus.us-east-1.internal", 9090), ("prometheus.us-west-2.internal", 9090),
+                     ("monitoring.us-east-1.amazonaws.com", 443), ("monitoring.eu-west-1.amazonaws.com", 443)}
+    own, role = found["aws"]
+    assert ("sts:AssumeRole", "null", ROLE) in grants(own["policy"])
+    assert grants(role["policy"]) == {("cloudwatch:DescribeAlarms", "null", "*")}
 
 
 def test_hosts_and_secrets():

@@ -724,6 +724,11 @@ services:
         rows = json.loads(done.stdout)["regions"]
         return next((r for r in rows if r["name"] == region), {})
 
+    def warnings(self, what, name="nocturnal"):
+        """The values of the rows of `ready` that have this name and warn."""
+        rows = self.ask("ready", name, check=False)["rows"]
+        return [row["value"] for row in rows if (row["what"], row["result"]) == (what, "warning")]
+
     def wait_for_health(self, seconds=20, name="nocturnal", regions=("us-east-1", "us-west-2")):
         def healthy():
             return all(self.votes(r, name).get("verdict") == "up" for r in regions)

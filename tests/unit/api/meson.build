@@ -78,6 +78,7 @@ foreach name : [
   'routes',
   'sets',
   'status',
+  'warnings',
 ]
   test(
     'api_' + name,

@@ -122,6 +122,16 @@ static void test_service_with_a_set(void **state) {
           "e1:27017  east    PRIMARY, writes  0ms  0.8s  2         1      -\n"
           "w1:27017  -       UNKNOWN, hidden  -    -     0.5       0      timeout\n");
     shows(view_service,
+          "{\"nodes\": [], \"regions\": [], \"mongo\": {\"name\": \"rs0\", \"read\": true,"
+          " \"primary\": \"e1\", \"primary_region\": \"east\", \"writes_fail\": true,"
+          " \"write_trouble\": \"timeout\", \"members\": [{\"host\": \"e1\", \"region\": \"east\","
+          " \"state\": \"PRIMARY\", \"writable\": true, \"lag_ms\": 0, \"age_ms\": 0,"
+          " \"priority\": 2, \"votes\": true}]}}",
+          "REGION  VERDICT  WORST CHECK\n"
+          "Replica set rs0: e1 is primary, in east, but write_check fails (timeout)\n"
+          "MEMBER  REGION  STATE    LAG  AGE  PRIORITY  VOTES  TROUBLE\n"
+          "e1      east    PRIMARY  0ms  0ms  2         1      -\n");
+    shows(view_service,
           "{\"nodes\": [], \"regions\": [], \"mongo\": {\"name\": \"rs0\", \"read\": false,"
           " \"primary\": null, \"members\": []}}",
           "REGION  VERDICT  WORST CHECK\n"

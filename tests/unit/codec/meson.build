@@ -19,6 +19,7 @@ foreach name : [
   'spec_findings',
   'spec_kubernetes',
   'spec_mongo',
+  'spec_sources',
 ]
   test(
     'codec-' + name,

@@ -27,6 +27,7 @@ static const struct {
                NUMBER(CHECK_HTTP),
                NUMBER(CHECK_HTTPS),
                NUMBER(CHECK_TCP),
+               NUMBER(CHECK_CLOUDWATCH),
                NUMBER(STANDBY_UP),
                NUMBER(STANDBY_SKIP),
                NUMBER(RECORD_ALIAS),

@@ -26,6 +26,7 @@ static const struct bind_table *const all_tables[] = {
     &spec_region_table,
     &status_range_table,
     &spec_check_table,
+    &check_source_table,
     &spec_zone_table,
     &spec_record_table,
     &spec_policy_table,
@@ -61,6 +62,7 @@ static const struct bind_table *const all_tables[] = {
     &report_program_table,
     &lost_link_table,
     &report_route_table,
+    &report_checks_table,
     &report_head_table,
     &report_opinion_table,
     &report_window_table,
@@ -227,6 +229,7 @@ static void every_byte_of_core_is_bound(void **state) {
     ASSERT_COVERS(struct spec_region, &spec_region_table);
     ASSERT_COVERS(struct status_range, &status_range_table);
     ASSERT_COVERS(struct spec_check, &spec_check_table);
+    ASSERT_COVERS(struct check_source, &check_source_table);
     ASSERT_COVERS(struct spec_zone, &spec_zone_table);
     ASSERT_COVERS(struct spec_record_value, &spec_record_value_table);
     ASSERT_COVERS(struct spec_record, &spec_record_table);
@@ -262,6 +265,7 @@ static void every_byte_of_core_is_bound(void **state) {
     ASSERT_COVERS_LARGE(struct state, &state_table);
     ASSERT_COVERS(struct report_program, &report_program_table);
     ASSERT_COVERS(struct lost_link, &lost_link_table);
+    ASSERT_COVERS(struct report_checks, &report_checks_table);
     ASSERT_COVERS(struct report_route, &report_route_table);
     ASSERT_COVERS(struct report_opinion, &report_opinion_table);
     ASSERT_COVERS(struct report_window, &report_window_table);

@@ -455,6 +455,30 @@ static void test_headers_need_their_level(void **state) {
     free(spec);
 }
 
+static void test_sources_need_their_level_and_another_check(void **state) {
+    struct group *group = *state;
+    struct spec *spec = spec_example();
+    struct spec_service *service = &spec->services[0];
+    uint32_t place = service->check_count++;
+    struct spec_check *source = &service->checks[place];
+    *source = service->checks[0];
+    (void)TEXT_COPY(source->name, "source");
+    assert_int_equal(spec_find_check(service, "source"), place);
+    assert_int_equal(spec_find_check(service, "none"), NONE_INDEX);
+    source->type = CHECK_CLOUDWATCH;
+    assert_string_equal(spec_beyond_level(spec, 2), "`cloudwatch` of a check");
+    source->type = CHECK_HTTP;
+    (void)TEXT_COPY(source->source.query, "up");
+    assert_string_equal(spec_beyond_level(spec, 2), "`prometheus` of a check");
+    group->state->feature_level = 2;
+    assert_int_equal(group_spec(group, spec), CORE_NOT_SUPPORTED);
+    group->state->feature_level = 3;
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    service->checks[0].critical = false;
+    assert_int_not_equal(group_spec(group, spec), CORE_OK);
+    free(spec);
+}
+
 /* An epoch that a failed adoption used must not come again under the same name, also after the
  * service was away. */
 static void test_used_epochs_are_not_forgotten(void **state) {
@@ -566,6 +590,8 @@ static void fill(struct spec *spec) {
         END(spec->regions[i].name), END(spec->regions[i].risk_group);
         END(check->name), END(check->match), END(check->ca_file), END(check->cert_file);
         END(check->key_file), END(check->server_name), END(check->headers);
+        END(check->source.query), END(check->source.above), END(check->source.below);
+        END(check->source.role), END(check->source.external_id);
         check->expect_count = 2;
         check->critical = check->keep_alive = check->insecure = true;
         END(service->zones[i].id), END(service->zones[i].role);
@@ -696,6 +722,7 @@ int main(void) {
         cmocka_unit_test(test_one_batch_holds_a_zone),
         ADOPTED(test_live_services_keep_their_place),
         ADOPTED(test_headers_need_their_level),
+        ADOPTED(test_sources_need_their_level_and_another_check),
         OPENED(test_used_epochs_are_not_forgotten),
         OPENED(test_unused_services_may_go),
         cmocka_unit_test(test_reordering),

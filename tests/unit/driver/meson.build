@@ -37,6 +37,7 @@ foreach name : [
   'http',
   'http_tls',
   'aws_http',
+  'cloudwatch',
   'credential',
   'credential_process',
   'credentials',

@@ -14,6 +14,17 @@ test(
 )
 
 test(
+  'probe_prometheus',
+  executable(
+    'test_probe_prometheus',
+    'test_prometheus.c',
+    include_directories: include_directories('../../../coordinator/probe'),
+    dependencies: probe_test_deps,
+  ),
+  suite: 'unit',
+)
+
+test(
   'probe_share',
   executable('test_probe_share', 'test_share.c', dependencies: probe_test_deps),
   suite: 'unit',

@@ -349,6 +349,37 @@ static void test_opinion_cites_one_check(void **state) {
     assert_int_equal(opinion.last_start_index, 0);
 }
 
+/* Results as in code_of, of the service's own check and of a source. */
+static void test_sources_only_count_against_a_region(void **state) {
+    static const struct {
+        const char *own, *source;
+        enum opinion_value value;
+    } rows[] = {
+        {"++", "", OPINION_UP},        {"++", "iii", OPINION_UP},    {"++", "---", OPINION_DOWN},
+        {"++", "---ii", OPINION_DOWN}, {"++", "---iii", OPINION_UP}, {"++", "--iii-", OPINION_UP},
+        {"---", "++", OPINION_DOWN},   {"---", "iii", OPINION_DOWN}, {"", "++", OPINION_UNKNOWN},
+    };
+    (void)state;
+    for (size_t t = 0; t < ARRAY_LENGTH(rows); t++) {
+        struct probe_debounce own = make(2, 3);
+        struct probe_debounce source = make(2, 3);
+        struct probe_opinion opinion;
+        source.rule.is_source = true;
+        for (size_t i = 0; rows[t].own[i] != '\0'; i++) {
+            (void)feed(&own, code_of(rows[t].own[i]), i + 1);
+        }
+        for (size_t i = 0; rows[t].source[i] != '\0'; i++) {
+            (void)feed(&source, code_of(rows[t].source[i]), i + 1);
+        }
+        const struct probe_opinion_check checks[] = {{"source", true, &source},
+                                                     {"own", true, &own}};
+        probe_opinion_form(checks, 2, &opinion);
+        assert_int_equal(opinion.value, rows[t].value);
+        probe_opinion_form(checks, 1, &opinion);
+        assert_int_not_equal(opinion.value, OPINION_UP);
+    }
+}
+
 static void test_result_table(void **state) {
     (void)state;
     for (int a = 0; a < PROBE_RESULT_COUNT; a++) {
@@ -362,6 +393,7 @@ static void test_result_table(void **state) {
         bool is_void = code == PROBE_STALLED || code == PROBE_INTERNAL || code == PROBE_AUTH ||
                        code == PROBE_CREDENTIALS || code == PROBE_NOT_READ ||
                        code == PROBE_SECRET ||
+                       (code >= PROBE_NO_DATA && code <= PROBE_SOURCE_TLS) ||
                        (code >= PROBE_CA_MISSING && code <= PROBE_KEY_OTHER);
         assert_int_equal(probe_result_kind(code), code == PROBE_OK ? PROBE_KIND_OK
                                                   : is_void        ? PROBE_KIND_VOID
@@ -395,6 +427,7 @@ int main(void) {
         cmocka_unit_test(test_failing_since),
         cmocka_unit_test(test_opinion_table),
         cmocka_unit_test(test_opinion_cites_one_check),
+        cmocka_unit_test(test_sources_only_count_against_a_region),
         cmocka_unit_test(test_result_table),
         cmocka_unit_test(test_control_rule),
     };

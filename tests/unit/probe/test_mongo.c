@@ -486,13 +486,13 @@ static void the_canary(void **state) {
     assert_string_equal(facts.write_trouble, "");
     run_rounds(3);
     assert_int_equal(fake.write_count, 1); /* who doesn't lead waits */
-    scene.now_ms += PROBE_MONGO_CANARY_MS;
+    scene.now_ms += MONGO_CANARY_MS;
     fake.write_code = 64;
     run_rounds(1);
     assert_int_equal(fake.write_count, 2);
     facts = facts_now();
     assert_string_equal(facts.write_trouble, "wtimeout");
-    assert_int_equal(facts.write_age_ms, PROBE_MONGO_CANARY_MS); /* the last good one */
+    assert_int_equal(facts.write_age_ms, MONGO_CANARY_MS); /* the last good one */
     fake.write_code = 0;
     probe_mongo_lead(scene.watch, true);
     run_rounds(1);

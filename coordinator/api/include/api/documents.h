@@ -32,7 +32,7 @@
  *           concerns [text],
  *           mongo {name, read, primary, primary_region, config_version, config_term,
  *           config_committed, oplog_window_s, write_age_ms, write_took_ms, writes_per_s,
- *           write_trouble, member_total, voters, voters_answering, majority,
+ *           write_trouble, writes_fail, member_total, voters, voters_answering, majority,
  *           members [{id, host, region, state, writable, lag_ms, lag_age_ms, age_ms, priority,
  *           votes, hidden, arbiter, delay_s, sync_source, version, trouble, kept_out,
  *           rollback_age_ms, silent_in_rollback}],

@@ -49,6 +49,9 @@
 #define REASON_SIZE 256
 #define URL_SIZE 256
 #define HEADERS_SIZE 1024 /* of a check, together */
+#define QUERY_SIZE 1024   /* of a Prometheus check */
+#define THRESHOLD_SIZE 32 /* a number as text */
+#define EXTERNAL_ID_SIZE 128
 #define DNS_NAME_SIZE 256
 #define RECORD_VALUE_SIZE 512
 #define ARN_SIZE 256

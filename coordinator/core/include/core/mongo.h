@@ -12,6 +12,7 @@
 #include "core/limits.h"
 
 #define MONGO_AGE_NEVER UINT32_MAX
+#define MONGO_CANARY_MS 10000 /* between the write_checks of a node that doesn't lead */
 #define MONGO_RATE_UNKNOWN UINT32_MAX
 #define MONGO_W_BY_TAGS UINT32_MAX /* a write concern that names a mode of getLastErrorModes */
 

@@ -17,6 +17,31 @@
 
 /* What one node says each second, and at each result while a window stands. Never committed as it
  * is. */
+/* Why a node leaves a source out of its opinion. Reports carry these numbers. */
+enum source_silence {
+    SILENCE_NONE,
+    SILENCE_NO_DATA,
+    SILENCE_NO_ANSWER,
+    SILENCE_BAD_ANSWER,
+    SILENCE_BAD_QUESTION, /* the query, or the alarm's name */
+    SILENCE_TLS,
+    SILENCE_DENIED,
+    SILENCE_OWN, /* the node can't ask: it lacks credentials, or a file */
+    SOURCE_SILENCE_COUNT
+};
+
+/* What `ready` warns of in the checks of one region. From feature level 3 on. Checks are named by
+ * their places in the service. */
+struct report_checks {
+    uint8_t silences[CHECK_MAX]; /* enum source_silence; a later version may have more */
+    /* The certificate that ends first, if it ends within CHECK_CERTIFICATE_WARNING_MS: */
+    uint64_t certificate_end_wall_ms; /* 0: there is none */
+    uint32_t certificate_check;
+    bool certificate_is_own; /* the check's `cert`; else the server's, or one of its chain */
+};
+
+#define CHECK_CERTIFICATE_WARNING_MS (UINT64_C(7) * 24 * 3600 * 1000)
+
 struct report_opinion {
     enum opinion_value value;
     uint64_t first_index,
@@ -30,6 +55,7 @@ struct report_opinion {
     uint32_t errors_check;       /* place of the check with the next; CHECK_MAX: the set's */
     uint32_t errors_percent;     /* the highest share of failures among the critical checks */
     uint32_t errors_day_percent; /* the same, at its worst in the last 24 hours */
+    struct report_checks checks;
 };
 
 struct report_window {      /* by service: the open window as this node knows it */

@@ -19,17 +19,27 @@ struct spec_region {
 
 enum service_mode { MODE_OBSERVE, MODE_ADVISE, MODE_AUTO, SERVICE_MODE_COUNT };
 
-enum check_type { CHECK_HTTP, CHECK_HTTPS, CHECK_TCP, CHECK_TYPE_COUNT };
+enum check_type { CHECK_HTTP, CHECK_HTTPS, CHECK_TCP, CHECK_CLOUDWATCH, CHECK_TYPE_COUNT };
 enum check_standby { STANDBY_UP, STANDBY_SKIP, CHECK_STANDBY_COUNT };
 
 struct status_range {
     uint16_t low, high; /* both included */
 };
 
+/* A source is a check that asks somebody else about the region: a Prometheus query, or a CloudWatch
+ * alarm. From feature level 3 on; all texts are empty in other checks. */
+struct check_source {
+    char query[QUERY_SIZE]; /* PromQL, with $region as it is; the check's `url` is the server */
+    char above[THRESHOLD_SIZE], below[THRESHOLD_SIZE];  /* such values fail; "": none does */
+    char role[ARN_SIZE], external_id[EXTERNAL_ID_SIZE]; /* CloudWatch; "": the node's identity */
+};
+
 struct spec_check {
     char name[NAME_SIZE];
     enum check_type type;
-    char url[REGION_MAX][URL_SIZE]; /* by region, variables expanded; "": not probed there */
+    /* By region, variables expanded; "": not probed there. CLOUDWATCH: the alarm's name or ARN. */
+    char url[REGION_MAX][URL_SIZE];
+    struct check_source source;
     struct status_range expect[STATUS_RANGE_MAX];
     uint32_t expect_count;
     char match[URL_SIZE]; /* substring of the body; "": none */
@@ -41,6 +51,15 @@ struct spec_check {
     char server_name[DNS_NAME_SIZE];                                 /* SNI; "": the URL's host */
     char headers[HEADERS_SIZE]; /* "NAME: VALUE" or "NAME: file:SECRET", a line each; "": none */
 };
+
+static inline bool spec_check_is_source(const struct spec_check *check) {
+    return check->type == CHECK_CLOUDWATCH || check->source.query[0] != '\0';
+}
+
+/* Only such a check can say that a region is up: a source may fall silent, or lag behind. */
+static inline bool spec_check_vouches(const struct spec_check *check) {
+    return check->critical && !spec_check_is_source(check);
+}
 
 struct spec_zone {
     char id[CHANGE_ID_SIZE];
@@ -217,6 +236,9 @@ struct spec_service {
     uint64_t rto_ms;                           /* 0: none */
     uint64_t database_rto_ms, database_rpo_ms; /* likewise; of its replica set */
 };
+
+/* The check's place in the service; NONE_INDEX: it has none of that name. */
+uint32_t spec_find_check(const struct spec_service *service, const char *name);
 
 struct spec {
     struct spec_region regions[REGION_MAX];

@@ -6,6 +6,9 @@
  * break no run; but PROBE_VOID_MAX of them in a row make the check unknown, since then nobody is
  * looking any more.
  *
+ * A source (core/spec.h) is unknown after `fall` void results already, and is then left out of the
+ * opinion. A source only ever counts against a region: its data may be minutes old.
+ *
  * Evidence: a down opinion cites the log index that was applied when the first
  * of the last `fall` probes started, and when the last one did. It is of one check, and of bad
  * results in a row: after a good one there is none until `fall` bad ones have followed.
@@ -36,6 +39,7 @@ struct probe_rule {
     uint32_t timeout_ms;
     uint32_t slack_ms;
     uint32_t interval_ms, errors_percent, errors_window_ms; /* of the share */
+    bool is_source;
 };
 
 struct probe_debounce {
@@ -97,7 +101,7 @@ struct probe_opinion {
     uint64_t errors_evidence_ms; /* start of the last cited failure, unless the value is DOWN */
 };
 
-/* The first rule that holds:
+/* Sources that aren't down are left out. Then the first rule that holds:
  *   no critical check                            UNKNOWN (nothing vouches for the service)
  *   a critical check is down                     DOWN
  *   a critical check is unknown                  UNKNOWN

@@ -57,6 +57,12 @@ struct probe_status_range {
     uint16_t low, high; /* both included, 100 .. 599 */
 };
 
+/* Asked of the Prometheus whose query API is at the target's URL. */
+struct probe_query {
+    char text[QUERY_SIZE]; /* "": the target is no Prometheus */
+    double above, below;   /* such values fail; INFINITY, -INFINITY: none does */
+};
+
 struct probe_target {
     uint32_t service, region; /* the caller's keys */
     char check[NAME_SIZE];    /* unique within (service, region) */
@@ -70,6 +76,8 @@ struct probe_target {
     uint32_t fall, rise;
     uint32_t errors_percent, errors_window_ms; /* share.h */
     bool critical;
+    bool is_source; /* debounce.h */
+    struct probe_query query;
     bool keep_alive;               /* else each probe takes a fresh connection */
     bool insecure;                 /* https: the server's certificate isn't checked */
     char ca_file[PROBE_FILE_SIZE]; /* https; "": the machine's own authorities */

@@ -17,7 +17,7 @@
  * the set (its credentials, its threads, a config that it never read) is void.
  *
  * The canary: with a write_check each node replaces its own document there, w:majority: the leader
- * every interval, the others every PROBE_MONGO_CANARY_MS, so that whoever leads next has something
+ * every interval, the others every MONGO_CANARY_MS, so that whoever leads next has something
  * to say at once and nine nodes cost the set about one write a second.
  *
  * The rate: every PROBE_MONGO_RATE_MS the writable primary is asked how many writes it took
@@ -40,7 +40,6 @@
 #include "core/spec.h"
 #include "probe/result.h"
 
-#define PROBE_MONGO_CANARY_MS 10000
 #define PROBE_MONGO_OPLOG_MS 60000
 #define PROBE_MONGO_RATE_MS 10000
 #define PROBE_MONGO_RATE_OLD_MS 60000 /* of a primary that is there, and doesn't say any more */

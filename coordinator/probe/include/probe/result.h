@@ -30,6 +30,14 @@ enum probe_result_kind { PROBE_KIND_OK, PROBE_KIND_FAIL, PROBE_KIND_VOID };
     X(PROTOCOL, "protocol", FAIL, "not an HTTP/1.1 answer, or one out of bounds")                  \
     X(NO_PRIMARY, "no_primary", FAIL, "the replica set has no writable primary")                   \
     X(NO_MEMBER, "no_member", FAIL, "no electable member of the region is PRIMARY or SECONDARY")   \
+    X(THRESHOLD, "threshold", FAIL, "a value of the query is beyond `above` or `below`")           \
+    X(ALARM, "alarm", FAIL, "the CloudWatch alarm is in the state ALARM")                          \
+    X(NO_DATA, "no_data", VOID, "the source answers, and has no data")                             \
+    X(NO_ANSWER, "no_answer", VOID, "the source doesn't answer, or says that it can't now")        \
+    X(BAD_ANSWER, "bad_answer", VOID, "the source's answer is not one that can be read")           \
+    X(BAD_QUERY, "bad_query", VOID, "Prometheus refuses the query, or its result is no number")    \
+    X(NO_ALARM, "no_alarm", VOID, "CloudWatch has no alarm of that name")                          \
+    X(SOURCE_TLS, "source_tls", VOID, "the TLS handshake with the source failed")                  \
     X(AUTH, "auth", VOID, "this node's credentials were refused, so it can't tell")                \
     X(CREDENTIALS, "credentials", VOID, "this node can't read its credentials")                    \
     X(CA_MISSING, "ca_missing", VOID, "this node lacks the file that `ca` names")                  \
@@ -52,11 +60,18 @@ enum probe_result_code {
         PROBE_RESULT_COUNT
 };
 
+/* Of the certificates that a connection rests on, the one that ends first. */
+struct probe_certificate {
+    uint64_t end_wall_ms; /* 0: none is known */
+    bool is_own;          /* the client's */
+};
+
 struct probe_result {
     enum probe_result_code code;
-    uint32_t http_status;         /* 0: none was received */
-    uint64_t start_index;         /* log index applied when the probe started */
-    uint64_t start_ms, finish_ms; /* CLOCK_BOOTTIME */
+    uint32_t http_status;                 /* 0: none was received */
+    uint64_t start_index;                 /* log index applied when the probe started */
+    uint64_t start_ms, finish_ms;         /* CLOCK_BOOTTIME */
+    struct probe_certificate certificate; /* of the check's last connection that stood */
 };
 
 const char *probe_result_text(enum probe_result_code code); /* "timeout_connect"; < 24 characters */
