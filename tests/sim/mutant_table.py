@@ -828,10 +828,10 @@ MUTANTS = {
         options=("--runbooks",),
     ),
     "errors-ignored": Mutant(
-        "a region over its `errors` is never suspected",
+        "a region over its `errors` is never left",
         ["users are served"],
-        [(CORE + "policy.c", " && !errors_call_for_move(state, s)) {", ") {")],
-        options=("--story", "half"),
+        [(CORE + "errors.c", "    return has_better;", "    return false && has_better;")],
+        options=("--story", "third"),
     ),
     "errors-anywhere": Mutant(
         "errors move a service to a region that fails just as often",
@@ -863,7 +863,7 @@ MUTANTS = {
     "false-alarms-stop": Mutant(
         "five false alarms keep a service in a region that dies afterwards",
         ["users are served"],
-        [(CORE + "include/core/steady.h", "#define FLAP_CONFIRM_FACTOR 4", "#define FLAP_CONFIRM_FACTOR 400")],
+        [(CORE + "steady.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
         options=("--story", "then-dead"),
     ),
 }

@@ -535,7 +535,7 @@ void world_run(struct sim *sim) {
     if (!sim->options.month && sim->options.story == STORY_NONE) {
         pollers_begin(sim);
     }
-    await_leader(sim, 60);
+    await_leader(sim, month_sets_pace(sim) ? 300 : 60); /* there, an election takes up to 40 s */
     if (sim->options.of_ready) {
         ready_run(sim);
         return;
