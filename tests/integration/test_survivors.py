@@ -54,7 +54,7 @@ def test_nobody_reads_the_log_of_the_witness(group, world):
                                stderr=writing, env=witness.process.environment)
     try:
         noctua.wait_until(witness.is_ready, 20, "the witness is back")
-        group.wait_to_lead(group.nodes["n2"])
+        noctua.wait_until(lambda: group.ctl("transfer-leader", "n2", check=False).returncode == 0, 20, "n2 leads")
         world.region(EAST, "refuse")
         group.wait_for_active(WEST)
         assert "noctua_log_lines_dropped_total 0" in witness.get("/metrics")[1]  # they wait in memory

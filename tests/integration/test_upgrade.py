@@ -125,7 +125,14 @@ def two_services(group, **settings):
     group.wait_for_health()
 
 
+def has_probed(node):
+    """Until then the group may show the opinions of the node's last life, which its first report takes back."""
+    checks = re.findall(r'^noctua_check{service="nocturnal".*} (\d)$', node.get("/metrics")[1], re.M)
+    return set(checks) == {"1"}
+
+
 def move(group, load, to):
+    noctua.wait_until(lambda: all(map(has_probed, group.nodes.values())), 30, "every node has probed")
     group.wait_for_health()
     load.regions = {HOME, OTHER}
     group.ctl("switchover", "nocturnal", "--to", to, "--yes", "--wait", "60")
