@@ -846,13 +846,11 @@ MUTANTS = {
           "    return votes.down + votes.degraded + (votes.own >= OPINION_DEGRADED) >= votes.need;")],
         options=("--story", "sick-standby"),
     ),
-    "outage-as-errors": Mutant(
-        "one short outage counts as errors, and a stray failure afterwards moves the service",
-        ["users are served"],
-        [("coordinator/probe/share.c", "    return share->failures - (longest - OUTAGE_FAILURES);",
-          "    return share->failures;"),
-         ("coordinator/main/reporting.c", "        ret->first_index = ret->last_index = 0;\n", "")],
-        options=("--story", "short"),
+    "errors-before-confirm": Mutant(
+        "errors move a service although no probe has failed after `confirm`",
+        ["verdict (5)"],
+        [("coordinator/main/reporting.c", "        ret->first_index = ret->last_index = 0;\n", "")],
+        options=("--story", "third"),
     ),
     "blink-gets-users": Mutant(
         "a standby that answers for a moment gets the users",
