@@ -64,7 +64,7 @@ enum core_error apply_roster(struct apply *a);
 
 /* steady.c: after the opinions of a region have changed; after a TICK. */
 void steady_note_votes(struct state *state, uint32_t service, uint32_t region);
-void steady_note_time(struct apply *a);
+void steady_note_time(struct apply *a, uint64_t clocks_ms); /* that a majority has reached */
 /* A request to step up, or a forced config, may still be under way; and where the config prefers
  * the target, the set moves its primary there by itself. */
 bool step_may_promote(const struct step *step);

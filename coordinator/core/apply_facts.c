@@ -368,7 +368,7 @@ enum core_error apply_tick(struct apply *a) {
         }
     }
     end_overrides(a);
-    steady_note_time(a);
+    steady_note_time(a, reached);
     return CORE_OK;
 }
 

@@ -322,13 +322,12 @@ static bool window_is_ripe(const struct state *state, uint32_t service,
            citations->votes_but_tick >= votes.need;
 }
 
-/* When the next region of a service in trouble becomes steady. UINT64_MAX: none is about to. */
+/* When the next region of a service becomes steady. UINT64_MAX: none is about to. */
 static uint64_t next_steady_ms(const struct state *state, uint32_t s) {
     uint64_t next_ms = UINT64_MAX;
-    bool matters = state->services[s].suspect.open || steady_holds_switch(state, s);
-    for (uint32_t g = 0; matters && g < state->spec.region_count; g++) {
+    for (uint32_t g = 0; g < state->spec.region_count; g++) {
         uint64_t from_ms = steady_from_ms(state, s, g);
-        bool is_ahead = from_ms > state->time_ms && from_ms < STEADY_UNDATED;
+        bool is_ahead = from_ms != 0 && from_ms < STEADY_UNDATED;
         next_ms = is_ahead && from_ms < next_ms ? from_ms : next_ms;
     }
     return next_ms;

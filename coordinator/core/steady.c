@@ -28,8 +28,7 @@ uint64_t steady_from_ms(const struct state *state, uint32_t service, uint32_t re
 }
 
 bool steady_region_is(const struct state *state, uint32_t service, uint32_t region) {
-    uint64_t from_ms = steady_from_ms(state, service, region);
-    return (from_ms < STEADY_UNDATED && from_ms <= state->time_ms) ||
+    return state->services[service].back_ms[region] == 0 ||
            capacity_is_cold(state, service, region);
 }
 
@@ -95,14 +94,18 @@ static void withdraw(struct apply *a, uint32_t service) {
     execution_settle(a, service);
 }
 
-void steady_note_time(struct apply *a) {
+/* Not by committed time: after clocks were ahead it stands still, perhaps for hours. */
+void steady_note_time(struct apply *a, uint64_t clocks_ms) {
     struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             uint64_t *back_ms = &state->services[s].back_ms[r];
-            if (*back_ms == STEADY_UNDATED) {
-                *back_ms = state->time_ms > 0 ? state->time_ms : 1;
+            if (*back_ms == 0 || *back_ms == STEADY_DOWN || clocks_ms == 0) {
+                continue;
             }
+            *back_ms =
+                *back_ms > clocks_ms ? clocks_ms : *back_ms; /* undated, or clocks went back */
+            *back_ms = steady_from_ms(state, s, r) <= clocks_ms ? 0 : *back_ms;
         }
         if (may_withdraw(state, s)) {
             withdraw(a, s);

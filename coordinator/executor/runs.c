@@ -27,6 +27,7 @@ struct work {
     bool holds;
     bool is_hopeless; /* a restart was refused for good, or undone: `trouble` says how */
     uint64_t acted_ms, holds_since_ms; /* CLOCK_BOOTTIME; 0: not yet, it doesn't */
+    uint64_t seen_ms;                  /* CLOCK_BOOTTIME when this leader first saw the step so */
     uint64_t wanted_ms;                /* since when its move should have begun */
     char trouble[REASON_SIZE];
 };
@@ -348,7 +349,10 @@ static void tell(struct work *work, const struct run *run) {
 }
 
 static void carry_on(struct work *work, const struct run *run, const struct run_step *step) {
+    /* The clock of the leader that started the step may have been ahead. */
+    uint64_t watched_ms = clock_boottime_ms(work->runs->options.clock) - work->seen_ms;
     uint64_t passed_ms = since_ms(work->runs, step->started_wall_ms);
+    passed_ms = watched_ms > passed_ms ? watched_ms : passed_ms;
     if (step->what.kind == RUN_PROGRAM) {
         hear_of_program(work, run, step, passed_ms);
     } else if (step->what.kind == RUN_WAIT) {
@@ -385,7 +389,8 @@ static void look_at(struct runs *runs, uint32_t place) {
                               .step = run->step,
                               .retries = step->retries,
                               .term = runs->term,
-                              .started_wall_ms = step->started_wall_ms};
+                              .started_wall_ms = step->started_wall_ms,
+                              .seen_ms = clock_boottime_ms(runs->options.clock)};
     }
     if (run_waits_for_person(run)) {
         if (since_ms(runs, run->asked_wall_ms) >= RUN_ANSWER_WITHIN_MS) {

@@ -69,6 +69,16 @@ static void test_a_standby_that_blinks_gets_no_users(void **state) {
     assert_true(group_run(group, WITHOUT_EAST, east_down, 12, 1000, has_decided));
 }
 
+static void test_clocks_that_were_ahead_keep_no_region_waiting(void **state) {
+    struct group *group = *state;
+    run_s(group, EVERYBODY, only_home, 5);
+    group->wall_ms += 3600000;
+    run_s(group, EVERYBODY, all_up, 3);
+    group->wall_ms -= 3600000;
+    run_s(group, EVERYBODY, all_up, CONFIRM_S + 15);
+    assert_true(steady_region_is(group->state, 0, WEST));
+}
+
 static void test_apply_refuses_a_target_that_was_down(void **state) {
     struct group *group = *state;
     struct command *decide = group_await_decide(group, WITHOUT_EAST, east_down);
@@ -149,6 +159,7 @@ static void test_older_levels_keep_no_memory_of_regions(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         ADOPTED(test_a_standby_that_blinks_gets_no_users),
+        ADOPTED(test_clocks_that_were_ahead_keep_no_region_waiting),
         ADOPTED(test_apply_refuses_a_target_that_was_down),
         ADOPTED(test_a_person_may_move_to_a_region_that_was_down),
         SCALED(test_the_switch_waits_for_the_new_region),

@@ -211,7 +211,7 @@ static void test_a_cold_standby_that_fails_takes_no_users_from_a_living_region(v
     survivors_see(scene, EAST, OPINION_UP);
     play_api(scene, READY_WITHIN_MS + 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
     assert_true(execution_is_open(group_execution(&scene->group))); /* it may only blink */
-    group_service(&scene->group)->back_ms[EAST] = 1;
+    group_service(&scene->group)->back_ms[EAST] = 0;
     play_api(scene, 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_STOPPED);
     assert_int_equal(group_service(&scene->group)->last_move_end_ms, 0);

@@ -22,7 +22,7 @@ bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t 
 /* A cold standby is always steady: it is down while it starts, and has rules of its own. */
 bool steady_region_is(const struct state *state, uint32_t service, uint32_t region);
 
-/* The committed time at which a region that is up again becomes steady. 0: it never was down; from
+/* When a region that is up again becomes steady, by the clocks of a majority. 0: it is; from
  * STEADY_UNDATED on: not known yet. */
 uint64_t steady_from_ms(const struct state *state, uint32_t service, uint32_t region);
 
