@@ -63,7 +63,7 @@ static void input_of(const struct api_facts *facts, uint32_t leader, uint32_t he
         ret->reports[n] = has(heard, n) ? ret->reports[n] : NULL;
     }
     uint64_t id = leader == NONE_INDEX ? 0 : state->nodes[leader].id;
-    if (id != 0 && id != ret->self_id) {
+    if (id != 0 && id != ret->self_id && ret->reports[leader] != NULL) {
         ret->wall_ms = ret->reports[leader]->wall_ms + (ret->now_ms - ret->received_ms[leader]);
     }
     ret->self_id = id;

@@ -349,8 +349,10 @@ static void tell(struct work *work, const struct run *run) {
 }
 
 static void carry_on(struct work *work, const struct run *run, const struct run_step *step) {
-    /* The clock of the leader that started the step may have been ahead. */
-    uint64_t watched_ms = clock_boottime_ms(work->runs->options.clock) - work->seen_ms;
+    /* The clock of the leader that started the step may have been ahead. A stopwatch may run
+     * fast, by less than 1 %. */
+    uint64_t watched_ms =
+        (clock_boottime_ms(work->runs->options.clock) - work->seen_ms) / 101 * 100;
     uint64_t passed_ms = since_ms(work->runs, step->started_wall_ms);
     passed_ms = watched_ms > passed_ms ? watched_ms : passed_ms;
     if (step->what.kind == RUN_PROGRAM) {

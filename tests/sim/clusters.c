@@ -566,3 +566,7 @@ bool clusters_are_silent(const struct sim_clusters *clusters, uint32_t region) {
     enum sim_fault fault = clusters->regions[region].fault;
     return fault == SIM_CLUSTER_DEAD || fault == SIM_CLUSTER_REFUSES;
 }
+
+bool clusters_have_cold_standby(const struct sim_clusters *clusters) {
+    return clusters != NULL && clusters->is_cold;
+}

@@ -37,4 +37,7 @@ uint64_t clusters_fail(struct sim_clusters *clusters, uint32_t region);
 /* ... and nobody learns what runs there, so that a switchover must wait. */
 bool clusters_are_silent(const struct sim_clusters *clusters, uint32_t region);
 
+/* NULL, a world without capacity, has none. */
+bool clusters_have_cold_standby(const struct sim_clusters *clusters);
+
 #endif

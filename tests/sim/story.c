@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "clusters.h"
 #include "world.h"
 
 #define HOME 0
@@ -226,7 +227,9 @@ static uint32_t loss_in(uint32_t region) {
 
 static void judge_switch(struct sim *sim, uint32_t to, uint32_t second) {
     story.moved_s = story.moved_s == 0 ? second + 1 : story.moved_s;
-    if (story.dead_s[to] >= NOTICED_S && story.alive_s[to] < CONFIRM_S) {
+    /* Nothing vouches for a cold standby: it takes over from a dead region after `ready_within`. */
+    if (!clusters_have_cold_standby(sim->clusters) && story.dead_s[to] >= NOTICED_S &&
+        story.alive_s[to] < CONFIRM_S) {
         sim_broken(sim, "users go to a steady region (24)",
                    "%s was dead for %u s, and has been alive for %u s", world_regions[to],
                    story.dead_s[to], story.alive_s[to]);

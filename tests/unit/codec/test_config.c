@@ -307,7 +307,8 @@ static void control_targets_are_held_against_a_spec(void **state) {
     assert_non_null(strstr(text, "sts.us-west-2.amazonaws.com lies in us-west-2, where services "
                                  "run"));
     assert_int_equal(control_needed_regions(&config, spec), 1);
-    (void)TEXT_COPY(config.control[config.control_count++].host, "sts.eu-west-1.amazonaws.com");
+    (void)TEXT_COPY(config.control[config.control_count].host, "sts.eu-west-1.amazonaws.com");
+    config.control_count++;
     assert_int_equal(control_needed_regions(&config, spec), 0); /* half of them are enough */
     spec->regions[0].role = REGION_WITNESS;
     assert_false(control_warn(config.control, config.control_count, spec, text, sizeof text));

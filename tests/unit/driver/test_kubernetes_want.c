@@ -370,6 +370,8 @@ static void a_restart_never_ends_every_pod(void **state) {
         {DEPLOYMENT("", STRATEGY("strategy", "2", ROLLING("\"maxUnavailable\":1")), ""), NULL},
         {DEPLOYMENT("", STRATEGY("strategy", "1", ROLLING("\"maxUnavailable\":\"99%\"")), ""),
          NULL},
+        {DEPLOYMENT("", STRATEGY("strategy", "1", ROLLING("\"maxSurge\":0")), ""), "every pod"},
+        {DEPLOYMENT("", STRATEGY("strategy", "2", ROLLING("\"maxSurge\":\"0%\"")), ""), NULL},
         {DEPLOYMENT("", STRATEGY("strategy", "0", ROLLING("\"maxUnavailable\":1")), ""), NULL},
         {STATEFULSET("", STRATEGY("updateStrategy", "1", ROLLING("")), ""), "every pod"},
         {STATEFULSET("", STRATEGY("updateStrategy", "2", ROLLING("\"partition\":0")), ""), NULL},
@@ -388,7 +390,8 @@ static void a_restart_never_ends_every_pod(void **state) {
         struct kubernetes_objection objection = kubernetes_objection(&reading, &want);
         assert_int_equal(objection.words != NULL, rows[i].words != NULL);
         assert_int_equal(objection.for_good, rows[i].words != NULL);
-        assert_true(rows[i].words == NULL || strstr(objection.words, rows[i].words) != NULL);
+        assert_true(rows[i].words == NULL ||
+                    (objection.words != NULL && strstr(objection.words, rows[i].words) != NULL));
         json_decref(object);
     }
 }

@@ -19,7 +19,8 @@
  *           last one; phase is also "preparing": a switchover that waits for capacity, and "raising":
  *           nothing else is left. maintenance: for every service
  *           state, the first that holds of: moving not-adopted released half-moved
- *           records-elsewhere vetoed paused blocked confirming suspect looks-down maintenance ok;
+ *           records-elsewhere vetoed paused blocked confirming suspect looks-down errors
+ *           maintenance ok;
  *           without a quorum unknown instead of ok
  *           spare_observers: node regions that can be lost before no verdict is possible any more;
  *           -1: none is possible now

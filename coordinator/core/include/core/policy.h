@@ -91,15 +91,15 @@ struct report {
     uint64_t unwritable_latches; /* likewise: whose latch it couldn't write */
     struct report_program programs[REPORT_PROGRAM_MAX];
     uint32_t program_count;
-    bool tells_reach; /* from feature level 3 on; without it the next five are empty */
-    bool pages;       /* its configuration names a receiver of pages */
+    bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
+    bool tells_reach;  /* from feature level 3 on; without it the next five are empty */
+    bool pages;        /* its configuration names a receiver of pages */
     struct lost_link lost_links[NODE_MAX]; /* to nodes of the group */
     uint32_t lost_link_count;
     struct report_route routes[REPORT_ROUTE_MAX];
     uint32_t route_count;
-    bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
-    uint32_t
-        abstains_without; /* likewise; bits of regions that hold too many of its control hosts */
+    /* From feature level 3 on: bits of regions that hold too many of its control hosts. */
+    uint32_t abstains_without;
     uint32_t service_count, region_count; /* of `opinions` used */
     struct report_window windows[SERVICE_MAX];
     struct report_opinion opinions[SERVICE_MAX][REGION_MAX];

@@ -19,8 +19,7 @@
  *   2  corrected rules: the cooldown counts automatic moves only; an adoption goes on above fences
  *      that are newer than the group; a check's `headers`; capacity; messages about moves;
  *      runbooks; records of all services at once; the latch
- *   3  corrected rules and new entries, one a line:
- *      ROSTER: the members of replica sets
+ *   3  ROSTER: the members of replica sets
  *      reports tell of a full disk, where control hosts stand, and whom members don't hear
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
  *      `role` of a capacity in Kubernetes
@@ -146,7 +145,7 @@ struct service {
     struct told told[RECEIVER_MAX];
     struct runbook_record records[RUNBOOK_MAX]; /* by place in the spec */
     struct roster roster;
-    /* By region: the time at which it came back after it was voted down. 0: it never was down. */
+    /* By region: the time at which it came back after it was voted down. 0: it is steady. */
     uint64_t back_ms[REGION_MAX];
 };
 

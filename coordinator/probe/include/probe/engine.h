@@ -64,6 +64,7 @@ struct probe_query {
 };
 
 struct probe_target {
+    struct probe_query query; /* of a source */
     uint32_t service, region; /* the caller's keys */
     char check[NAME_SIZE];    /* unique within (service, region) */
     enum probe_type type;
@@ -76,8 +77,7 @@ struct probe_target {
     uint32_t fall, rise;
     uint32_t errors_percent, errors_window_ms; /* share.h */
     bool critical;
-    bool is_source; /* debounce.h */
-    struct probe_query query;
+    bool is_source;                /* debounce.h */
     bool keep_alive;               /* else each probe takes a fresh connection */
     bool insecure;                 /* https: the server's certificate isn't checked */
     char ca_file[PROBE_FILE_SIZE]; /* https; "": the machine's own authorities */
