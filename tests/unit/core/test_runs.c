@@ -408,8 +408,29 @@ static void test_words(void **state) {
     assert_string_equal(run_choice_text(CHOICE_ABORT), "abort");
 }
 
+static void test_a_run_that_gave_way_has_not_failed(void **state) {
+    static const struct {
+        const char *why;
+        bool scheduled, gave_way;
+    } rows[] = {
+        {"the spec changed", false, true},
+        {"the service was released", false, true},
+        {"the service moved meanwhile", true, true},
+        {"the service moved meanwhile", false, false}, /* it asked, and a person ended it */
+        {"exit status 1", true, false},
+    };
+    static struct run run = {.step_count = 2};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        run.scheduled = rows[i].scheduled;
+        (void)TEXT_COPY(run.steps[0].detail, rows[i].why);
+        assert_int_equal(run_gave_way(&run), rows[i].gave_way);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_run_that_gave_way_has_not_failed),
         RUNS(test_a_run_goes_through),
         RUNS(test_one_run_of_a_runbook_at_a_time),
         RUNS(test_ended_runs_make_room),

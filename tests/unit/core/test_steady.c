@@ -137,6 +137,23 @@ static void test_a_move_that_has_promoted_is_not_withdrawn(void **state) {
     assert_switch_waits(group);
 }
 
+static void test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region(void **state) {
+    struct group *group = *state;
+    struct spec_service *spec = &group->state->spec.services[0];
+    begin_failover(group);
+    run_s(group, EVERYBODY, only_home, 3);
+    assert_switch_waits(group);
+    spec->capacity[0].has_standby = true;
+    spec->capacity[0].standby = 0;
+    for (uint32_t i = 0; i < spec->check_count; i++) {
+        spec->checks[i].standby = STANDBY_SKIP;
+    }
+    assert_true(steady_region_is(group->state, 0, WEST));
+    assert_switch_waits(group);
+    run_s(group, EVERYBODY, none_up, 3);
+    assert_false(steady_holds_switch(group->state, 0));
+}
+
 static void test_false_alarms_lengthen_the_window(void **state) {
     struct group *group = *state;
     for (uint32_t i = 0; i < FLAP_MAX; i++) {
@@ -165,6 +182,7 @@ int main(void) {
         SCALED(test_the_switch_waits_for_the_new_region),
         SCALED(test_a_move_that_home_has_outlived_counts_for_nothing),
         SCALED(test_a_move_that_has_promoted_is_not_withdrawn),
+        SCALED(test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region),
         ADOPTED(test_false_alarms_lengthen_the_window),
         ADOPTED(test_older_levels_keep_no_memory_of_regions),
     };
