@@ -61,6 +61,10 @@ def offered(group, flag):
 
 
 def readmit(group, member, check=True):
+    """The nodes see a member's last change a round of questions after it is done."""
+    if check:
+        noctua.wait_until(lambda: group.ctl("mongo", "readmit", "nocturnal", member.host, "--reason", "test",
+                                            "--dry-run", check=False).returncode == 0, 60, "the preview passes")
     return group.ctl("mongo", "readmit", "nocturnal", member.host, "--reason", "test", "--yes", "--wait", "60",
                      check=check, timeout=90)
 

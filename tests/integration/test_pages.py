@@ -136,16 +136,12 @@ def test_a_new_leader_goes_on_with_what_the_old_one_paged(group, world, receiver
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("why", ["observe", "vetoed", "one node's view", "a node down", "leader"])
+@pytest.mark.parametrize("why", ["observe", "one node's view", "a node down", "leader"])
 def test_what_is_not_paged(group, world, receiver, why):
     serve(group, mode="observe" if why == "observe" else "auto")
     if why == "observe":
         world.region(HOME, "refuse")
         noctua.wait_until(lambda: group.events("would-have"), 20, "it would have moved")
-    elif why == "vetoed":
-        group.ctl("veto", "nocturnal", "--reason", "we know")
-        world.region(HOME, "refuse")
-        noctua.wait_until(lambda: group.events("suspect"), 20, "suspected")
     elif why == "one node's view":
         group.nodes["n3"].stop()
         noctua.wait_until(lambda: group.events("expire"), 20, "its opinions are unknown")
@@ -155,10 +151,18 @@ def test_what_is_not_paged(group, world, receiver, why):
     else:
         group.ctl("transfer-leader", "--reason", "test")
     # Something that is paged comes after it: then what came before would be here.
-    group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes", "--skip", "vetoed", "--skip",
-              "target_healthy", "--reason", "test", "--wait", "30")
+    group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes", "--skip", "target_healthy",
+              "--reason", "test", "--wait", "30")
     wait_for(receiver, "moving", "resolve")
     assert {b["key"] for b in receiver.bodies("/hook")} == {"test/moving/nocturnal"}
+
+
+@pytest.mark.slow
+def test_a_veto_from_before_the_outage_silences_nothing(group, world, receiver):
+    serve(group)
+    group.ctl("veto", "nocturnal", "--reason", "last week's deploy")
+    world.region(HOME, "refuse")
+    assert "alice vetoed moves" in wait_for(receiver, "blocked")["summary"]
 
 
 def knows_incident(node, line):
