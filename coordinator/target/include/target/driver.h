@@ -152,6 +152,8 @@ struct driver_target {
     uint32_t record_count;
     struct driver_record_key records[DRIVER_RECORD_MAX];
     /* Of a replica set, instead of the zone: */
+    uint32_t voteless_count; /* FORCE: survivors that get no vote */
+    char voteless[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
     struct spec_mongo set;
     struct roster roster;
     char regions[REGION_MAX][NAME_SIZE]; /* the spec's */
@@ -163,20 +165,18 @@ struct driver_target {
     enum driver_set_change change;
     uint32_t host_count; /* FORCE: who is left out; READMIT: who comes back */
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
-    uint32_t voteless_count; /* FORCE: survivors that get no vote */
-    char voteless[MONGO_MEMBER_MAX][MONGO_HOST_SIZE];
-    bool writes_alone;            /* DRIVER_WRITTEN: w:1 is enough (mongo_writes_alone) */
     char pinned[MONGO_HOST_SIZE]; /* FORCE: who is asked */
     struct left_out left_out;     /* READMIT: of that member; no bytes: it is in the config */
+    bool writes_alone;            /* DRIVER_WRITTEN: w:1 is enough (mongo_writes_alone) */
     /* Of the latch, whose bucket is `zone`, and `fence_name` its host: */
     char home[NAME_SIZE]; /* the region that its word names */
     bool evicts;          /* wanted: traffic leaves it */
     /* Of capacity, instead: */
+    bool rehearses; /* `look` at RAISED: also tries the raise without effect, if the API can */
     char settings[CAPACITY_SETTINGS_SIZE]; /* the spec's; $region is to be expanded */
     char region[NAME_SIZE];
     uint32_t number;
     uint64_t asked_ms_ago; /* RESTARTED: by a person or a schedule */
-    bool rehearses; /* `look` at RAISED: also tries the raise without effect, if the API can */
 };
 
 /* error: NULL when it went well; reading: NULL otherwise. Neither outlives the call.
