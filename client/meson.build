@@ -10,7 +10,7 @@ client_render = static_library(
   'view_runs.c',
   'view_status.c',
   'views.c',
-  dependencies: [base_dep, jansson_dep, yaml_dep],
+  dependencies: [base_dep, jansson_dep, libyaml_dep],
 )
 
 # All but its line to the group, which tests play.
@@ -18,10 +18,11 @@ client_command_deps = [
   base_dep,
   proto_dep,
   codec_dep,
-  pki_dep,
-  target_needs_dep,
-  jansson_dep,
   yaml_dep,
+  pki_dep,
+  driver_needs_dep,
+  jansson_dep,
+  libyaml_dep,
 ]
 client_commands = static_library(
   'client_commands',

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/config.h"
-#include "codec/spec_yaml.h"
+#include "yaml/config.h"
+#include "yaml/spec.h"
 #include "commands.h"
 #include "core/gate.h"
 #include "option_table.h"

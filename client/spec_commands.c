@@ -6,7 +6,7 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
-#include "codec/spec_yaml.h"
+#include "yaml/spec.h"
 #include "commands.h"
 #include "spec_source.h"
 #include "views.h"

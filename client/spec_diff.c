@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/yaml_tree.h"
+#include "yaml/tree.h"
 #include "commands.h"
 #include "core/limits.h"
 

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/spec_yaml.h"
+#include "yaml/spec.h"
 #include "commands.h"
 #include "spec_source.h"
-#include "target/needs.h"
+#include "driver/needs.h"
 
 /* --- collecting: each need once, in the order of the spec --- */
 

@@ -11,7 +11,7 @@
 
 #include "base/saved_text.h"
 #include "base/text.h"
-#include "codec/yaml_tree.h"
+#include "yaml/tree.h"
 #include "commands.h"
 #include "core/limits.h"
 

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
-#include "codec/findings.h"
+#include "yaml/findings.h"
 
 #define SPEC_FILE_MAX 128 /* in a directory */
 

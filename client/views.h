@@ -1,4 +1,4 @@
-/* The server's documents (api/documents.h) as tables for people. */
+/* The server's documents (explain/documents.h) as tables for people. */
 #ifndef CLIENT_VIEWS_H
 #define CLIENT_VIEWS_H
 

@@ -3,6 +3,8 @@ base_dep = declare_dependency(
     'base',
     'advice.c',
     'alarm.c',
+    'allocate.c',
+    'arena.c',
     'buffer.c',
     'clock.c',
     'entropy.c',

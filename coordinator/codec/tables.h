@@ -2,7 +2,7 @@
 #ifndef CODEC_TABLES_H
 #define CODEC_TABLES_H
 
-#include "bind.h"
+#include "bind/bind.h"
 
 /* spec_tables.c */
 extern const struct bind_table spec_region_table;

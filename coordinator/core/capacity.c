@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "apply.h"
+#include "apply/apply.h"
 #include "core/policy.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {

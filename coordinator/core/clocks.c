@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "apply.h"
+#include "apply/apply.h"
 
 static uint64_t apart_ms(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms - b_ms : b_ms - a_ms;

@@ -1,9 +1,9 @@
 #include <string.h>
 
-#include "apply.h"
+#include "apply/apply.h"
 #include "base/text.h"
 #include "core/lease.h"
-#include "mongo_judge.h"
+#include "mongo/judge.h"
 #include "plan_rules.h"
 
 /* Named by its kind and what is added to that: "dns", "dns-2", "adopt-set". */

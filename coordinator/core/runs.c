@@ -2,7 +2,7 @@
  * runs, approve, and decide about what has failed. */
 #include <string.h>
 
-#include "apply.h"
+#include "apply/apply.h"
 #include "base/text.h"
 #include "core/schedule.h"
 #include "words.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "apply.h"
+#include "apply/apply.h"
 #include "base/text.h"
 #include "core/clocks.h"
 

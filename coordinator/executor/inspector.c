@@ -9,9 +9,9 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
-#include "target/latch.h"
-#include "target/mongo.h"
-#include "target/route53.h"
+#include "driver/latch.h"
+#include "driver/mongo.h"
+#include "driver/route53.h"
 #include "target.h"
 
 /* Route 53 allows an account ten requests a second, and moves need them more. */

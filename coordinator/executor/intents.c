@@ -4,8 +4,8 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "target/latch.h"
-#include "target/mongo.h"
+#include "driver/latch.h"
+#include "driver/mongo.h"
 #include "target.h"
 #include "task.h"
 #include "test_point.h"

@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "target.h"
-#include "target/route53.h"
+#include "driver/route53.h"
 
 #define OTHERS_EVERY_MS 600000 /* nodes that don't lead: one of them will when it matters */
 #define GAP_MS 2000 /* between services: Route 53 takes few questions, and moves need them more */

@@ -1,5 +1,5 @@
 executor_sources = files('capacity_steps.c', 'capacity_watch.c', 'executor.c', 'inspector.c', 'intents.c', 'latch_judge.c', 'latch_watch.c', 'leader.c', 'leases.c', 'route.c', 'route_list.c', 'route_watch.c', 'runs.c', 'set_steps.c', 'steps.c', 'target.c', 'test_point.c')
-executor_dependencies = [base_dep, core_dep, codec_dep, cloud_dep, target_dep, uv_dep]
+executor_dependencies = [base_dep, core_dep, codec_dep, http_dep, driver_dep, uv_dep]
 
 executor_dep = declare_dependency(
   link_with: static_library(

@@ -3,7 +3,7 @@
 #define EXECUTOR_ROUTE_LIST_H
 
 #include "executor/route.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 
 struct target_route {
     struct route route;

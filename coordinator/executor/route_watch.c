@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "cloud/allocate.h"
+#include "base/allocate.h"
 #include "route_list.h"
 
 #define OTHER_TESTS_AT_ONCE 4 /* of routes that are no zones, in one run */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cloud/http_client.h"
+#include "http/client.h"
 #include "target.h"
 
 #define LOOK_EVERY_MS 1000

@@ -430,7 +430,7 @@ static bool is_refused_for_good(const struct task *task) {
     return task->refusals >= REFUSAL_MAX;
 }
 
-/* The touch of a readmission gives the priority, after the vote has landed (target/mongo.h). When
+/* The touch of a readmission gives the priority, after the vote has landed (driver/mongo.h). When
  * that doesn't succeed, the step is done without it: the same command can give it later. */
 static bool ends_without_priority(struct task *task, uint32_t service) {
     return task_step(task, service)->kind == STEP_READMIT && task->sending == ACTION_TOUCH &&

@@ -10,9 +10,9 @@
 #include "core/mongo_count.h"
 #include "core/pending.h"
 #include "core/policy.h"
-#include "target/latch.h"
-#include "target/mongo.h"
-#include "target/route53.h"
+#include "driver/latch.h"
+#include "driver/mongo.h"
+#include "driver/route53.h"
 
 /* The record sets of one spec record: a simple one has one, a weighted or failover one has a set
  * for each region. Calls back for each; stops at false. */

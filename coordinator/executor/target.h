@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "core/state.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 
 /* A zone of a service, with all its records. */
 void target_of_zone(const struct state *state, uint32_t service, uint32_t zone,

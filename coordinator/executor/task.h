@@ -3,7 +3,7 @@
 #define EXECUTOR_TASK_H
 
 #include "core/pending.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 #include "executor/executor.h"
 
 /* Every step of the longest plans of all services at once: a step that can't end, since its control

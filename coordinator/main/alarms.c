@@ -1,7 +1,7 @@
-/* A node's round of paging, twice a second: the concerns that have an alarm (api/concerns.h) become
- * incidents (incidents.h). Every node pages by itself, under the same keys, so one node that
+/* A node's round of paging, twice a second: the concerns that have an alarm (explain/concerns.h)
+ * become incidents (incidents.h). Every node pages by itself, under the same keys, so one node that
  * reaches a receiver is enough. */
-#include "api/concerns.h"
+#include "explain/concerns.h"
 #include "base/text.h"
 #include "node.h"
 

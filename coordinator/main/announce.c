@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cloud/messenger.h"
+#include "notify/messenger.h"
 #include "node.h"
 
 #define RUN_TRIES_FOR_MS 10000

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "cloud/allocate.h"
-#include "cloud/cloudwatch.h"
+#include "base/allocate.h"
+#include "aws/cloudwatch.h"
 #include "node.h"
 
 #define LOOK_EVERY_MS 100

@@ -1,9 +1,9 @@
 /* What changes targets outside: one driver for each kind, and what each needs kept fresh. */
 #include "base/text.h"
 #include "node.h"
-#include "target/capacity.h"
-#include "target/latch.h"
-#include "target/route53.h"
+#include "driver/capacity.h"
+#include "driver/latch.h"
+#include "driver/route53.h"
 
 enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
     struct route53_options route53 = {

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "base/log.h"
-#include "cloud/messenger.h"
+#include "notify/messenger.h"
 #include "node.h"
 
 #define DRAIN_MS 3000

@@ -1,5 +1,5 @@
-/* A leader hands leadership over by itself to a node that can do more (api/heir.h). */
-#include "api/documents.h"
+/* A leader hands leadership over by itself to a node that can do more (explain/heir.h). */
+#include "explain/documents.h"
 #include "base/log.h"
 #include "node.h"
 

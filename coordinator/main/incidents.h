@@ -2,7 +2,7 @@
  * than INCIDENTS_ALONE_MAX services at once, they share one incident.
  *
  * A look names every cause that holds now, by incidents_note, and ends with incidents_settle. The
- * stopwatches are here; whether something is wrong is decided in api/concerns.h. */
+ * stopwatches are here; whether something is wrong is decided in explain/concerns.h. */
 #ifndef MAIN_INCIDENTS_H
 #define MAIN_INCIDENTS_H
 
@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "cloud/pager.h"
+#include "notify/pager.h"
 
 #define INCIDENTS_ALONE_MAX 5
 /* Checks find a region's services down one after the other. Each waits so long for the next. */

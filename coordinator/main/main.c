@@ -15,7 +15,7 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "codec/control.h"
+#include "yaml/control.h"
 #include "net/pem.h"
 #include "node.h"
 #include "program/program.h"

@@ -7,7 +7,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "cloud/messenger.h"
+#include "notify/messenger.h"
 #include "node.h"
 
 #define TRY_FOR_MS (UINT64_C(60) * 60 * 1000)

@@ -1,4 +1,4 @@
-#include "cloud/messenger.h"
+#include "notify/messenger.h"
 #include "node.h"
 
 #include <signal.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "api/preview.h"
+#include "explain/preview.h"
 #include "base/log.h"
 #include "base/text.h"
 

@@ -5,17 +5,17 @@
 #include <stdbool.h>
 #include <uv.h>
 
-#include "api/heir.h"
-#include "api/http_endpoints.h"
-#include "api/metrics.h"
-#include "api/server.h"
-#include "api/view.h"
+#include "explain/heir.h"
+#include "endpoints/endpoints.h"
+#include "endpoints/metrics.h"
+#include "operators/server.h"
+#include "endpoints/view.h"
 #include "base/clock.h"
 #include "base/entropy.h"
-#include "codec/config.h"
+#include "yaml/config.h"
 #include "core/policy.h"
-#include "target/driver.h"
-#include "cloud/pager.h"
+#include "driver/driver.h"
+#include "notify/pager.h"
 #include "executor/capacity_watch.h"
 #include "executor/latch_watch.h"
 #include "executor/executor.h"
@@ -64,7 +64,7 @@ struct incident_memory {
     uint64_t heard_ms;
 };
 
-struct messenger; /* cloud/messenger.h */
+struct messenger; /* notify/messenger.h */
 struct cloudwatch_checks;
 struct errand;
 struct receiver_routes;

@@ -6,8 +6,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "codec/control.h"
-#include "codec/sources.h"
+#include "yaml/control.h"
+#include "yaml/sources.h"
 #include "core/capacity.h"
 #include "node.h"
 

@@ -1,10 +1,11 @@
-/* Every node tests its routes to the receivers of pages and of messages (cloud/receiver_test.h). */
+/* Every node tests its routes to the receivers of pages and of messages (notify/receiver_test.h).
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "cloud/receiver_test.h"
+#include "notify/receiver_test.h"
 #include "executor/route.h"
 #include "node.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "codec/secret.h"
+#include "yaml/secret.h"
 #include "node.h"
 
 /* Where pages and heartbeats go: "none", the text itself, or a secret's name. */

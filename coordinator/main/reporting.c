@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/control.h"
+#include "yaml/control.h"
 #include "core/errors.h"
 #include "core/steady.h"
 #include "executor/latch_watch.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/routes.h"
+#include "endpoints/routes.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "node.h"

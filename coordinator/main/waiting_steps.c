@@ -1,6 +1,6 @@
 /* A move is over in seconds. When a step makes no progress (a dead control plane, a role that was
  * taken away, a replica set that takes no write), users stay with the region that was left. This
- * file measures for how long; api/concerns_moves.c judges it. */
+ * file measures for how long; explain/concerns/moves.c judges it. */
 #include "core/pending.h"
 #include "node.h"
 

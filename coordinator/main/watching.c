@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "target/mongo.h"
+#include "driver/mongo.h"
 #include "node.h"
 
 static uint64_t applied_index(void *context) {

@@ -8,8 +8,8 @@
 #include <time.h>
 
 #include "base/text.h"
-#include "codec/mongo_uri.h"
-#include "codec/secret.h"
+#include "yaml/mongo_uri.h"
+#include "yaml/secret.h"
 #include "mongo/reply.h"
 #include "net/pem.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "codec/control.h"
+#include "yaml/control.h"
 #include "target.h"
 
 /* An engine of its own: the targets are TCP checks whose `fall` is the number of tries. */

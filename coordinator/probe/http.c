@@ -10,7 +10,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "codec/secret.h"
+#include "yaml/secret.h"
 #include "certificate.h"
 #include "prometheus.h"
 #include "shard.h"

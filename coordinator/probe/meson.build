@@ -22,7 +22,7 @@ probe_dep = declare_dependency(
     'target.c',
     'tcp.c',
     include_directories: include_directories('include'),
-    dependencies: [base_dep, core_dep, codec_dep, net_dep, mongo_dep, uv_dep, curl_dep, jansson_dep, thread_dep],
+    dependencies: [base_dep, core_dep, yaml_dep, net_dep, mongo_dep, uv_dep, curl_dep, jansson_dep, thread_dep],
   ),
   include_directories: include_directories('include'),
   dependencies: [base_dep, core_dep, mongo_dep, uv_dep],

@@ -7,7 +7,7 @@ program_dep = declare_dependency(
     'runner.c',
     'start.c',
     include_directories: include_directories('include'),
-    dependencies: [base_dep, core_dep, codec_dep, jansson_dep],
+    dependencies: [base_dep, core_dep, jansson_dep],
   ),
   include_directories: include_directories('include'),
   dependencies: [base_dep],

@@ -4,7 +4,7 @@
  *   meta        what the directory is: text lines, written whole and renamed into place
  *   high-water  the highest log index that this node vouched for (replica/mark.h)
  *   peer-marks  what the other nodes have shown to hold (replica/rollback.c)
- *   routes      the last routing answers of the endpoints (api/routes.h)
+ *   routes      the last routing answers of the endpoints (endpoints/routes.h)
  *   raft/       libraft's log segments, snapshots, term and vote
  *
  * The storage UUID is made with the directory and never changes: a wiped directory under an old

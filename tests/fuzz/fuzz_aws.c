@@ -2,9 +2,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cloud/aws_error.h"
-#include "cloud/aws_text.h"
-#include "cloud/credential.h"
+#include "aws/error.h"
+#include "aws/text.h"
+#include "aws/credential.h"
 #include "fuzz.h"
 #include "route53_wire.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/spec_yaml.h"
+#include "yaml/spec.h"
 #include "fuzz.h"
 #include "probe/target.h"
 

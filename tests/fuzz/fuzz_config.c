@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/config.h"
+#include "yaml/config.h"
 #include "fuzz.h"
 
 static void check_address(const struct config_address *address) {

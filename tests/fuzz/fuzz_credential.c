@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 #include "base/text.h"
-#include "cloud/credential.h"
+#include "aws/credential.h"
 #include "eks_cluster.h"
 #include "fuzz.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "fuzz.h"
-#include "http_routes.h"
+#include "paths.h"
 
 /* A group whose service `web` is active in `east`, with a lease for it. */
 static struct view *make_view(void) {

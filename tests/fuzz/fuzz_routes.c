@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "api/routes.h"
+#include "endpoints/routes.h"
 #include "fuzz.h"
 
 #define LOGGED "shop epoch=2 active=us-west-2 regions=us-east-1,us-west-2\n"

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <math.h>
 
-#include "cloud/cloudwatch.h"
+#include "aws/cloudwatch.h"
 #include "fuzz.h"
 #include "prometheus.h"
 

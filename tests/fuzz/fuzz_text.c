@@ -7,17 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cloud/aws_partition.h"
-#include "cloud/aws_text.h"
+#include "aws/partition.h"
+#include "aws/text.h"
 #include "base/buffer.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
-#include "codec/secret.h"
+#include "yaml/secret.h"
 #include "fuzz.h"
 #include "net/tls.h"
 #include "route53_record.h"
-#include "spec_reader.h"
-#include "value_table.h"
+#include "spec/reader.h"
+#include "value/table.h"
 
 static void run_duration(const char *text) {
     uint64_t ms, again;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "cloud/xml_document.h"
+#include "aws/xml_document.h"
 
 static void write_node(const struct xml_document *document, const struct xml_node *node,
                        struct buffer *out) {

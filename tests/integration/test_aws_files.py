@@ -10,7 +10,7 @@ import noctua
 import pytest
 from botocore.exceptions import BotoCoreError
 
-TOOL = noctua.BUILD / "tests" / "unit" / "driver" / "aws-profile"
+TOOL = noctua.BUILD / "tests" / "unit" / "aws" / "aws-profile"
 SETTINGS = (
     "aws_access_key_id aws_secret_access_key aws_session_token role_arn role_session_name "
     "external_id source_profile credential_source web_identity_token_file credential_process region"

@@ -22,8 +22,8 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-TOOL = noctua.BUILD / "tests" / "unit" / "driver" / "aws-request"
-EKS_TOKEN_TOOL = TOOL.with_name("aws-eks_token")
+TOOL = noctua.BUILD / "tests" / "unit" / "aws" / "aws-request"
+EKS_TOKEN_TOOL = noctua.BUILD / "tests" / "unit" / "driver" / "aws-eks_token"
 KEY = "AKIDEXAMPLE"
 SECRET = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
 

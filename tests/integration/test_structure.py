@@ -9,22 +9,25 @@ from pathlib import Path
 import noctua
 import pytest
 
-# module: those left of it (docs/architecture.md)
-LEFT = {
-    "base": set(),
-    "core": {"base"},
-    "codec": {"base", "core"},
-    "program": {"base", "core", "codec"},
-    "net": {"base", "core", "codec"},
-    "mongo": {"base", "core", "codec", "net"},
-    "replica": {"base", "core", "codec", "net", "mongo"},
-    "probe": {"base", "core", "codec", "net", "mongo"},
-    "cloud": {"base", "core", "codec", "net", "mongo"},
-    "target": {"base", "core", "codec", "net", "mongo", "cloud"},
-    "executor": {"base", "core", "codec", "net", "mongo", "replica", "probe", "cloud", "target"},
-    "api": {"base", "core", "codec", "net", "mongo", "replica", "probe", "cloud", "target",
-            "executor"},
+# module: the modules that it may use besides base and core (docs/architecture.md)
+USES = {
+    "codec": set(),
+    "yaml": {"codec"},
+    "program": set(),
+    "net": {"codec"},
+    "mongo": {"yaml", "net"},
+    "http": set(),
+    "replica": {"codec", "net"},
+    "probe": {"yaml", "net", "mongo", "http"},
+    "notify": {"codec", "yaml", "http"},
+    "aws": {"yaml", "http"},
+    "driver": {"yaml", "net", "mongo", "http", "aws"},
+    "executor": {"codec", "yaml", "mongo", "http", "aws", "driver"},
+    "explain": {"codec", "yaml"},
+    "endpoints": {"yaml", "explain"},
+    "operators": {"codec", "yaml", "net", "explain"},
 }
+LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for module, uses in USES.items()}}
 
 CORE_MAY_INCLUDE = {"assert.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
 
@@ -45,7 +48,7 @@ def test_include_path_shows_only_what_is_left(module):
     seen = 0
     for entry in commands:
         path = (Path(entry["directory"]) / entry["file"]).resolve()
-        if noctua.ROOT / "coordinator" / module not in path.parents:
+        if not entry["output"].startswith(f"coordinator/{module}/"):
             continue
         seen += 1
         extra = shown_modules(entry["command"]) - LEFT[module] - {module}

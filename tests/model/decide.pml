@@ -1,4 +1,4 @@
-/* Deciding by committed facts, from SUSPECT to the first INTENT: coordinator/core/apply_facts.c, apply_decide.c,
+/* Deciding by committed facts, from SUSPECT to the first INTENT: coordinator/core/apply/facts.c, apply_decide.c,
  * apply_step.c (check_begin), votes.c; what nodes report is made in main/reporting.c.
  *
  * Three nodes, each in a region of its own. Node 0 stands in the region that is suspected: its vote doesn't

@@ -1,7 +1,7 @@
-/* cloud/http_client.h and cloud/aws_http.h, defined here instead: requests go to the simulated DNS
+/* http/client.h and aws/http.h, defined here instead: requests go to the simulated DNS
  * provider (target.h), to the cluster of a region (clusters.h), whose address needs no login, or to
  * where users go (runbooks.h) or to the receiver of pages (pages.h). */
-#include "cloud/aws_http.h"
+#include "aws/http.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -140,7 +140,7 @@ void http_client_close(struct http_client *http, void (*on_closed)(void *context
     sim_at_node(http->node, sim_now(http->node->sim), on_closing, http, false);
 }
 
-/* --- cloud/aws_http.h: nothing is signed --- */
+/* --- aws/http.h: nothing is signed --- */
 
 enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
                                 struct aws_http **ret_http, struct error *error) {

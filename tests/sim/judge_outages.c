@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/documents.h"
+#include "explain/documents.h"
 #include "base/text.h"
 #include "pages.h"
 #include "parts.h"

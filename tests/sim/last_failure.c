@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/preview.h"
+#include "explain/preview.h"
 #include "base/text.h"
 #include "core/pending.h"
 #include "parts.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "document_parts.h"
+#include "explain/document_parts.h"
 #include "parts.h"
 #include "world.h"
 

@@ -74,7 +74,7 @@ foreach version, arguments : core_of_sim
       'core_' + version + '_of_sim',
       core_sources,
       c_args: [arguments, '-fno-lto', '-Dstate_apply=core_' + version + '_apply'],
-      include_directories: include_directories('../../coordinator/core/include'),
+      include_directories: include_directories('../../coordinator/core', '../../coordinator/core/include'),
       dependencies: base_dep,
     ),
   }
@@ -99,9 +99,9 @@ sim = executable(
   include_directories: [
     include_directories(
       '../../coordinator',
-      '../../coordinator/api',
-      '../../coordinator/target/kubernetes',
-      '../../coordinator/target/route53',
+      '../../coordinator/endpoints',
+      '../../coordinator/driver/kubernetes',
+      '../../coordinator/driver/route53',
       '../../coordinator/replica',
     ),
   ],

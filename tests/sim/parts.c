@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/http_endpoints.h"
+#include "endpoints/endpoints.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "cloud/messenger.h"
-#include "http_private.h"
+#include "notify/messenger.h"
+#include "endpoints_private.h"
 #include "world.h"
 
 struct api_server {
@@ -40,7 +40,7 @@ void parts_forget(struct sim_node *node) {
     node->api = NULL;
 }
 
-/* --- api/server.h --- */
+/* --- operators/server.h --- */
 
 enum error_code api_server_create(const struct api_server_options *options,
                                   struct api_server **ret_server, struct error *error) {
@@ -116,7 +116,7 @@ void api_server_close(struct api_server *server, void (*closed)(void *context), 
     close_later(closed, context);
 }
 
-/* --- api/http_endpoints.h, but for what http_scene.c has --- */
+/* --- endpoints/endpoints.h, but for what http_scene.c has --- */
 
 enum error_code http_endpoints_create(const struct http_endpoints_options *options,
                                       struct http_endpoints **ret_endpoints, struct error *error) {
@@ -167,7 +167,7 @@ bool parts_ask(struct sim_node *node, bool is_public, const struct http_request 
     return true;
 }
 
-/* --- cloud/messenger.h and main's messages.c: nobody is told --- */
+/* --- notify/messenger.h and main's messages.c: nobody is told --- */
 
 enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets,
                                  struct messenger **ret_messenger, struct error *error) {

@@ -1,11 +1,12 @@
 /* The edges of a node that the simulator plays: the operators' API, the thread and the sockets of
- * the HTTP endpoints, messages, certificates, the log. api/server.h, most of api/http_endpoints.h,
- * cloud/messenger.h and parts of net/tls.h and main are defined here instead. */
+ * the HTTP endpoints, messages, certificates, the log. operators/server.h, most of
+ * endpoints/endpoints.h, notify/messenger.h and parts of net/tls.h and main are defined here
+ * instead. */
 #ifndef SIM_PARTS_H
 #define SIM_PARTS_H
 
-#include "api/server.h"
-#include "http_routes.h"
+#include "operators/server.h"
+#include "paths.h"
 #include "node.h"
 
 struct sim_api {
@@ -23,7 +24,7 @@ struct sim_poll {
 
 void parts_forget(struct sim_node *node);
 
-/* A request to the node's endpoints, which answer at once (api/http_routes.h). False: nobody
+/* A request to the node's endpoints, which answer at once (endpoints/paths.h). False: nobody
  * listens. */
 bool parts_ask(struct sim_node *node, bool is_public, const struct http_request *request,
                struct http_answer *ret);

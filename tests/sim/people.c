@@ -1,10 +1,10 @@
-/* Operators: at random, through the API's own calls on the node that leads (api/server.h). */
+/* Operators: at random, through the API's own calls on the node that leads (operators/server.h). */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/preview.h"
+#include "explain/preview.h"
 #include "base/text.h"
 #include "parts.h"
 #include "set.h"

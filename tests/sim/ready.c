@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/documents.h"
+#include "explain/documents.h"
 #include "base/text.h"
 #include "parts.h"
 #include "set.h"

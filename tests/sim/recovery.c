@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/preview.h"
+#include "explain/preview.h"
 #include "base/text.h"
 #include "core/policy.h"
 #include "parts.h"

@@ -168,8 +168,8 @@ static void on_abandoned(void *context) {
     set_empty(abandoned.set, abandoned.set->members[abandoned.place].host);
 }
 
-/* A person may adopt an old side, and is told what that gives up (api/document_loss.c). Now the
- * forced side is the one whose data nobody wants: it may have elected in the same term. */
+/* A person may adopt an old side, and is told what that gives up (explain/documents/loss.c). Now
+ * the forced side is the one whose data nobody wants: it may have elected in the same term. */
 static void see_adopted(struct sim_set *set, uint32_t side) {
     sim_say(set->sim, "somebody", "has adopted the old side");
     for (uint32_t i = 0; i < set->member_count; i++) {

@@ -1,17 +1,21 @@
 # malloc is replaced for the whole program, which a sanitizer does as well.
 if get_option('b_sanitize') == 'none'
   alloc_includes = include_directories(
-    '../../../coordinator/cloud',
-    '../../../coordinator/target/mongo',
-    '../../../coordinator/target/route53',
+    '../../../coordinator/aws',
+    '../../../coordinator/driver/mongo',
+    '../../../coordinator/driver/route53',
     '../codec',
     '../core',
     '../driver',
-    '../api',
+    '../http',
+    '../explain',
+    '../endpoints',
     '../../fuzz',
     '../../../coordinator/codec',
     '../../../coordinator/net',
-    '../../../coordinator/api',
+    '../../../coordinator/explain',
+    '../../../coordinator/endpoints',
+    '../../../coordinator/operators',
     '../../../coordinator/replica',
   )
   failing = static_library('test_failing', 'failing.c', dependencies: cmocka_dep)
@@ -20,7 +24,7 @@ if get_option('b_sanitize') == 'none'
     'codec': {
       'sources': files('../codec/fill.c', '../codec/state_scene.c'),
       'link_with': [],
-      'dependencies': codec_test_deps,
+      'dependencies': yaml_test_deps,
     },
     'net': {'sources': [], 'link_with': [], 'dependencies': [base_dep, net_dep]},
     'peers': {
@@ -64,13 +68,13 @@ if get_option('b_sanitize') == 'none'
     },
     'api': {
       'sources': [],
-      'link_with': [api_scene, core_group],
-      'dependencies': [api_test_deps, http_parser_dep, openssl_dep],
+      'link_with': [endpoints_client, explain_scene],
+      'dependencies': [endpoints_test_deps, openssl_dep],
     },
     'session': {
       'sources': files('../../fuzz/streams.c'),
-      'link_with': [api_scene, core_group],
-      'dependencies': [api_test_deps, net_dep, proto_dep, openssl_dep],
+      'link_with': [endpoints_client, explain_scene],
+      'dependencies': [operators_test_deps, openssl_dep],
     },
   }
     test(

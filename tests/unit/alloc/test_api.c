@@ -10,14 +10,14 @@
 #include <cmocka.h>
 #include <openssl/err.h>
 
-#include "api/documents.h"
-#include "api/metrics.h"
-#include "api/preview.h"
-#include "api/view.h"
+#include "explain/documents.h"
+#include "endpoints/metrics.h"
+#include "explain/preview.h"
+#include "endpoints/view.h"
 #include "base/text.h"
-#include "document_memory.h"
+#include "explain/document_memory.h"
 #include "failing.h"
-#include "http_request.h"
+#include "request.h"
 #include "set_scene.h"
 
 static struct group group;

@@ -8,11 +8,11 @@
 #include <cmocka.h>
 
 #include "codec/command_codec.h"
-#include "codec/config.h"
-#include "codec/findings.h"
+#include "yaml/config.h"
+#include "yaml/findings.h"
 #include "codec/lease_codec.h"
 #include "codec/report_codec.h"
-#include "codec/spec_yaml.h"
+#include "yaml/spec.h"
 #include "codec/state_codec.h"
 #include "failing.h"
 #include "fill.h"

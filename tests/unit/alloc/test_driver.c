@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "cloud/aws_error.h"
+#include "aws/error.h"
 #include "base/text.h"
-#include "cloud/credential.h"
+#include "aws/credential.h"
 #include "failing.h"
 #include "records.h"
 #include "route53_reader.h"

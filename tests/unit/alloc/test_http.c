@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "failing.h"
-#include "cloud/http_client.h"
+#include "http/client.h"
 #include "stub_server.h"
 
 static struct {

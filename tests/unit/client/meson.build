@@ -6,7 +6,7 @@ foreach name : ['render', 'views', 'yaml']
       'test_' + name + '.c',
       link_with: client_render,
       include_directories: client_include,
-      dependencies: [base_dep, jansson_dep, yaml_dep, cmocka_dep],
+      dependencies: [base_dep, jansson_dep, libyaml_dep, cmocka_dep],
     ),
     suite: 'unit',
     timeout: 30,

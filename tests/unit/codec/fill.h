@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "bind.h"
+#include "bind/bind.h"
 
 uint64_t random_next(uint64_t *seed); /* splitmix64 */
 uint64_t random_below(uint64_t *seed, uint64_t limit);

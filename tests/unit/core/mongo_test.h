@@ -4,7 +4,7 @@
 #define TEST_CORE_MONGO_TEST_H
 
 #include "core_test.h"
-#include "mongo_judge.h"
+#include "mongo/judge.h"
 
 struct scene {
     struct group *group;

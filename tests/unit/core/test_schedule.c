@@ -1,7 +1,7 @@
 /* Runbooks that start by themselves: when, and that each time counts once. */
 #include "core/schedule.h"
 
-#include "apply.h"
+#include "apply/apply.h"
 #include "core_test.h"
 
 #define HOUR_MS UINT64_C(3600000)

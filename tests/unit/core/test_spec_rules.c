@@ -1,6 +1,6 @@
 /* What holds for every committed spec; what a new one may change under a live service; and when two
  * services are the same: by fields, never by padding or unused places. */
-#include "apply.h"
+#include "apply/apply.h"
 #include "core_test.h"
 #include "spec_rules.h"
 

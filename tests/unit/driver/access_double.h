@@ -1,4 +1,4 @@
-/* Plays coordinator/target/kubernetes/access.c: every cluster is one server, without any login. */
+/* Plays coordinator/driver/kubernetes/access.c: every cluster is one server, without any login. */
 #ifndef TESTS_DRIVER_ACCESS_DOUBLE_H
 #define TESTS_DRIVER_ACCESS_DOUBLE_H
 

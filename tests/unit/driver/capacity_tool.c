@@ -21,7 +21,7 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
-#include "target/capacity.h"
+#include "driver/capacity.h"
 
 enum { LINE_MAX_BYTES = 1024 * 1024 };
 

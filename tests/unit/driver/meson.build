@@ -1,63 +1,48 @@
-driver_test_deps = [base_dep, cloud_dep, target_dep, uv_dep, jansson_dep, cmocka_dep, thread_dep]
-driver_dl_dep = cc.find_library('dl', required: false)
+driver_test_deps = aws_test_deps
+driver_test_include = [driver_private_include, stub_include]
 
 route53_tool = executable('route53-tool', 'route53_tool.c', dependencies: driver_test_deps)
 capacity_tool = executable('capacity-tool', 'capacity_tool.c', dependencies: driver_test_deps)
-aws_tools = []
-foreach name : ['eks_token', 'request', 'profile']
-  aws_tools += executable(
-    'aws-' + name,
-    'aws_' + name + '_tool.c',
-    include_directories: [cloud_private_include, target_private_include],
-    dependencies: driver_test_deps,
-  )
-endforeach
+aws_tools += executable(
+  'aws-eks_token',
+  'aws_eks_token_tool.c',
+  include_directories: driver_private_include,
+  dependencies: driver_test_deps,
+)
 
 driver_scene = static_library(
   'test_driver_scene',
   'records.c',
-  'stub_server.c',
-  '../probe/tls_server.c',
-  include_directories: [cloud_private_include, target_private_include],
-  dependencies: [driver_test_deps, openssl_dep],
+  include_directories: driver_test_include,
+  link_with: stub_servers,
+  dependencies: driver_test_deps,
 )
 
 foreach name : [
-  'text',
-  'xml',
-  'records',
-  'desired',
-  'wire',
-  'reader',
   'budget',
-  'mongo_config',
-  'survivors',
-  'mongo_refusal',
-  'mongo_scan',
-  'http',
-  'http_tls',
-  'aws_http',
-  'cloudwatch',
-  'credential',
-  'credential_process',
-  'credentials',
+  'desired',
   'kubeconfig',
   'kubernetes_access',
+  'kubernetes_want',
   'latch',
-  'messenger',
-  'pager',
+  'mongo_config',
+  'mongo_refusal',
+  'mongo_scan',
+  'reader',
+  'records',
   'route53',
   'scaler',
-  'kubernetes_want',
+  'survivors',
+  'wire',
 ]
   test(
     'driver-' + name,
     executable(
       'test-driver-' + name,
       'test_' + name + '.c',
-      include_directories: [cloud_private_include, target_private_include],
+      include_directories: driver_test_include,
       link_with: driver_scene,
-      dependencies: [driver_test_deps, expat_dep, openssl_dep, driver_dl_dep],
+      dependencies: driver_test_deps,
     ),
     suite: 'unit',
     timeout: 60,
@@ -70,7 +55,7 @@ test(
     'test-driver-kubernetes',
     ['test_kubernetes.c', 'access_double.c'],
     link_with: driver_scene,
-    include_directories: target_private_include,
+    include_directories: driver_test_include,
     dependencies: driver_test_deps,
   ),
   args: files('kubernetes.jsonl'),

@@ -2,8 +2,8 @@
 #ifndef TESTS_DRIVER_RECORDS_H
 #define TESTS_DRIVER_RECORDS_H
 
-#include "target/driver.h"
-#include "target/route53.h"
+#include "driver/driver.h"
+#include "driver/route53.h"
 
 /* Pieces of literals: parentheses would break them. NOLINTBEGIN(bugprone-macro-parentheses) */
 #define SET(inner) "<ResourceRecordSet>" inner "</ResourceRecordSet>"

@@ -20,7 +20,7 @@
 #include "base/clock.h"
 #include "base/entropy.h"
 #include "base/text.h"
-#include "target/route53.h"
+#include "driver/route53.h"
 
 enum { LINE_MAX_BYTES = 1024 * 1024 };
 

@@ -10,8 +10,8 @@
 
 #include "base/text.h"
 #include "records.h"
-#include "cloud/xml_document.h"
-#include "codec/alias_zone.h"
+#include "aws/xml_document.h"
+#include "yaml/alias_zone.h"
 
 static struct driver_target target;
 static struct driver_blob before, after, expected;

@@ -13,7 +13,7 @@
 #include "object.h"
 #include "records.h"
 #include "stub_server.h"
-#include "target/latch.h"
+#include "driver/latch.h"
 
 #define PATH "/latch-usw2/noctua/prod/nocturnal"
 #define EVICTS "EVICT-us-east-1"

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
-#include "target/mongo.h"
+#include "driver/mongo.h"
 #include "mongo_config.h"
 #include "mongo_scan.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/text.h"
 #include "stub_server.h"
-#include "target/capacity.h"
+#include "driver/capacity.h"
 
 #define ANSWER_MAX 8
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
-#include "target/mongo.h"
+#include "driver/mongo.h"
 #include "mongo_config.h"
 
 /* Two in the east, of which one is hidden, two in the west, an arbiter in the eu. */

@@ -2,7 +2,7 @@ executor_scene = static_library(
   'test_executor_scene',
   'scene.c',
   '../driver/records.c',
-  include_directories: [cloud_private_include, target_private_include, include_directories('../core', '../driver')],
+  include_directories: [driver_private_include, include_directories('../core', '../driver', '../http')],
   dependencies: [executor_dep, expat_dep],
 )
 
@@ -27,7 +27,7 @@ foreach name : [
       'test_executor_' + name,
       'test_' + name + '.c',
       link_with: [executor_scene, core_group],
-      include_directories: [target_private_include, include_directories('../core', '../driver')],
+      include_directories: [driver_private_include, include_directories('../core', '../driver', '../http')],
       dependencies: [executor_dep, cmocka_dep],
     ),
     suite: 'unit',

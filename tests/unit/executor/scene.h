@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "target/driver.h"
+#include "driver/driver.h"
 #include "executor/executor.h"
 #include "group.h"
 

@@ -6,7 +6,7 @@ test(
     'test_incidents.c',
     '../../../coordinator/main/incidents.c',
     include_directories: include_directories('../../../coordinator/main'),
-    dependencies: [base_dep, cloud_dep, uv_dep, jansson_dep, cmocka_dep],
+    dependencies: [base_dep, notify_dep, uv_dep, jansson_dep, cmocka_dep],
   ),
   suite: 'unit',
 )

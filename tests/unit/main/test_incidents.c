@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "base/text.h"
-#include "cloud/http_client.h"
+#include "http/client.h"
 #include "incidents.h"
 
 #define LOOK_MS 500
@@ -37,7 +37,7 @@ static struct scene {
     json_t *last;   /* beginning */
 } scene;
 
-/* --- cloud/http_client.h --- */
+/* --- http/client.h --- */
 
 enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
                                    struct http_client **ret_http, struct error *error) {

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
-#include "codec/mongo_uri.h"
+#include "yaml/mongo_uri.h"
 
 static struct mongo_uri uri;
 

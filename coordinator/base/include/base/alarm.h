@@ -1,4 +1,4 @@
-/* The kinds of pages. api/concerns.h says when an alarm holds, cloud/pager.h delivers it. */
+/* The kinds of pages. explain/concerns.h says when an alarm holds, notify/pager.h delivers it. */
 #ifndef BASE_ALARM_H
 #define BASE_ALARM_H
 

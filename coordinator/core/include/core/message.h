@@ -1,6 +1,6 @@
 /* What people are told of a move: `initial` when it has begun, `progress` while it is open, and how
  * it ended. Whom to tell, and in which words, is read from the committed text of the spec
- * (codec/notify.h), since nothing is decided by it.
+ * (yaml/notify.h), since nothing is decided by it.
  *
  * The leader sends, and commits TOLD once a receiver has a message. So a new leader knows what is
  * still to be said. It repeats one message at most: the one whose TOLD was not committed. */

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "executor/executor.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 
 struct capacity_watch_options {
     uv_loop_t *loop;

@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/entropy.h"
 #include "core/command.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 
 /* How a proposal ended: OK with core's answer and index, or NOT_LEADER, or UNKNOWN (it may still be
  * applied later). */

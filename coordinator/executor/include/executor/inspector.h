@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "core/state.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 
 enum inspection_result {
     INSPECTION_NONE, /* not read yet by this leader, or since the last move */

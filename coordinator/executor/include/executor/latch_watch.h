@@ -12,7 +12,7 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "core/state.h"
-#include "target/latch.h"
+#include "driver/latch.h"
 
 struct latch_watch_options {
     uv_loop_t *loop;

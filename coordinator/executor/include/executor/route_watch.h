@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "core/policy.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 
 /* Times the number of nodes: from one test of a zone to the next on a node. So the group asks
  * Route 53 at most four times a second, and once a second while a service moves. */

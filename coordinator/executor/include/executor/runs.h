@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "core/policy.h"
 #include "executor/executor.h"
-#include "target/driver.h"
+#include "driver/driver.h"
 
 typedef void (*runs_told_cb)(void *context, const char *words);
 

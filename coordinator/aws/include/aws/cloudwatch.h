@@ -1,0 +1,51 @@
+/* Asks CloudWatch for the state of an alarm, a metric alarm or a composite one.
+ * Source: CloudWatch API reference, DescribeAlarms, in the query protocol. */
+#ifndef AWS_CLOUDWATCH_H
+#define AWS_CLOUDWATCH_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "aws/credentials.h"
+#include "yaml/sources.h"
+
+enum cloudwatch_answer {
+    CLOUDWATCH_OK,
+    CLOUDWATCH_ALARM,
+    CLOUDWATCH_NO_DATA, /* INSUFFICIENT_DATA */
+    CLOUDWATCH_NO_ALARM,
+    CLOUDWATCH_NO_ANSWER, /* also: throttled, or an error of the server */
+    CLOUDWATCH_BAD_ANSWER,
+    CLOUDWATCH_NO_CREDENTIALS,
+    CLOUDWATCH_KEYS_REFUSED,
+    CLOUDWATCH_DENIED,
+    CLOUDWATCH_ANSWER_COUNT
+};
+
+/* What a reply says of the alarm of that name. Pure. */
+enum cloudwatch_answer cloudwatch_read(long status, const char *body, size_t size_bytes,
+                                       const char *name);
+
+struct cloudwatch;
+
+/* options->http is not used: it has a client of its own. */
+enum error_code cloudwatch_create(const struct credentials_options *options,
+                                  struct cloudwatch **ret_cloudwatch, struct error *error);
+
+struct cloudwatch_question {
+    struct source_alarm alarm;
+    char role[ARN_SIZE], external_id[EXTERNAL_ID_SIZE]; /* "": the node's own identity */
+    uint32_t timeout_ms;                                /* of the request, once there are keys */
+};
+
+typedef void (*cloudwatch_cb)(void *context, enum cloudwatch_answer answer);
+
+/* Copies the question. on_answer fires exactly once, never from inside the call. */
+void cloudwatch_ask(struct cloudwatch *cloudwatch, const struct cloudwatch_question *question,
+                    cloudwatch_cb on_answer, void *context);
+
+/* Ends what is under way with NO_ANSWER, frees it, and calls on_closed from the loop. */
+void cloudwatch_close(struct cloudwatch *cloudwatch, void (*on_closed)(void *context),
+                      void *context);
+
+#endif

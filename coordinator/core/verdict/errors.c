@@ -1,0 +1,115 @@
+#include "core/errors.h"
+
+#include "apply/apply.h"
+#include "base/text.h"
+#include "core/capacity.h"
+#include "core/policy.h"
+#include "plan_rules.h"
+
+typedef bool opinion_test(const struct opinion *opinion, uint64_t index);
+
+static bool has_errors(const struct opinion *opinion, uint64_t index) {
+    (void)index;
+    return opinion->errors != ERRORS_FEW;
+}
+
+static bool is_better(const struct opinion *opinion, uint64_t index) {
+    (void)index;
+    return opinion->is_better;
+}
+
+static bool has_too_many_since(const struct opinion *opinion, uint64_t index) {
+    return opinion->errors == ERRORS_TOO_MANY && opinion->too_many_index < index;
+}
+
+static bool is_down_since(const struct opinion *opinion, uint64_t index) {
+    return opinion->value == OPINION_DOWN && opinion->last_alive_index < index;
+}
+
+struct tally {
+    uint32_t regions;     /* with nodes */
+    uint32_t others, own; /* in which more than half of the nodes pass the test */
+};
+
+static struct tally count(const struct state *state, uint32_t service, uint32_t region,
+                          opinion_test *test, uint64_t index) {
+    struct tally tally = {0};
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        const char *name = state->nodes[n].region;
+        if (!votes_is_first_of_region(state, n)) {
+            continue;
+        }
+        uint32_t nodes = 0;
+        uint32_t passing = 0;
+        for (uint32_t i = n; name[0] != '\0' && i < state->node_count; i++) {
+            bool here = text_equal(state->nodes[i].region, name);
+            nodes += here;
+            passing += here && test(&state->services[service].opinions[region][i], index);
+        }
+        bool is_own = text_equal(name, region_name(state, region));
+        *(is_own ? &tally.own : &tally.others) += passing * 2 > nodes;
+        tally.regions++;
+    }
+    return tally;
+}
+
+static bool is_majority(struct tally tally) {
+    return tally.others + tally.own >= majority(tally.regions);
+}
+
+/* As for the verdict down: without the region's own vote, and two regions outvote nobody. */
+static bool is_verdict(struct tally tally) {
+    return tally.regions >= 3 && tally.others >= majority(tally.regions);
+}
+
+bool errors_are_seen(const struct state *state, uint32_t service, uint32_t region) {
+    return is_majority(count(state, service, region, has_errors, 0));
+}
+
+bool errors_region_is_better(const struct state *state, uint32_t service, uint32_t region) {
+    return is_majority(count(state, service, region, is_better, 0)) ||
+           (capacity_is_cold(state, service, region) && !errors_are_seen(state, service, region));
+}
+
+uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t before_index) {
+    uint32_t active = state->services[service].active;
+    return count(state, service, active, has_too_many_since, before_index).others;
+}
+
+bool errors_call_for_move(const struct state *state, uint32_t service) {
+    uint32_t active = state->services[service].active;
+    if (!is_verdict(count(state, service, active, has_too_many_since, UINT64_MAX))) {
+        return false;
+    }
+    bool has_better = false;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        has_better = has_better || (r != active && spec_may_serve(&state->spec, service, r) &&
+                                    errors_region_is_better(state, service, r));
+    }
+    return has_better;
+}
+
+uint32_t votes_down_since_suspect(const struct state *state, uint32_t service) {
+    const struct suspect *suspect = &state->services[service].suspect;
+    return count(state, service, suspect->region, is_down_since, suspect->index).others;
+}
+
+bool errors_are_the_reason(const struct state *state, uint32_t service) {
+    const struct suspect *suspect = &state->services[service].suspect;
+    return suspect->open &&
+           is_verdict(count(state, service, suspect->region, has_too_many_since, suspect->index)) &&
+           !is_verdict(count(state, service, suspect->region, is_down_since, suspect->index)) &&
+           errors_call_for_move(state, service);
+}
+
+bool errors_make_move_useless(const struct state *state, uint32_t service, uint32_t to) {
+    return errors_are_seen(state, service, to) && !errors_region_is_better(state, service, to) &&
+           votes_say_alive(state, service, state->services[service].active);
+}
+
+bool errors_may_cite(const struct state *state, uint32_t service, uint32_t node, bool by_errors) {
+    const struct service *s = &state->services[service];
+    const struct opinion *opinion = &s->opinions[s->suspect.region][node];
+    return is_down_since(opinion, s->suspect.index) ||
+           (by_errors && has_too_many_since(opinion, s->suspect.index));
+}

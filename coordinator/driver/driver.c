@@ -1,0 +1,46 @@
+#include "driver/driver.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+
+bool driver_fence_is_valid(const char *fence) {
+    size_t length = strnlen(fence, DRIVER_FENCE_MAX);
+    return length > 0 && length < DRIVER_FENCE_MAX &&
+           strspn(fence, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./():") ==
+               length;
+}
+
+struct error driver_error_on_the_way(const struct error *error) {
+    struct error passing = *error;
+    if (error->code != ERROR_OK && error->code != ERROR_CANCELLED &&
+        !error_retryable(error->code)) {
+        passing.code = ERROR_UNAVAILABLE;
+    }
+    return passing;
+}
+
+uint32_t driver_count(int64_t number) {
+    return number < 0 ? 0 : number > COPIES_MAX ? COPIES_MAX : (uint32_t)number;
+}
+
+void driver_copy_words(char *to, size_t size, const char *words) {
+    (void)snprintf(to, size, "%s", words);
+    (void)text_make_line(text_clean(to));
+}
+
+void driver_describe_copies(struct driver_seen *seen, const char *more) {
+    const struct driver_copies *copies = &seen->copies;
+    char floor[64] = "";
+    if (more[0] == '\0' && copies->floor != NONE_INDEX) {
+        (void)snprintf(floor, sizeof floor, ", an autoscaler keeps at least %" PRIu32,
+                       copies->floor);
+    }
+    (void)snprintf(seen->words, sizeof seen->words,
+                   "%" PRIu32 " asked for, %" PRIu32 " ready%s%s%s%.140s", copies->asked,
+                   copies->ready, floor, more, copies->against[0] == '\0' ? "" : ": ",
+                   copies->against);
+    (void)text_clean(seen->words);
+}

@@ -1,0 +1,416 @@
+/* Kubernetes as capacity: how many replicas of a Deployment or StatefulSet run in a region.
+ *
+ * The driver: reads the object, then the namespace's autoscalers, and sends what is to be changed.
+ * A rehearsal sends the same patches with dryRun=All: they pass authorization, validation and
+ * admission webhooks, and are not stored. One operation has one request under way: with the access,
+ * which finds the way to the cluster, or with the HTTP client. */
+#include <assert.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "access.h"
+#include "base/text.h"
+#include "base/allocate.h"
+#include "refusal.h"
+#include "want.h"
+
+#define REQUEST_TIMEOUT_MS 5000
+#define CONNECT_TIMEOUT_MS 2000
+#define URL_MAX 1024
+#define PATCH_MAX 4096
+#define AUTOSCALERS "horizontalpodautoscalers"
+
+struct kubernetes_driver {
+    struct driver base;
+    struct http_client *http;
+    struct kubernetes_access *access;
+    bool closing;
+    unsigned open_parts; /* of both above, while closing */
+    driver_closed_cb on_closed;
+    void *closed_context;
+};
+
+enum step { READ_OBJECT, READ_AUTOSCALERS, CHANGE_AUTOSCALER, CHANGE_OBJECT };
+
+struct operation {
+    struct kubernetes_driver *driver;
+    struct kubernetes_place place;
+    struct kubernetes_want want;
+    char eid[EID_SIZE];
+    enum step step;
+    unsigned turn;            /* of the part that is changed next */
+    bool rehearses;           /* a look that tries the patches */
+    bool lacks_v2;            /* the server is older than 1.23, and has autoscaling/v1 */
+    bool asked_again;         /* after a 401, with fresh credentials */
+    bool has_reread;          /* after a conflict */
+    bool has_changed;         /* one of the changes was accepted */
+    json_t *object, *scalers; /* as read */
+    struct driver_seen seen;  /* what they say */
+    struct buffer patch;
+    uint64_t deadline_ms;
+    driver_look_cb on_look; /* or */
+    driver_send_cb on_sent;
+    void *context;
+};
+
+/* --- the end --- */
+
+static void free_operation(struct operation *op) {
+    json_decref(op->object);
+    json_decref(op->scalers);
+    buffer_finish(&op->patch);
+    free(op);
+}
+
+static void end_look(struct operation *op, const struct error *error) {
+    op->on_look(op->context, error, error == NULL ? &op->seen : NULL);
+    free_operation(op);
+}
+
+static void end_act(struct operation *op, const struct driver_sent *sent) {
+    driver_send_cb on_sent = op->on_sent;
+    void *context = op->context;
+    free_operation(op);
+    on_sent(context, sent);
+}
+
+/* The reading stands, whatever became of the dry run. A patch that met another change says nothing
+ * of the next one. */
+static void end_rehearsal(struct operation *op, const struct kubernetes_refusal *refusal) {
+    char *warning = op->seen.warning;
+    if (refusal->error.code != ERROR_CONFLICT) {
+        (void)snprintf(warning, sizeof op->seen.warning, "a dry run of the raise failed: %.220s",
+                       refusal->error.message);
+        (void)text_clean(warning);
+        op->seen.lacks_rights = refusal->error.code == ERROR_DENIED;
+    }
+    end_look(op, NULL);
+}
+
+static void end_refused(struct operation *op, const struct kubernetes_refusal *refusal) {
+    struct driver_sent sent = {.reply = refusal->reply,
+                               .retry_later = refusal->retry_later,
+                               .for_good = refusal->for_good};
+    if (op->rehearses && op->step >= CHANGE_AUTOSCALER) {
+        end_rehearsal(op, refusal);
+        return;
+    }
+    if (op->on_look != NULL) {
+        end_look(op, &refusal->error);
+        return;
+    }
+    if (op->step < CHANGE_AUTOSCALER) { /* reading sends nothing that counts */
+        sent.reply = DRIVER_REPLY_NOT_SENT;
+        sent.for_good = false;
+    } else if (op->has_changed && sent.reply == DRIVER_REPLY_NOT_SENT) {
+        sent.reply = DRIVER_REPLY_UNKNOWN;
+    }
+    (void)TEXT_COPY(sent.message, refusal->error.message);
+    end_act(op, &sent);
+}
+
+static void end_failed(struct operation *op, const struct error *error) {
+    struct kubernetes_refusal refusal = {.error = *error, .reply = DRIVER_REPLY_NOT_SENT};
+    end_refused(op, &refusal);
+}
+
+/* --- one request --- */
+
+static bool is_at_object(const struct operation *op) {
+    return op->step == READ_OBJECT || op->step == CHANGE_OBJECT;
+}
+
+static const char *resource_of(const struct operation *op) {
+    return is_at_object(op) ? op->place.resource : AUTOSCALERS;
+}
+
+static const json_t *autoscaler_of(const struct operation *op) {
+    return kubernetes_find_autoscaler(op->scalers, op->object);
+}
+
+/* A patch through autoscaling/v1 converts the whole autoscaler there and back, and not every metric
+ * survives that. */
+static const char *api_of(const struct operation *op) {
+    return is_at_object(op) ? "apps/v1" : op->lacks_v2 ? "autoscaling/v1" : "autoscaling/v2";
+}
+
+static bool write_url(const struct operation *op, const char *server, char url[URL_MAX]) {
+    const json_t *metadata = json_object_get(autoscaler_of(op), "metadata");
+    const char *name = is_at_object(op) ? op->place.name
+                       : op->step == CHANGE_AUTOSCALER
+                           ? json_string_value(json_object_get(metadata, "name"))
+                           : "";
+    bool is_dry = op->rehearses && op->step >= CHANGE_AUTOSCALER;
+    int length = snprintf(url, URL_MAX, "%s/apis/%s/namespaces/%s/%s%s%s%s", server, api_of(op),
+                          op->place.namespace, resource_of(op), name[0] == '\0' ? "" : "/", name,
+                          is_dry ? "?dryRun=All" : "");
+    return length < URL_MAX;
+}
+
+static void on_response(void *context, const struct http_response *response);
+
+static void send_request(struct operation *op, const struct kubernetes_connection *connection) {
+    char url[URL_MAX];
+    bool changes = op->step >= CHANGE_AUTOSCALER;
+    struct http_request request = {
+        .method = changes ? "PATCH" : "GET",
+        .url = url,
+        .body = changes ? op->patch.data : NULL,
+        .body_size_bytes = changes ? op->patch.size_bytes : 0,
+        .timeout_ms = REQUEST_TIMEOUT_MS,
+        .connect_timeout_ms = CONNECT_TIMEOUT_MS,
+        .effect = changes && !op->rehearses,
+        .deadline_boottime_ms = op->deadline_ms,
+        .tls = &connection->tls,
+    };
+    unsigned count = 0;
+    if (connection->authorization != NULL) {
+        request.headers[count++] = connection->authorization;
+    }
+    if (changes) {
+        request.headers[count++] = "Content-Type: application/json-patch+json";
+    }
+    if (!write_url(op, connection->server, url)) {
+        const struct error error = {ERROR_LIMIT, "the server's URL is too long"};
+        http_client_fail(op->driver->http, &error, on_response, op);
+        return;
+    }
+    http_client_send(op->driver->http, &request, on_response, op);
+}
+
+static const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
+
+/* Perhaps from inside the caller's own call: then an error has to wait for the loop's next turn. */
+static void on_connection(void *context, const struct error *error,
+                          const struct kubernetes_connection *connection) {
+    struct operation *op = context;
+    if (op->driver->closing) {
+        end_failed(op, &cancelled);
+    } else if (error != NULL) {
+        http_client_fail(op->driver->http, error, on_response, op);
+    } else {
+        send_request(op, connection);
+    }
+}
+
+static void ask(struct operation *op, enum step step, bool refused) {
+    op->step = step;
+    if (op->driver->closing) {
+        end_failed(op, &cancelled);
+        return;
+    }
+    kubernetes_access_get(op->driver->access, &op->place, refused, on_connection, op);
+}
+
+/* --- from one request to the next --- */
+
+/* What was read is as the aim wants it, or here is the patch that is left. */
+static void change_next(struct operation *op) {
+    const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
+    struct driver_sent sent = {.reply = DRIVER_REPLY_ACCEPTED};
+    while (op->turn < KUBERNETES_PART_COUNT) {
+        enum kubernetes_part part = kubernetes_part_in_turn(op->want.aim, op->turn++);
+        buffer_clear(&op->patch);
+        kubernetes_write_patch(&reading, &op->want, part, &op->patch);
+        if (op->patch.failed) {
+            const struct error error = {ERROR_NO_MEMORY, "no memory for the patch"};
+            end_failed(op, &error);
+            return;
+        }
+        if (op->patch.size_bytes > 0) {
+            ask(op, part == KUBERNETES_AUTOSCALER ? CHANGE_AUTOSCALER : CHANGE_OBJECT, false);
+            return;
+        }
+    }
+    if (op->rehearses) {
+        end_look(op, NULL);
+        return;
+    }
+    (void)TEXT_COPY(sent.message, op->has_changed ? "written" : "it is so already");
+    end_act(op, &sent);
+}
+
+static void conclude_reading(struct operation *op) {
+    const struct kubernetes_reading reading = {op->object, autoscaler_of(op)};
+    struct kubernetes_objection objection = kubernetes_objection(&reading, &op->want);
+    struct error error;
+    op->turn = 0;
+    if (kubernetes_see(&reading, &op->want, &op->seen, &error) != ERROR_OK) {
+        end_failed(op, &error);
+    } else if (op->rehearses) {
+        kubernetes_foresee(&reading, op->seen.warning, sizeof op->seen.warning);
+        change_next(op);
+    } else if (op->on_look != NULL) {
+        end_look(op, NULL);
+    } else if (objection.words != NULL) {
+        struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .for_good = objection.for_good};
+        (void)TEXT_COPY(sent.message, objection.words);
+        end_act(op, &sent);
+    } else {
+        change_next(op);
+    }
+}
+
+static void take_reading(struct operation *op, const struct http_response *response) {
+    json_t *json = json_loadb(response->body, response->body_size_bytes, 0, NULL);
+    if (!json_is_object(json)) {
+        struct error error;
+        json_decref(json);
+        (void)error_set(&error, ERROR_PROTOCOL,
+                        "the answer is no JSON: is this the API of a cluster, without a login page "
+                        "in between?");
+        end_failed(op, &error);
+    } else if (op->step == READ_OBJECT) {
+        op->object = json;
+        ask(op, READ_AUTOSCALERS, false);
+    } else {
+        op->scalers = json;
+        conclude_reading(op);
+    }
+}
+
+/* A raise that met another change begins again, once: it can't undo that one. A lowering could. */
+static bool read_again(struct operation *op, const struct kubernetes_refusal *refusal) {
+    if (refusal->error.code != ERROR_CONFLICT || op->want.aim != DRIVER_RAISED || op->has_reread) {
+        return false;
+    }
+    json_decref(op->object);
+    json_decref(op->scalers);
+    op->object = op->scalers = NULL;
+    op->has_reread = true;
+    ask(op, READ_OBJECT, false);
+    return true;
+}
+
+static void on_response(void *context, const struct http_response *response) {
+    struct operation *op = context;
+    struct kubernetes_refusal refusal;
+    if (response->status == 401 && !op->asked_again) {
+        op->asked_again = true;
+        ask(op, op->step, true);
+    } else if (response->status == 404 && op->step == READ_AUTOSCALERS && !op->lacks_v2) {
+        op->lacks_v2 = true;
+        ask(op, READ_AUTOSCALERS, false);
+    } else if (kubernetes_is_refused(response, &op->place, resource_of(op), &refusal)) {
+        if (!read_again(op, &refusal)) {
+            end_refused(op, &refusal);
+        }
+    } else if (op->step < CHANGE_AUTOSCALER) {
+        take_reading(op, response);
+    } else {
+        op->has_changed = true;
+        change_next(op);
+    }
+}
+
+/* --- the beginning --- */
+
+/* A callback must come, and none may come from inside this call. */
+static void begin(struct driver *base, const struct driver_target *target,
+                  const struct operation *what, const char *eid) {
+    struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
+    struct error error;
+    assert(!driver->closing && what->want.aim >= DRIVER_RAISED);
+    struct operation *op = allocate_zeroed(sizeof *op);
+    *op = *what;
+    op->driver = driver;
+    op->want.number = target->number;
+    op->want.eid = op->eid;
+    buffer_init(&op->patch, PATCH_MAX);
+    bool fits = TEXT_COPY(op->eid, eid);
+    assert(fits);
+    if (kubernetes_settings_read(target->settings, target->region, &op->place, &error) !=
+        ERROR_OK) {
+        http_client_fail(driver->http, &error, on_response, op);
+        return;
+    }
+    ask(op, READ_OBJECT, false);
+}
+
+static void look(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
+                 const char *eid, driver_look_cb on_look, void *context) {
+    const struct operation what = {.want = {.aim = aim},
+                                   .rehearses = target->rehearses && aim == DRIVER_RAISED,
+                                   .on_look = on_look,
+                                   .context = context};
+    begin(driver, target, &what, eid);
+}
+
+static void act(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
+                const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
+                void *context) {
+    const struct operation what = {.want = {.aim = aim},
+                                   .on_sent = on_sent,
+                                   .context = context,
+                                   .deadline_ms = deadline_boottime_ms};
+    begin(driver, target, &what, eid);
+}
+
+/* Only the access is to do its work. */
+static void on_prepared(void *context, const struct error *error,
+                        const struct kubernetes_connection *connection) {
+    (void)context;
+    (void)error;
+    (void)connection;
+}
+
+static void prepare(struct driver *driver, const struct driver_target *target) {
+    const struct kubernetes_driver *own = (struct kubernetes_driver *)driver;
+    struct kubernetes_place place;
+    assert(!own->closing);
+    if (kubernetes_settings_read(target->settings, target->region, &place, NULL) == ERROR_OK) {
+        kubernetes_access_get(own->access, &place, false, on_prepared, NULL);
+    }
+}
+
+static void on_part_closed(void *context) {
+    struct kubernetes_driver *driver = context;
+    if (--driver->open_parts > 0) {
+        return;
+    }
+    driver_closed_cb on_closed = driver->on_closed;
+    void *closed_context = driver->closed_context;
+    free(driver);
+    if (on_closed != NULL) {
+        on_closed(closed_context);
+    }
+}
+
+/* Both end what they have under way, and nothing begins any more: so every operation ends. */
+static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
+    struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
+    driver->closing = true;
+    driver->on_closed = on_closed;
+    driver->closed_context = context;
+    driver->open_parts = 2;
+    kubernetes_access_close(driver->access, on_part_closed, driver);
+    http_client_close(driver->http, on_part_closed, driver);
+}
+
+static void on_unused_closed(void *context) {
+    (void)context;
+}
+
+enum error_code kubernetes_create(const struct capacity_options *options,
+                                  struct driver **ret_driver, struct error *error) {
+    static const struct driver_ops ops = {
+        .look = look, .act = act, .prepare = prepare, .close = close_driver};
+    struct kubernetes_driver *driver = calloc(1, sizeof *driver);
+    if (driver == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "no memory for the driver of Kubernetes");
+    }
+    driver->base.ops = &ops;
+    if (http_client_create(options->loop, options->clock, NULL, &driver->http, error) != ERROR_OK) {
+        free(driver);
+        return error->code;
+    }
+    if (kubernetes_access_create(options, &driver->access, error) != ERROR_OK) {
+        http_client_close(driver->http, on_unused_closed, NULL);
+        free(driver);
+        return error->code;
+    }
+    *ret_driver = &driver->base;
+    return ERROR_OK;
+}

@@ -1,0 +1,332 @@
+#include "exec_plugin.h"
+
+#include <assert.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "base64.h"
+#include "base/allocate.h"
+#include "aws/text.h"
+#include "aws/credential_program.h"
+
+enum {
+    PLUGIN_MAX = 1024,
+    ENVIRONMENT_MAX = 1024,   /* variables that a program gets */
+    RUN_AGAIN_MS = 10 * 1000, /* for an API that refuses whatever comes */
+    EARLY_MS = 2 * 60 * 1000, /* it may need somebody who is dead when the time has come */
+};
+
+struct waiter {
+    struct waiter *next;
+    exec_credential_cb on_credential;
+    void *context;
+};
+
+struct plugin {
+    struct exec_plugins *owner;
+    struct plugin *next;
+    struct buffer run; /* what is run: words and variables, each with its NUL */
+    char name[64];     /* for messages */
+    char api_version[64];
+    struct credential_program *program; /* under way */
+    struct waiter *waiters;
+    struct exec_credential credential;
+    bool have;
+    uint64_t begun_ms, until_ms; /* CLOCK_BOOTTIME */
+};
+
+struct exec_plugins {
+    uv_loop_t *loop;
+    const struct clock *clock;
+    struct plugin *plugins;
+    uint32_t plugin_count, running_count;
+    bool closing;
+    void (*on_closed)(void *context);
+    void *close_context;
+};
+
+/* --- what it prints ------------------------------------------------------------------------- */
+
+static void forget_text(char **text) {
+    if (*text != NULL) {
+        explicit_bzero(*text, strlen(*text));
+        free(*text);
+    }
+    *text = NULL;
+}
+
+static void forget_credential(struct exec_credential *credential) {
+    forget_text(&credential->token);
+    forget_text(&credential->certificate);
+    forget_text(&credential->key);
+}
+
+/* NULL: it isn't there, or is empty. */
+static char *copy_text(const json_t *object, const char *key) {
+    const char *text = json_string_value(json_object_get(object, key));
+    return text == NULL || text[0] == '\0' ? NULL : strdup(text);
+}
+
+static enum error_code take_status(struct plugin *plugin, const json_t *status,
+                                   struct error *error) {
+    const struct clock *clock = plugin->owner->clock;
+    const char *expires = json_string_value(json_object_get(status, "expirationTimestamp"));
+    uint64_t expires_wall_ms = 0, now_wall_ms = clock_wall_ms(clock);
+    struct exec_credential credential = {copy_text(status, "token"),
+                                         copy_text(status, "clientCertificateData"),
+                                         copy_text(status, "clientKeyData")};
+    enum error_code code = ERROR_OK;
+    if ((credential.certificate == NULL) != (credential.key == NULL) ||
+        (credential.token == NULL && credential.key == NULL)) {
+        code = error_set(error, ERROR_PROTOCOL,
+                         "it printed neither a token nor a client certificate with its key");
+    } else if (credential.token != NULL && strpbrk(credential.token, "\r\n\t ") != NULL) {
+        code = error_set(error, ERROR_PROTOCOL, "it printed a token with a blank in it");
+    } else if (expires != NULL && !aws_parse_time(expires, &expires_wall_ms)) {
+        code = error_set(error, ERROR_PROTOCOL, "its expirationTimestamp is no time");
+    }
+    if (code != ERROR_OK) {
+        forget_credential(&credential);
+        return code;
+    }
+    forget_credential(&plugin->credential);
+    plugin->credential = credential;
+    plugin->have = true;
+    plugin->until_ms = expires == NULL ? UINT64_MAX : clock_boottime_ms(clock);
+    plugin->until_ms += expires_wall_ms > now_wall_ms ? expires_wall_ms - now_wall_ms : 0;
+    return ERROR_OK;
+}
+
+static enum error_code take_output(struct plugin *plugin, const char *printed, size_t size_bytes,
+                                   struct error *error) {
+    json_t *root = json_loadb(printed, size_bytes, 0, NULL);
+    const char *kind = json_string_value(json_object_get(root, "kind"));
+    const char *version = json_string_value(json_object_get(root, "apiVersion"));
+    enum error_code code;
+    if (kind == NULL || !text_equal(kind, "ExecCredential") || version == NULL) {
+        code = error_set(error, ERROR_PROTOCOL, "it printed no ExecCredential");
+    } else if (!text_equal(version, plugin->api_version)) {
+        code = error_set(error, ERROR_PROTOCOL,
+                         "it answers with %.60s: write that as `apiVersion` of `exec`", version);
+    } else {
+        code = take_status(plugin, json_object_get(root, "status"), error);
+    }
+    json_decref(root);
+    return code;
+}
+
+/* --- running it ----------------------------------------------------------------------------- */
+
+static void serve_waiters(struct plugin *plugin, const struct error *error) {
+    struct waiter *waiter = plugin->waiters;
+    plugin->waiters = NULL;
+    while (waiter != NULL) {
+        struct waiter *next = waiter->next;
+        waiter->on_credential(waiter->context, error, error == NULL ? &plugin->credential : NULL);
+        free(waiter);
+        waiter = next;
+    }
+}
+
+static void finish_close(struct exec_plugins *plugins) {
+    if (plugins->running_count > 0) {
+        return;
+    }
+    void (*on_closed)(void *) = plugins->on_closed;
+    void *context = plugins->close_context;
+    while (plugins->plugins != NULL) {
+        struct plugin *plugin = plugins->plugins;
+        plugins->plugins = plugin->next;
+        forget_credential(&plugin->credential);
+        buffer_forget(&plugin->run);
+        free(plugin);
+    }
+    free(plugins);
+    on_closed(context);
+}
+
+static void on_end(void *context, const struct error *failure, const char *printed,
+                   size_t printed_bytes) {
+    struct plugin *plugin = context;
+    struct exec_plugins *owner = plugin->owner;
+    struct error error = {.code = ERROR_OK};
+    plugin->program = NULL;
+    if (failure != NULL) {
+        error = *failure;
+    } else {
+        (void)take_output(plugin, printed, printed_bytes, &error);
+    }
+    if (error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
+        error_prefix(&error, "the kubeconfig's `exec`, %s", plugin->name);
+    }
+    serve_waiters(plugin, error.code == ERROR_OK ? NULL : &error);
+    owner->running_count--;
+    if (owner->closing) {
+        finish_close(owner);
+    }
+}
+
+static void start(struct plugin *plugin, uint32_t word_count) {
+    char *words[KUBECONFIG_EXEC_MAX + 2] = {NULL}, *environment[ENVIRONMENT_MAX + 1] = {NULL};
+    char *at = plugin->run.data, *end = at + plugin->run.size_bytes;
+    size_t own_count = 0, count = 0;
+    for (uint32_t i = 0; i < word_count; i++, at += strlen(at) + 1) {
+        words[i] = at;
+    }
+    for (; at < end; at += strlen(at) + 1) {
+        environment[own_count++] = at;
+    }
+    count = own_count;
+    for (char **other = environ; *other != NULL && count < ENVIRONMENT_MAX; other++) {
+        size_t name_length = strcspn(*other, "=") + 1, i = 0;
+        while (i < own_count && strncmp(environment[i], *other, name_length) != 0) {
+            i++;
+        }
+        if (i == own_count) {
+            environment[count++] = *other;
+        }
+    }
+    plugin->begun_ms = clock_boottime_ms(plugin->owner->clock);
+    plugin->owner->running_count++;
+    plugin->program = credential_program_start(plugin->owner->loop, words, environment,
+                                               EXEC_PLUGIN_TIMEOUT_MS, on_end, plugin);
+}
+
+/* --- what is run ---------------------------------------------------------------------------- */
+
+static void set_text(json_t *object, const char *key, const char *text) {
+    if (text != NULL) {
+        (void)json_object_set_new(object, key, json_string(text));
+    }
+}
+
+/* KUBERNETES_EXEC_INFO */
+static void append_info(struct buffer *run, const struct kubeconfig *config, const char *ca) {
+    json_t *spec = json_pack("{s:b}", "interactive", 0);
+    if (config->exec.wants_cluster) {
+        struct buffer encoded;
+        buffer_init(&encoded, 0);
+        json_t *cluster = json_object();
+        set_text(cluster, "server", config->server);
+        set_text(cluster, "tls-server-name", config->server_name);
+        set_text(cluster, "proxy-url", config->proxy);
+        if (config->insecure) {
+            (void)json_object_set_new(cluster, "insecure-skip-tls-verify", json_true());
+        }
+        if (ca != NULL && base64_encode(ca, BASE64_PLAIN, &encoded)) {
+            set_text(cluster, "certificate-authority-data", encoded.data);
+        }
+        buffer_finish(&encoded);
+        (void)json_object_set_new(spec, "cluster", cluster);
+    }
+    json_t *root = json_pack("{s:s, s:s, s:o}", "kind", "ExecCredential", "apiVersion",
+                             config->exec.api_version, "spec", spec);
+    char *text = json_dumps(root, JSON_COMPACT | JSON_SORT_KEYS);
+    run->failed = run->failed || text == NULL;
+    buffer_append_format(run, "KUBERNETES_EXEC_INFO=%s", text == NULL ? "" : text);
+    buffer_append(run, "", 1);
+    free(text);
+    json_decref(root);
+}
+
+/* A path is the kubeconfig's neighbour; a name is found by PATH. */
+static void append_run(struct buffer *run, const struct kubeconfig *config, const char *ca,
+                       const char *directory) {
+    const struct kubeconfig_exec *exec = &config->exec;
+    if (exec->command[0] != '/' && strchr(exec->command, '/') != NULL) {
+        buffer_append_format(run, "%s/", directory);
+    }
+    buffer_append(run, exec->command, strlen(exec->command) + 1);
+    for (uint32_t i = 0; i < exec->argument_count; i++) {
+        buffer_append(run, exec->arguments[i], strlen(exec->arguments[i]) + 1);
+    }
+    for (uint32_t i = 0; i < exec->variable_count; i++) {
+        buffer_append_format(run, "%s=%s", exec->variables[i].name, exec->variables[i].value);
+        buffer_append(run, "", 1);
+    }
+    append_info(run, config, ca);
+}
+
+static struct plugin *find_plugin(struct exec_plugins *plugins, const struct buffer *run) {
+    struct plugin *plugin = plugins->plugins;
+    while (plugin != NULL && (plugin->run.size_bytes != run->size_bytes ||
+                              memcmp(plugin->run.data, run->data, run->size_bytes) != 0)) {
+        plugin = plugin->next;
+    }
+    return plugin;
+}
+
+static struct plugin *add_plugin(struct exec_plugins *plugins, const struct kubeconfig *config,
+                                 struct buffer *run) {
+    struct plugin *plugin = allocate_zeroed(sizeof *plugin);
+    plugin->owner = plugins;
+    plugin->run = *run;
+    *run = (struct buffer){.data = NULL};
+    (void)snprintf(plugin->name, sizeof plugin->name, "%.60s", config->exec.command);
+    (void)TEXT_COPY(plugin->api_version, config->exec.api_version);
+    plugin->next = plugins->plugins;
+    plugins->plugins = plugin;
+    plugins->plugin_count++;
+    return plugin;
+}
+
+void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *config, const char *ca,
+                      const char *directory, bool refused, exec_credential_cb on_credential,
+                      void *context) {
+    struct buffer run;
+    struct error error;
+    assert(!plugins->closing);
+    buffer_init(&run, 0);
+    append_run(&run, config, ca, directory);
+    struct plugin *plugin = run.failed ? NULL : find_plugin(plugins, &run);
+    if (plugin == NULL && !run.failed && plugins->plugin_count < PLUGIN_MAX) {
+        plugin = add_plugin(plugins, config, &run);
+    }
+    buffer_forget(&run);
+    if (plugin == NULL) {
+        error_set(&error, ERROR_LIMIT, "too many different kubeconfigs with an `exec`");
+        on_credential(context, &error, NULL);
+        return;
+    }
+    uint64_t now = clock_boottime_ms(plugins->clock);
+    bool is_new = plugin->have && now < plugin->begun_ms + RUN_AGAIN_MS;
+    bool is_good = plugin->have && now < plugin->until_ms && (!refused || is_new);
+    if (!is_good) {
+        struct waiter *waiter = allocate_zeroed(sizeof *waiter);
+        *waiter = (struct waiter){plugin->waiters, on_credential, context};
+        plugin->waiters = waiter;
+    }
+    if (plugin->program == NULL && (!is_good || (!is_new && plugin->until_ms - now < EARLY_MS))) {
+        start(plugin, config->exec.argument_count + 1);
+    }
+    if (is_good) { /* last: the callback may close */
+        on_credential(context, NULL, &plugin->credential);
+    }
+}
+
+/* -------------------------------------------------------------------------------------------- */
+
+struct exec_plugins *exec_plugins_create(uv_loop_t *loop, const struct clock *clock) {
+    struct exec_plugins *plugins = allocate_zeroed(sizeof *plugins);
+    plugins->loop = loop;
+    plugins->clock = clock;
+    return plugins;
+}
+
+void exec_plugins_close(struct exec_plugins *plugins, void (*on_closed)(void *context),
+                        void *context) {
+    assert(!plugins->closing);
+    plugins->closing = true;
+    plugins->on_closed = on_closed;
+    plugins->close_context = context;
+    for (struct plugin *plugin = plugins->plugins; plugin != NULL; plugin = plugin->next) {
+        if (plugin->program != NULL) {
+            credential_program_stop(plugin->program);
+        }
+    }
+    finish_close(plugins);
+}

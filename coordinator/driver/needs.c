@@ -1,0 +1,204 @@
+/* The needs that belong to no kind of target (checks, runbooks, messages), and what the kinds
+ * share. */
+#include "driver/needs.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "aws/partition.h"
+#include "yaml/secret.h"
+#include "yaml/sources.h"
+#include "spec/reader.h"
+
+#define HTTPS_PORT 443
+#define WORDS_SIZE 320
+
+/* --- AWS --- */
+
+/* A node uses the partition of its own region; the nodes stand in the spec's regions. */
+static const struct aws_partition *partition_of(const struct spec *spec) {
+    const struct aws_partition *partition = NULL;
+    for (uint32_t r = 0; r < spec->region_count && partition == NULL; r++) {
+        partition = aws_partition_find(spec->regions[r].name);
+    }
+    return partition != NULL ? partition : aws_partition_find("us-east-1");
+}
+
+const char *needs_partition(const struct needs *needs) {
+    return partition_of(needs->spec)->name;
+}
+
+void needs_aws_host(const struct needs *needs, const char *api, const char *region, const char *key,
+                    const char *words) {
+    const struct aws_partition *partition = aws_partition_find(region);
+    char host[DNS_NAME_SIZE];
+    if (partition != NULL) {
+        (void)snprintf(host, sizeof host, "%s.%s.%s", api, region, partition->domain);
+        needs->on_host(needs->context, &(struct host_need){host, HTTPS_PORT, key, words});
+    }
+}
+
+/* A node asks the STS of its own region first, and a spare region's when that one fails. */
+static void tell_sts(const struct needs *needs) {
+    const struct spec *spec = needs->spec;
+    const struct aws_partition *partition = partition_of(spec);
+    bool any = false;
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        any = any || aws_partition_find(spec->regions[r].name) != NULL;
+        needs_aws_host(needs, "sts", spec->regions[r].name, "role", "assuming roles");
+    }
+    if (!any) {
+        needs_aws_host(needs, "sts", "us-east-1", "role", "assuming roles");
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(partition->spare_regions); i++) {
+        needs_aws_host(needs, "sts", partition->spare_regions[i], "role", "assuming roles");
+    }
+}
+
+void needs_aws(const struct needs *needs, const struct aws_need *need) {
+    if (need->role != NULL && need->role[0] != '\0') {
+        needs->on_aws(needs->context,
+                      &(struct aws_need){.actions = {"sts:AssumeRole"}, .resource = need->role});
+        tell_sts(needs);
+    }
+    needs->on_aws(needs->context, need);
+}
+
+/* --- hosts and secrets --- */
+
+static uint16_t port_of(const struct url *url) {
+    static const struct {
+        const char *scheme;
+        uint16_t port;
+    } usual[] = {{"http", 80}, {"https", HTTPS_PORT}, {"smtp", 25}, {"smtps", 465}};
+    for (size_t i = 0; i < ARRAY_LENGTH(usual) && url->port == 0; i++) {
+        if (text_equal(url->scheme, usual[i].scheme)) {
+            return usual[i].port;
+        }
+    }
+    return url->port;
+}
+
+/* Nothing, unless the text is a URL. */
+static void tell_url(const struct needs *needs, const char *text, const char *key,
+                     const char *words) {
+    struct url url;
+    if (url_parse(text, &url) == NULL) {
+        needs->on_host(needs->context, &(struct host_need){url.host, port_of(&url), key, words});
+    }
+}
+
+void needs_route53_host(const struct needs *needs, const char *key) {
+    tell_url(needs, partition_of(needs->spec)->route53_url, key, "Route 53");
+}
+
+void needs_secret(const struct needs *needs, const char *text, const char *key) {
+    struct secret_reference reference;
+    if (secret_reference_parse(text, &reference, NULL) == ERROR_OK) {
+        needs->on_secret(needs->context, text, key);
+    }
+}
+
+void needs_file(const struct needs *needs, const char *name, const char *key) {
+    char secret[URL_SIZE + 8];
+    if (name[0] != '\0') {
+        (void)snprintf(secret, sizeof secret, "file:%s", name);
+        needs->on_secret(needs->context, secret, key);
+    }
+}
+
+/* --- the parts of a spec --- */
+
+void needs_each_capacity(const struct needs *needs, uint32_t service, enum target_kind kind,
+                         void (*on_capacity)(const struct needs *needs, const char *settings,
+                                             const char *region)) {
+    const struct spec *spec = needs->spec;
+    for (uint32_t c = 0; c < spec->services[service].capacity_count; c++) {
+        const struct spec_capacity *capacity = &spec->services[service].capacity[c];
+        for (uint32_t r = 0; r < spec->region_count && capacity->kind == kind; r++) {
+            if (spec_may_serve(spec, service, r)) {
+                on_capacity(needs, capacity->settings, spec->regions[r].name);
+            }
+        }
+    }
+}
+
+/* CloudWatch shows composite alarms only to a caller that may read all alarms. */
+static void tell_cloudwatch(const struct needs *needs, const struct spec_check *check) {
+    const struct spec *spec = needs->spec;
+    needs_aws(needs, &(struct aws_need){check->source.role, check->source.external_id,
+                                        .actions = {"cloudwatch:DescribeAlarms"}, .resource = "*"});
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        struct source_alarm alarm;
+        if (check->url[r][0] != '\0' &&
+            source_parse_alarm(check->url[r], spec->regions[r].name, &alarm)) {
+            needs_aws_host(needs, "monitoring", alarm.region, "cloudwatch", "CloudWatch");
+        }
+    }
+}
+
+static void tell_check(const struct needs *needs, const struct spec_check *check) {
+    char headers[HEADERS_SIZE];
+    bool is_query = spec_check_is_source(check);
+    if (check->type == CHECK_CLOUDWATCH) {
+        tell_cloudwatch(needs, check);
+        return;
+    }
+    for (uint32_t r = 0; r < needs->spec->region_count; r++) {
+        tell_url(needs, check->url[r], is_query ? "prometheus" : "checks",
+                 is_query ? "Prometheus" : "health checks");
+    }
+    needs_file(needs, check->ca_file, "checks");
+    needs_file(needs, check->cert_file, "checks");
+    needs_file(needs, check->key_file, "checks");
+    (void)TEXT_COPY(headers, check->headers);
+    for (char *rest = headers; rest != NULL;) {
+        const char *value = strstr(strsep(&rest, "\n"), ": ");
+        needs_secret(needs, value == NULL ? "" : value + 2, "checks");
+    }
+}
+
+static void tell_runbook(const struct needs *needs, const struct spec_runbook *runbook) {
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        if (runbook->steps[i].kind == RUN_HTTP) {
+            tell_url(needs, runbook->steps[i].text, "runbooks", "a runbook's step `http`");
+        }
+    }
+}
+
+static void tell_receiver(const struct needs *needs, const struct notify_receiver *receiver) {
+    const char *key = receiver_kind_text(receiver->kind);
+    bool is_slack = receiver->kind == RECEIVER_SLACK;
+    const char *hook = is_slack ? receiver->slack : receiver->webhook;
+    struct secret_reference reference;
+    char words[WORDS_SIZE];
+    needs_secret(needs, hook, key);
+    needs_secret(needs, receiver->statuspage, key);
+    needs_secret(needs, receiver->login, key);
+    if (secret_reference_parse(hook, &reference, NULL) == ERROR_OK) {
+        (void)snprintf(words, sizeof words, "the URL in %s%s", hook,
+                       is_slack ? ", usually at hooks.slack.com" : "");
+        needs->on_host(needs->context,
+                       &(struct host_need){NULL, is_slack ? HTTPS_PORT : 0, key, words});
+    } else {
+        tell_url(needs, hook[0] != '\0' ? hook : receiver->server, key, "messages");
+    }
+}
+
+void needs_tell(const struct needs *needs, const struct notify *notify) {
+    for (uint32_t s = 0; s < needs->spec->service_count; s++) {
+        const struct spec_service *service = &needs->spec->services[s];
+        for (uint32_t c = 0; c < service->check_count; c++) {
+            tell_check(needs, &service->checks[c]);
+        }
+#define X(number, NAME, word, ...) word##_needs(needs, s);
+#include "core/target_kinds.def"
+        for (uint32_t i = 0; i < service->runbook_count; i++) {
+            tell_runbook(needs, &service->runbooks[i]);
+        }
+    }
+    for (uint32_t i = 0; i < notify->receiver_count; i++) {
+        tell_receiver(needs, &notify->receivers[i]);
+    }
+}

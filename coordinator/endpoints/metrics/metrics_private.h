@@ -1,0 +1,16 @@
+/* What the parts of the metrics' text share. */
+#ifndef ENDPOINTS_METRICS_PRIVATE_H
+#define ENDPOINTS_METRICS_PRIVATE_H
+
+#include "explain/facts.h"
+#include "base/buffer.h"
+
+void metrics_family(struct buffer *out, const char *name, const char *type, const char *help);
+void metrics_append_seconds(struct buffer *out, uint64_t ms);
+
+/* metrics_mongo.c */
+void metrics_render_sets(const struct api_facts *facts, struct buffer *out);
+/* metrics_nodes.c */
+void metrics_render_nodes(const struct api_facts *facts, struct buffer *out);
+
+#endif

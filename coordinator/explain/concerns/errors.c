@@ -1,0 +1,106 @@
+/* The concerns of regions that fail in part. */
+#include "base/advice.h"
+#include "rows.h"
+#include "core/capacity.h"
+#include "core/errors.h"
+#include "documents/errors.h"
+#include "explain/outage.h"
+
+/* The page tells whether another region is better, and the last node's word may be on its way. */
+#define ERRORS_PAGE_AFTER_MS 3000
+
+static bool is_standby(const struct state *state, uint32_t service, uint32_t region) {
+    return region != state->services[service].active &&
+           spec_may_serve(&state->spec, service, region);
+}
+
+static bool moves_by_errors(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    bool moves = false;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        moves = moves || s->opinions[s->active][n].errors == ERRORS_TOO_MANY;
+    }
+    return moves;
+}
+
+/* The region that automation would choose if it is better, else the first better one. */
+static uint32_t find_better(const struct api_facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    uint32_t chosen = preview_choose_target(facts, service);
+    uint32_t better = NONE_INDEX;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (is_standby(state, service, r) && errors_region_is_better(state, service, r) &&
+            (better == NONE_INDEX || r == chosen)) {
+            better = r;
+        }
+    }
+    return better;
+}
+
+static void say_no_help(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    concern_say(concern->text, ", and moving won't help");
+    const char *before = ": ";
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (!is_standby(state, service, r)) {
+            continue;
+        }
+        concern_say(concern->text, "%s", before);
+        before = "; ";
+        if (votes_say_alive(state, service, r)) {
+            document_say_errors(facts, service, r, concern->text);
+        } else {
+            concern_say(concern->text, "too few regions see %s up", document_region_name(state, r));
+        }
+    }
+}
+
+/* Its alarm stays open until the active region is well, whatever windows come and go. */
+bool concern_errors(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    if (!service_is_managed(s) || !errors_are_seen(state, service, s->active)) {
+        return false;
+    }
+    if (state->spec.services[service].mode == MODE_OBSERVE) {
+        concern->alarm = ALARM_NONE;
+    }
+    concern->page_after_ms = ERRORS_PAGE_AFTER_MS;
+    concern->hidden = errors_are_the_reason(state, service); /* the window's row says more */
+    document_say_errors(facts, service, s->active, concern->text);
+    concern_advise(concern, ADVICE(explain, s->name));
+    uint32_t to = find_better(facts, service);
+    if (to == NONE_INDEX) {
+        say_no_help(facts, service, concern);
+    } else {
+        const char *name = document_region_name(state, to);
+        concern_say(concern->text, "; %s is %s", name,
+                    capacity_is_cold(state, service, to) ? "a cold standby" : "clearly better");
+        if (!moves_by_errors(state, service) && !execution_is_moving(&s->execution)) {
+            concern_say(concern->text,
+                        ", but errors move the service only if the check has `errors`");
+            (void)outage_find_failover(facts, service, to, concern->command);
+        }
+    }
+    concern_say(concern->sentence, "%s has errors: %.300s. Next: %s", s->name, concern->text,
+                concern->command);
+    return true;
+}
+
+bool concern_standby_errors(const struct api_facts *facts, uint32_t service,
+                            struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    if (!service_is_managed(s) || errors_are_seen(state, service, s->active)) {
+        return false;
+    }
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (is_standby(state, service, r) && errors_are_seen(state, service, r) &&
+            votes_say_alive(state, service, r)) {
+            document_say_errors(facts, service, r, concern->text);
+            concern_advise(concern, ADVICE(explain, s->name));
+            return true;
+        }
+    }
+    return false;
+}

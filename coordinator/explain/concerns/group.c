@@ -1,0 +1,184 @@
+/* The concerns about the group's nodes, and about what people have ordered: vetoes, pauses and
+ * maintenance. */
+#include <inttypes.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "rows.h"
+#include "explain/document_parts.h"
+#include "explain/outage.h"
+
+#define CERTIFICATE_DAYS 7
+#define CLOCKS_STEADY_MS 2000 /* a report that comes late makes a clock look wrong for a second */
+
+/* Appends the names of the nodes that this node doesn't see, behind `before`. */
+static void say_silent_nodes(const struct api_facts *facts, const char *before, char *text) {
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        if (!document_node_is_seen(facts, n)) {
+            concern_say(text, "%s%s", before, facts->state->nodes[n].name);
+            before = ", ";
+        }
+    }
+}
+
+bool concern_no_quorum(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    struct quorum quorum = document_quorum(facts, NONE_INDEX);
+    uint64_t age_ms = facts_age_ms(facts);
+    uint32_t after_ms = facts->page_after.no_quorum_ms;
+    char age[DURATION_TEXT_SIZE];
+    bool is_due = age_ms != UINT64_MAX && age_ms >= after_ms;
+    if (!is_due && !document_lacks_quorum(facts)) {
+        return false;
+    }
+    concern->page_after_ms = is_due ? 0 : after_ms;
+    if (age_ms == UINT64_MAX) {
+        concern_say(concern->text, "since %s began", facts->node);
+    } else {
+        concern->since_wall_ms = facts->wall_ms > age_ms ? facts->wall_ms - age_ms : 0;
+        concern_say(concern->text, "for %s", document_duration(age_ms, age));
+    }
+    concern_say(concern->text,
+                ": %s sees %" PRIu32 " of %" PRIu32 " nodes. Nothing moves by itself, "
+                "%s.",
+                facts->node, quorum.seen, quorum.total,
+                facts_give_routes(facts) ? "endpoints hold their last answers"
+                                         : "and this node's endpoints answer 503");
+    say_silent_nodes(facts, " Start the silent nodes: ", concern->text);
+    concern_say(concern->sentence, "%s has no quorum, so nothing can move.", facts->node);
+    say_silent_nodes(facts, " Start the silent nodes: ", concern->sentence);
+    return true;
+}
+
+bool concern_halted(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    if (!facts->state->halted) {
+        return false;
+    }
+    concern_say(concern->text,
+                "nodes hold different states: %s shows which; replace the wrong node, then",
+                ADVICE(history));
+    concern_advise(concern, ADVICE(resume_automation));
+    concern_say(concern->sentence, "Nothing moves by itself: nodes hold different states.");
+    return true;
+}
+
+static bool clocks_are(const struct api_facts *facts, enum clock_trouble trouble,
+                       const char *sentence, struct concern *concern) {
+    if (document_clock_line(facts, concern->text, sizeof concern->text) != trouble) {
+        return false;
+    }
+    concern->page_after_ms = CLOCKS_STEADY_MS;
+    concern_say(concern->sentence, "%s", sentence);
+    return true;
+}
+
+bool concern_clocks_differ(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    return clocks_are(facts, CLOCKS_DIFFER, "Nothing moves by itself: the nodes' clocks differ.",
+                      concern);
+}
+
+bool concern_clock_wrong(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    return clocks_are(facts, CLOCKS_WRONG, "A node's clock is wrong.", concern);
+}
+
+/* The leader shows every node's; each node pages about its own. */
+bool concern_certificate(const struct api_facts *facts, uint32_t node, struct concern *concern) {
+    const char *name = facts->state->nodes[node].name;
+    const struct report *report = document_report(facts, node);
+    if (report == NULL || report->certificate_days >= CERTIFICATE_DAYS) {
+        return false;
+    }
+    if (!text_equal(name, facts->node)) {
+        concern->alarm = ALARM_NONE;
+    }
+    concern_say(concern->text, "of %s: %" PRIu32 " days left: renew it, then send SIGHUP", name,
+                report->certificate_days);
+    concern_say(concern->sentence, "The certificate or revocation list of %s expires soon.", name);
+    return true;
+}
+
+/* The group has its quorum, and still could not vote an active region down. */
+bool concern_few_observers(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    if (document_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
+        return false;
+    }
+    concern_say(concern->text, "to vote an active region down, so no failover starts by itself");
+    say_silent_nodes(facts, ". Silent: ", concern->text);
+    concern_advise(concern, ADVICE(nodes));
+    concern_say(concern->sentence,
+                "No failover would start by itself: too few regions have a node that votes.");
+    return true;
+}
+
+/* --- overrides --- */
+
+static bool is_in_force(const struct api_facts *facts, const struct override *held,
+                        enum override_kind kind) {
+    return held->kind == kind && (held->until_ms == 0 || facts->state->time_ms < held->until_ms);
+}
+
+static bool is_forgotten(const struct api_facts *facts, const struct override *held) {
+    return facts->wall_ms > held->wall_ms + facts->page_after.pause_forgotten_ms;
+}
+
+/* "by alice until 04:10:00Z, \"bad deploy\"" */
+static void describe_override(const struct api_facts *facts, const struct override *held,
+                              struct concern *concern) {
+    bool of_all = held->service[0] == '\0';
+    bool of_region = held->region[0] != '\0';
+    char until[CLOCK_TEXT_SIZE] = "it is taken back";
+    if (held->until_ms != 0) {
+        (void)document_clock_or_date(facts, held->until_ms, until);
+    }
+    concern->since_wall_ms = held->wall_ms;
+    concern_say(concern->text, "%s%s%s%sby %s until %s", held->region,
+                of_region && of_all ? ", " : "", of_all ? "all services" : "",
+                of_region || of_all ? ": " : "", held->actor, until);
+    if (held->reason[0] != '\0') {
+        concern_say(concern->text, ", \"%s\"", held->reason);
+    }
+    if (held->kind == OVERRIDE_MAINTENANCE) {
+        concern_advise(concern, ADVICE(unmaintenance, held->region, held->service));
+        concern_say(concern->sentence, "%s is in maintenance until %s.", held->region, until);
+        return;
+    }
+    bool is_veto = held->kind == OVERRIDE_VETO;
+    const char *end = is_veto ? (of_all ? advice_unveto_all : advice_unveto)
+                              : (of_all ? advice_resume_all : advice_resume);
+    concern_advise(concern, ADVICE_ROW(end, held->service));
+    concern_say(concern->sentence, "A %s holds every move of %s until %s.",
+                is_veto ? "veto" : "pause", of_all ? "all services" : held->service, until);
+}
+
+static bool override_holds(const struct api_facts *facts, uint32_t place, enum override_kind kind,
+                           struct concern *concern) {
+    const struct override *held = &facts->state->overrides[place];
+    if (!is_in_force(facts, held, kind)) {
+        return false;
+    }
+    describe_override(facts, held, concern);
+    return true;
+}
+
+bool concern_veto(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+    return override_holds(facts, place, OVERRIDE_VETO, concern);
+}
+
+bool concern_pause(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+    return !is_forgotten(facts, &facts->state->overrides[place]) &&
+           override_holds(facts, place, OVERRIDE_PAUSE, concern);
+}
+
+bool concern_pause_forgotten(const struct api_facts *facts, uint32_t place,
+                             struct concern *concern) {
+    return is_forgotten(facts, &facts->state->overrides[place]) &&
+           override_holds(facts, place, OVERRIDE_PAUSE, concern);
+}
+
+bool concern_maintenance(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+    return override_holds(facts, place, OVERRIDE_MAINTENANCE, concern);
+}

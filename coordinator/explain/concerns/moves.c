@@ -1,0 +1,197 @@
+/* The concerns about a service's open or last operation. */
+#include <inttypes.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "rows.h"
+#include "core/pending.h"
+#include "core/steady.h"
+#include "documents/errors.h"
+#include "cure.h"
+#include "explain/document_parts.h"
+
+#define SYNC_LATE_MS 180000        /* for Route 53's proof: mostly there within 60 s */
+#define OTHERS_LATER_MS 10000      /* the leader tells first: only it knows why */
+#define MOVE_TOLD_AT_LEAST_MS 5000 /* a move may end before anybody looks */
+
+static uint32_t region_left(const struct execution *execution) {
+    return execution->kind == EXECUTION_FAILOVER ? execution->from : NONE_INDEX;
+}
+
+/* --- an operation that stopped --- */
+
+/* The step that holds up its open move until a person acts; while a cancel runs, only unknown steps
+ * do. Of an ended move the first step that failed: the others needed it. */
+static const struct step *find_failed_step(const struct execution *execution) {
+    bool open = execution_is_open(execution);
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool refused =
+            step->phase == STEP_REFUSED && (!open || execution->phase != EXECUTION_CANCELLING);
+        if (!step->continue_on_failure && (step->phase == STEP_UNKNOWN || refused)) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+static bool has_stopped(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct execution *execution = &s->execution;
+    const struct step *step = find_failed_step(execution);
+    bool open = execution_is_open(execution);
+    bool stopped = execution->phase == EXECUTION_ENDED && execution->result == RESULT_STOPPED;
+    if (!s->half_moved && !stopped && (!open || step == NULL)) {
+        return false;
+    }
+    concern->region = region_left(execution);
+    concern->since_wall_ms = open ? 0 : execution->end_wall_ms;
+    concern_say(concern->text, "epoch %" PRIu64 "%s", open ? execution->epoch : s->epoch,
+                open            ? ""
+                : s->half_moved ? " is between two regions"
+                                : " stopped");
+    if (step != NULL) {
+        concern_say(concern->text, ": step %s is %s", step->name, step_phase_text(step->phase));
+    }
+    if (step != NULL && step_kinds[step->kind].stage == STAGE_TRAFFIC && !open &&
+        execution->to == s->active) {
+        cure_step(facts, service, step, concern);
+    } else {
+        concern_advise(concern, ADVICE(status, s->name));
+    }
+    return true;
+}
+
+bool concern_half_moved(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    return facts->state->services[service].half_moved && has_stopped(facts, service, concern);
+}
+
+bool concern_stopped(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    return !facts->state->services[service].half_moved && has_stopped(facts, service, concern);
+}
+
+/* --- an operation that goes on --- */
+
+/* The records can't be written, and their traffic has left all the same. */
+static bool moved_by_latch(const struct service *s, const struct step *waiting) {
+    const struct execution *execution = &s->execution;
+    bool moved = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        moved = moved ||
+                (step_is_latch(step) && (step->phase == STEP_ACCEPTED || step->phase == STEP_DONE));
+    }
+    return moved && s->armed && waiting->kind == STEP_DNS && waiting->zone != PLACE_OF_LATCH;
+}
+
+static void say_why_it_waits(const struct api_facts *facts, const struct service *s,
+                             const struct step *step, const char *trouble,
+                             struct concern *concern) {
+    const struct override *pause = state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL);
+    concern_say(concern->text, "epoch %" PRIu64 ": step %s waits", s->execution.epoch, step->name);
+    if (step->phase == STEP_WAITING && pause != NULL) {
+        concern_say(concern->text, ", paused by %s", pause->actor);
+        concern_advise(concern,
+                       pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
+    } else if (moved_by_latch(s, step)) {
+        concern_say(concern->text,
+                    "%s%s. Traffic moved by latch; records follow when Route 53 answers",
+                    trouble[0] == '\0' ? "" : ": ", trouble);
+    } else {
+        concern_say(concern->text, "%s%s. The step goes on once that is fixed",
+                    trouble[0] == '\0' ? " for its target" : ": ", trouble);
+        concern_advise(concern, ADVICE(status, s->name));
+    }
+}
+
+/* The new region of an automatic move has failed, too. */
+bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
+                          struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    char confirm[DURATION_TEXT_SIZE];
+    if (!steady_holds_switch(state, service)) {
+        return false;
+    }
+    const char *from = document_region_name(state, execution->from);
+    const char *to = document_region_name(state, execution->to);
+    (void)document_duration(state->spec.services[service].policy.confirm_ms, confirm);
+    concern->region = region_left(execution);
+    concern_advise(concern, ADVICE(explain, s->name));
+    if (steady_region_is(state, service, execution->to)) {
+        document_say_errors(facts, service, execution->to, concern->text);
+        concern_say(concern->text, ", so users stay in %s", from);
+        concern_say(concern->sentence, "The move of %s waits: %s.", s->name, concern->text);
+        return true;
+    }
+    concern_say(concern->text, "%s %s down, so users stay in %s until %s has been up for %s", to,
+                steady_is_voted_down(state, service, execution->to) ? "is" : "was", from, to,
+                confirm);
+    if (execution_has_promoted(execution)) {
+        concern_say(concern->text, ". The primary is moving to %s already, or is there", to);
+    } else {
+        concern_say(concern->text, ". The move ends if %s is up for %s first", from, confirm);
+    }
+    concern_say(concern->sentence, "The move of %s waits: %s.", s->name, concern->text);
+    return true;
+}
+
+/* A forgotten pause holds the step, or its target does. */
+bool concern_step_waits(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct waiting_facts *waiting = &facts->waiting[service];
+    if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count ||
+        (s->execution.steps[waiting->step].kind == STEP_SWITCH &&
+         steady_holds_switch(facts->state, service))) {
+        return false;
+    }
+    const struct step *step = &s->execution.steps[waiting->step];
+    const char *trouble = facts->trouble == NULL
+                              ? ""
+                              : facts->trouble(facts->trouble_context, s->name, waiting->step);
+    bool spreads = (step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING) &&
+                   step_zone(facts->state, service, waiting->step) != NULL && trouble[0] == '\0';
+    uint64_t limit_ms = spreads ? SYNC_LATE_MS : STEP_LATE_MS;
+    if (waiting->for_ms < limit_ms + (facts->leads ? 0 : OTHERS_LATER_MS)) {
+        return false;
+    }
+    concern->region = region_left(&s->execution);
+    concern->since_wall_ms = facts->wall_ms - waiting->for_ms;
+    say_why_it_waits(facts, s, step, trouble, concern);
+    return true;
+}
+
+bool concern_moving(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct execution *execution = &s->execution;
+    const char *from = document_region_name(facts->state, execution->from);
+    const char *to = document_region_name(facts->state, execution->to);
+    bool just_ended = execution->phase == EXECUTION_ENDED && execution->begun_index != 0 &&
+                      facts->wall_ms < execution->end_wall_ms + MOVE_TOLD_AT_LEAST_MS;
+    if (!execution_kind_moves(execution->kind) || !(execution_is_open(execution) || just_ended)) {
+        return false;
+    }
+    concern->hidden = just_ended;
+    concern->region = region_left(execution);
+    concern->since_wall_ms = execution->start_wall_ms;
+    concern_say(concern->text, "%s -> %s, epoch %" PRIu64 ", by %.64s", from, to, execution->epoch,
+                execution->actor);
+    concern_advise(concern, ADVICE(watch, s->name));
+    if (execution->phase == EXECUTION_CANCELLING) {
+        concern_say(concern->sentence, "The move of %s to %s is being cancelled.", s->name, to);
+    } else {
+        concern_say(concern->sentence, "%s is moving from %s to %s. To stop it: %s", s->name, from,
+                    to, ADVICE(cancel, s->name));
+    }
+    return true;
+}
+
+bool concern_capacity(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    char line[TARGET_LINE_SIZE];
+    if (facts->copies == NULL || !document_short_of_capacity(facts, service, line, sizeof line)) {
+        return false;
+    }
+    concern_take_line(concern, line);
+    return true;
+}

@@ -1,0 +1,207 @@
+/* The concerns of a service whose active region is down. Screens show one of them at a time. */
+#include <string.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "rows.h"
+#include "core/errors.h"
+#include "core/steady.h"
+#include "explain/document_parts.h"
+#include "explain/outage.h"
+
+/* Nodes notice an outage one after the other, and a leader may have died with the region. */
+#define DOWN_PAGE_AFTER_MS 30000
+#define PURPOSE_SIZE 24 /* ". The silent nodes: " */
+
+static const char *name_of(const struct api_facts *facts, const struct outage *outage) {
+    return facts->state->services[outage->service].name;
+}
+
+static bool is_observed(const struct api_facts *facts, uint32_t service) {
+    return facts->state->spec.services[service].mode == MODE_OBSERVE;
+}
+
+/* Mode observe has a row of its own, which pages nobody. */
+static bool judge_paged(const struct api_facts *facts, uint32_t service, struct outage *ret) {
+    return !is_observed(facts, service) && outage_judge(facts, service, ret);
+}
+
+/* Text and sentence both begin with the region. */
+static void begin(const struct api_facts *facts, const struct outage *outage,
+                  struct concern *concern) {
+    concern->region = outage->region;
+    concern->since_wall_ms = outage->since_wall_ms;
+    outage_say_down(facts, outage, concern->text);
+    outage_say_evidence(facts, outage, concern->text);
+    outage_say_down(facts, outage, concern->sentence);
+}
+
+/* Only a person may say which members are dead: the page asks, with the command to answer. */
+static bool say_lost_majority(const struct api_facts *facts, const struct outage *outage,
+                              struct concern *concern) {
+    char line[CONCERN_TEXT_SIZE];
+    if (outage->is_alone || !document_majority_line(facts, outage->service, line, sizeof line)) {
+        return false;
+    }
+    concern_say(concern->text, ", and ");
+    concern_take_line(concern, line);
+    concern_say(concern->sentence,
+                ". %s does not move by itself: its replica set has no majority. The choices: %s",
+                name_of(facts, outage), ADVICE(explain, name_of(facts, outage)));
+    return true;
+}
+
+/* Says why the service stays, and what moves it. False: nothing holds it. */
+static bool say_stays(const struct api_facts *facts, const struct outage *outage,
+                      struct concern *concern) {
+    const char *name = name_of(facts, outage);
+    char why[CONCERN_TEXT_SIZE] = "";
+    if (!outage_say_why(facts, outage, why)) {
+        return false;
+    }
+    bool is_early = outage->stage == OUTAGE_CONFIRMING; /* the set may yet elect a primary */
+    if (!is_early && say_lost_majority(facts, outage, concern)) {
+        return true;
+    }
+    bool moves = outage_find_way_out(facts, outage, concern->command);
+    if (!moves) {
+        concern_advise(concern, outage->is_alone ? ADVICE(nodes) : ADVICE(explain, name));
+    }
+    concern_say(concern->text, ", and nothing moves by itself: %s", why);
+    concern_say(concern->sentence, ". %s does not move by itself: ", name);
+    /* Reasons may be cut; half a command is none. */
+    size_t taken = strlen(concern->sentence) + strlen(concern->command) + PURPOSE_SIZE;
+    concern_say(concern->sentence, "%.*s. %s: %s",
+                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, why,
+                moves              ? "To move it"
+                : outage->is_alone ? "The silent nodes"
+                                   : "The choices",
+                concern->command);
+    return true;
+}
+
+static void say_approval(const struct api_facts *facts, const struct outage *outage,
+                         struct concern *concern) {
+    const char *name = name_of(facts, outage);
+    const char *to =
+        document_region_name(facts->state, preview_choose_target(facts, outage->service));
+    concern_advise(concern, ADVICE(approve, name, to));
+    concern_say(concern->text, ", move%s%s", to[0] == '\0' ? "" : " to ", to);
+    concern_say(concern->sentence, ". %s moves when you approve: %s", name, concern->command);
+}
+
+/* Nothing holds the move: says when it comes, and how to stop it. */
+static void say_next(const struct api_facts *facts, const struct outage *outage,
+                     struct concern *concern) {
+    const struct service *s = &facts->state->services[outage->service];
+    const struct spec_service *spec = &facts->state->spec.services[outage->service];
+    const char *to =
+        document_region_name(facts->state, preview_choose_target(facts, outage->service));
+    bool asks = spec->mode == MODE_ADVISE && !(s->suspect.open && s->suspect.approved);
+    uint64_t held_ms = s->suspect.open ? document_confirming_ms(facts, outage->service) : 0;
+    uint64_t confirm_ms = steady_confirm_ms(facts->state, outage->service);
+    bool is_confirmed =
+        outage->stage == OUTAGE_ASKS || (held_ms != UINT64_MAX && held_ms >= confirm_ms);
+    if (asks && is_confirmed) {
+        say_approval(facts, outage, concern);
+        return;
+    }
+    char next[CONCERN_TEXT_SIZE] = "";
+    char left[DURATION_TEXT_SIZE];
+    concern_say(next, "%s to %s ", asks ? "asks for approval to move" : "moves", to);
+    if (held_ms < confirm_ms) {
+        uint64_t left_ms = (confirm_ms - held_ms + 999) / 1000 * 1000;
+        concern_say(next, "in %s", document_duration(left_ms, left));
+    } else {
+        concern_say(next, "once that is confirmed");
+    }
+    concern_say(concern->text, "; the service %s", next);
+    concern_advise(concern, ADVICE(explain, s->name));
+    concern_say(concern->sentence, ". %s %s.", s->name, next);
+    if (!asks) {
+        concern_say(concern->sentence, " To stop it: %s", ADVICE(veto, s->name));
+    }
+}
+
+void concern_describe_outage(const struct api_facts *facts, const struct outage *outage,
+                             struct concern *concern) {
+    begin(facts, outage, concern);
+    if (!say_stays(facts, outage, concern)) {
+        say_next(facts, outage, concern);
+    }
+}
+
+bool concern_blocked(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    struct outage outage;
+    if (!judge_paged(facts, service, &outage) || outage.stage != OUTAGE_BLOCKED ||
+        outage_is_declined(facts, &outage)) {
+        return false;
+    }
+    concern_describe_outage(facts, &outage, concern);
+    return true;
+}
+
+/* The window has ended, and neither a move nor a note has followed. */
+static bool is_overdue(const struct api_facts *facts, const struct outage *outage) {
+    uint64_t held_ms = document_confirming_ms(facts, outage->service);
+    return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 && held_ms != UINT64_MAX &&
+           held_ms >= steady_confirm_ms(facts->state, outage->service);
+}
+
+/* After false alarms the window is so long that people must hear of the outage before it ends. */
+static bool is_drawn_out(const struct api_facts *facts, const struct outage *outage) {
+    const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
+    return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
+           steady_confirm_ms(facts->state, outage->service) > policy->confirm_ms;
+}
+
+/* Every outage that the group's own decision doesn't page about. */
+bool concern_down(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    struct outage outage;
+    if (!judge_paged(facts, service, &outage)) {
+        return false;
+    }
+    concern->told_once = outage_is_declined(facts, &outage);
+    concern->hidden = !concern->told_once && outage.stage != OUTAGE_UNDECIDED;
+    if (concern->hidden && !is_overdue(facts, &outage) && !is_drawn_out(facts, &outage)) {
+        return false;
+    }
+    concern->page_after_ms = DOWN_PAGE_AFTER_MS;
+    concern_describe_outage(facts, &outage, concern);
+    return true;
+}
+
+bool concern_approval(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    struct outage outage;
+    if (!judge_paged(facts, service, &outage) || outage.stage != OUTAGE_ASKS ||
+        outage_is_declined(facts, &outage)) {
+        return false;
+    }
+    concern_describe_outage(facts, &outage, concern);
+    return true;
+}
+
+/* Its alarm stays open for as long as the window does. */
+bool concern_suspect(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    struct outage outage;
+    if (!facts->state->services[service].suspect.open || !judge_paged(facts, service, &outage) ||
+        outage_is_declined(facts, &outage)) {
+        return false;
+    }
+    concern->hidden = outage.stage != OUTAGE_CONFIRMING;
+    /* Among errors, runs of failures open one window after the other. `errors` is their page. */
+    if (!outage.of_errors && errors_are_seen(facts->state, service, outage.region)) {
+        concern->alarm = ALARM_NONE;
+    }
+    concern_describe_outage(facts, &outage, concern);
+    return true;
+}
+
+bool concern_observed(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    struct outage outage;
+    if (!is_observed(facts, service) || !outage_judge(facts, service, &outage)) {
+        return false;
+    }
+    concern_describe_outage(facts, &outage, concern);
+    return true;
+}

@@ -1,0 +1,122 @@
+/* The concerns about runbooks. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "rows.h"
+#include "core/clocks.h"
+#include "core/schedule.h"
+
+/* Whoever has just started a run may be about to answer its question. */
+#define WAITS_PAGE_AFTER_MS 20000
+/* No command acknowledges a failure: it counts for so long, or until the runbook runs again. */
+#define FAILURE_COUNTS_MS 3600000
+
+#define NUMBER_SIZE 24
+
+static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
+    (void)snprintf(text, NUMBER_SIZE, "%" PRIu64, number);
+    return text;
+}
+
+/* "restore, step 2 (approve): " */
+static const struct run_step *say_step(const struct run *run, struct concern *concern) {
+    uint32_t place = run->step < run->step_count ? run->step : run->step_count - 1;
+    concern_say(concern->text, "%s, step %" PRIu32 " (%s): ", run->runbook, place + 1,
+                run_step_kind_text(run->steps[place].what.kind));
+    return &run->steps[place];
+}
+
+bool concern_run_waits(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+    const struct run *run = &facts->state->runs[place];
+    char number[NUMBER_SIZE];
+    char step[NUMBER_SIZE];
+    if (!run_waits_for_person(run)) {
+        return false;
+    }
+    bool is_question = run->phase == RUN_OPEN;
+    const struct run_step *current = say_step(run, concern);
+    concern_say(concern->text, "%s", is_question ? current->what.text : current->detail);
+    (void)number_text(run->number, number);
+    concern_advise(concern, is_question
+                                ? ADVICE(runs_approve, number, number_text(run->step + 1, step))
+                                : ADVICE(runs, number));
+    concern->since_wall_ms = run->asked_wall_ms;
+    concern->page_after_ms = WAITS_PAGE_AFTER_MS;
+    concern->news = run->asked_wall_ms;
+    return true;
+}
+
+static bool has_run_again(const struct state *state, const struct run *run) {
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *other = &state->runs[i];
+        if (other->number > run->number && text_equal(other->service, run->service) &&
+            text_equal(other->runbook, run->runbook) && !run_is_open(other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool concern_run_failed(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+    const struct run *run = &facts->state->runs[place];
+    char number[NUMBER_SIZE];
+    if (run->phase != RUN_STOPPED || run->step_count == 0 || concern->service == NONE_INDEX ||
+        facts->wall_ms >= run->ended_wall_ms + FAILURE_COUNTS_MS ||
+        has_run_again(facts->state, run) || run_gave_way(run)) {
+        return false;
+    }
+    const struct run_step *failed = say_step(run, concern);
+    concern_say(concern->text, "%s", failed->detail[0] == '\0' ? "failed" : failed->detail);
+    concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
+    concern->since_wall_ms = run->ended_wall_ms;
+    concern->news = run->ended_wall_ms;
+    return true;
+}
+
+/* The time by the clocks of a majority, which only the leader hears; 0: not known. */
+static uint64_t agreed_wall_ms(const struct api_facts *facts) {
+    struct clocks clocks;
+    if (facts->policy == NULL) {
+        return 0;
+    }
+    clocks_read(facts->state, facts->policy, &clocks);
+    return clocks.agree ? clocks.wall_ms : 0;
+}
+
+bool concern_run_late(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+    const struct run *run = &facts->state->runs[place];
+    char number[NUMBER_SIZE];
+    char expected[TEXT_DURATION_SIZE];
+    if (!run_is_open(run) || concern->service == NONE_INDEX) {
+        return false;
+    }
+    const struct spec_service *spec = &facts->state->spec.services[concern->service];
+    uint32_t runbook = spec_find_runbook(spec, run->runbook);
+    uint64_t expect_ms = runbook == NONE_INDEX ? 0 : spec->runbooks[runbook].expect_ms;
+    if (expect_ms == 0 || agreed_wall_ms(facts) <= run->begun_wall_ms + expect_ms) {
+        return false;
+    }
+    concern_say(concern->text, "%s runs for over %s", run->runbook,
+                text_from_duration_ms(expect_ms, expected));
+    concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
+    concern->since_wall_ms = run->begun_wall_ms + expect_ms;
+    return true;
+}
+
+bool concern_backup_missing(const struct api_facts *facts, uint32_t service,
+                            struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    uint64_t wall_ms = spec->runbook_count > 0 && service_is_managed(s) ? agreed_wall_ms(facts) : 0;
+    for (uint32_t i = 0; i < spec->runbook_count && wall_ms != 0; i++) {
+        if (schedule_lacks_backup(&spec->runbooks[i], &s->records[i], wall_ms)) {
+            concern_say(concern->text, "%s has not ended well for two periods",
+                        spec->runbooks[i].name);
+            concern_advise(concern, ADVICE(runs));
+            return true;
+        }
+    }
+    return false;
+}

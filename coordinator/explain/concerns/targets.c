@@ -1,0 +1,174 @@
+/* The concerns about a service at rest: what the leader reads at its targets, and whether the next
+ * outage would be noticed and handled. */
+#include "base/advice.h"
+#include "base/text.h"
+#include "rows.h"
+#include "cure.h"
+#include "documents/checks.h"
+#include "explain/document_parts.h"
+
+#define UNWATCHED_PAGE_AFTER_MS 45000
+
+/* A service's zones, then its replica set. */
+static uint32_t count_places(const struct api_facts *facts, uint32_t service) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    return facts->target == NULL ? 0 : spec->zone_count + spec->mongo.used;
+}
+
+/* Returns the zone's id; NULL for the replica set. The place behind all others is the latch's. */
+static const char *read_place(const struct api_facts *facts, uint32_t service, uint32_t place,
+                              struct target_facts *ret) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    const char *zone = place < spec->zone_count               ? spec->zones[place].id
+                       : place < count_places(facts, service) ? NULL
+                                                              : LATCH_NAME;
+    facts->target(facts->trouble_context, spec->name, zone, ret);
+    return zone;
+}
+
+bool concern_targets_are_read(const struct api_facts *facts, uint32_t service) {
+    bool all = facts->target != NULL;
+    for (uint32_t place = 0; all && place < count_places(facts, service); place++) {
+        struct target_facts target;
+        (void)read_place(facts, service, place, &target);
+        all = target.result != TARGET_NOT_READ;
+    }
+    return all;
+}
+
+bool concern_records_elsewhere(const struct api_facts *facts, uint32_t service,
+                               struct concern *concern) {
+    struct target_facts target;
+    if (!cure_find_elsewhere(facts, service, &target)) {
+        return false;
+    }
+    cure_target(facts, service, &target, concern);
+    return true;
+}
+
+static void describe_target(const struct api_facts *facts, uint32_t service, const char *zone,
+                            const struct target_facts *target, struct concern *concern) {
+    bool is_zone = zone != NULL && !text_equal(zone, LATCH_NAME);
+    concern_say(concern->text, "%s%s: ", is_zone ? "zone " : "",
+                zone == NULL ? "replica set" : zone);
+    cure_target(facts, service, target, concern);
+}
+
+bool concern_foreign_change(const struct api_facts *facts, uint32_t service,
+                            struct concern *concern) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    uint32_t count = count_places(facts, service);
+    bool has_latch = facts->target != NULL && spec_has_latch(spec);
+    for (uint32_t place = 0; place < count + has_latch; place++) {
+        struct target_facts target;
+        const char *zone = read_place(facts, service, place, &target);
+        if (target.result == TARGET_FOREIGN && !target.is_fenced) {
+            /* RECORDS ELSEWHERE shows the same line. */
+            concern->hidden =
+                place < spec->zone_count && (target_points_elsewhere(&target) || target.is_newer);
+            describe_target(facts, service, zone, &target, concern);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool concern_immovable(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    for (uint32_t place = 0; place < count_places(facts, service); place++) {
+        struct target_facts target;
+        const char *zone = read_place(facts, service, place, &target);
+        if (target.result == TARGET_IMMOVABLE) {
+            describe_target(facts, service, zone, &target, concern);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A person or an election moved the primary. Priorities may bring it back, so the page waits. */
+bool concern_primary_elsewhere(const struct api_facts *facts, uint32_t service,
+                               struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    const struct spec_mongo *mongo = &state->spec.services[service].mongo;
+    struct mongo_view view;
+    struct move_preview move;
+    if (!mongo->used || !service_is_managed(s) || s->half_moved ||
+        execution_is_open(&s->execution) || facts->policy == NULL) {
+        return false;
+    }
+    policy_view_set(state, facts->policy, service, &view);
+    if (view.primary == NONE_INDEX) {
+        return false;
+    }
+    const struct mongo_member *primary = &view.facts.members[view.primary];
+    bool is_followed = mongo->on_own_election == MONGO_ELECTION_FOLLOW &&
+                       spec_may_serve(&state->spec, service, primary->region);
+    if (primary->region == s->active || is_followed) {
+        return false;
+    }
+    concern->page_after_ms = facts->page_after.primary_elsewhere_ms;
+    concern_say(concern->text, "the primary is %s, but %s serves", primary->host,
+                document_region_name(state, s->active));
+    bool can_follow =
+        preview_move(facts, service, EXECUTION_SWITCHOVER, primary->region, 0, &move) == CORE_OK &&
+        move.failing == 0;
+    concern_advise(concern, can_follow ? ADVICE(switchover, s->name,
+                                                document_region_name(state, primary->region))
+                                       : ADVICE(status, s->name));
+    return true;
+}
+
+/* No node has an opinion of the active region, so an outage would go unnoticed. */
+bool concern_unwatched(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    if (facts->policy == NULL || !service_is_managed(s) || s->active >= state->spec.region_count ||
+        state->spec.services[service].mode == MODE_OBSERVE) {
+        return false;
+    }
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (s->opinions[s->active][n].value != OPINION_UNKNOWN ||
+            document_node_is_probing(facts, n, service, s->active)) {
+            return false;
+        }
+    }
+    const struct report_opinion *worst = document_worst_opinion(facts, service, s->active);
+    concern->page_after_ms = UNWATCHED_PAGE_AFTER_MS;
+    concern_say(concern->text, "no node can tell whether %s is up",
+                document_region_name(state, s->active));
+    if (worst != NULL) {
+        concern_say(concern->text, " (check %s: %s)", worst->worst_check, worst->worst_code);
+    }
+    concern_say(concern->text, ", so an outage would move nothing");
+    concern_advise(concern, ADVICE(ready, s->name));
+    return true;
+}
+
+/* After a failback, say: the next outage would need Route 53's control plane. */
+bool concern_unprepared(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    if (!spec_has_latch(spec) || !service_is_managed(s) || s->armed || s->active != spec->home ||
+        execution_is_open(&s->execution)) {
+        return false;
+    }
+    concern_say(concern->text, "its latch is not prepared for the next outage");
+    concern_advise(concern, ADVICE(dns_prepare, s->name));
+    return true;
+}
+
+/* A leader reads the targets within seconds of its election and of each move. Until then `ready`
+ * can't pass, though nothing is wrong. */
+bool concern_not_ready(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    char why[REASON_SIZE];
+    if (facts->policy == NULL || !document_should_be_ready(facts, service) ||
+        !concern_targets_are_read(facts, service) ||
+        document_is_ready(facts, service, why, sizeof why)) {
+        return false;
+    }
+    concern->page_after_ms = facts->page_after.not_ready_ms;
+    concern_say(concern->text, "a move would not go through now (%s)", why);
+    concern_advise(concern, ADVICE(ready, facts->state->services[service].name));
+    return true;
+}

@@ -1,0 +1,167 @@
+#include "checks.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "yaml/mongo_uri.h"
+
+/* Until then nodes may not have applied a spec, or made the first probe of its checks. */
+#define SPEC_IS_NEW_MS 10000
+
+/* Codes of probe/result.h that mean: the check gives no result until somebody acts. */
+static const struct reason {
+    const char *code, *words; /* behind the name of the file, if it is about one */
+} reasons[] = {
+    {"ca_missing", "isn't there (`ca`)"},
+    {"ca_file", "can't be used as `ca`: event probe_file in the node's log says why"},
+    {"cert_missing", "isn't there (`cert`)"},
+    {"cert_file", "can't be used as `cert`: event probe_file in the node's log says why"},
+    {"key_missing", "isn't there (`key`)"},
+    {"key_file", "can't be used as `key`: event probe_file in the node's log says why"},
+    {"key_encrypted", "is encrypted: write it without a passphrase"},
+    {"key_other", "doesn't belong to the certificate in `cert`"},
+    {"secret", "a secret in its `headers` can't be read: event probe_file in the node's log says "
+               "why"},
+    {"compressed",
+     "the answer is compressed though `identity` was asked for, so `match` isn't found "
+     "in it: let the server send it plain"},
+    {"credentials", "the node can't read its credentials, or a file that the URI names: event "
+                    "mongo_member in its log says why"},
+    {"auth", "the server refuses the credentials, or they lack rights"},
+};
+
+static const struct reason *reason_of(const char *code) {
+    for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
+        if (text_equal(reasons[i].code, code)) {
+            return &reasons[i];
+        }
+    }
+    return NULL;
+}
+
+/* The node's opinion of the region under the current spec; NULL: it has none. */
+static const struct report_opinion *opinion_of(const struct api_facts *facts, uint32_t node,
+                                               uint32_t service, uint32_t region) {
+    const struct report *report = document_report(facts, node);
+    bool usable = report != NULL && report->spec_index == facts->state->spec_index;
+    return usable ? &report->opinions[service][region] : NULL;
+}
+
+const struct report_opinion *document_worst_opinion(const struct api_facts *facts, uint32_t service,
+                                                    uint32_t region) {
+    const struct report_opinion *worst = NULL;
+    const struct report_opinion *unmade = NULL;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report_opinion *opinion = opinion_of(facts, n, service, region);
+        if (opinion == NULL || opinion->worst_check[0] == '\0') {
+            continue;
+        }
+        if (opinion->failing_ms > 0 && (worst == NULL || opinion->failing_ms > worst->failing_ms)) {
+            worst = opinion;
+        }
+        unmade = reason_of(opinion->worst_code) != NULL ? opinion : unmade;
+    }
+    return worst != NULL ? worst : unmade;
+}
+
+json_t *document_worst_check(const struct api_facts *facts, uint32_t service, uint32_t region) {
+    const struct report_opinion *worst = document_worst_opinion(facts, service, region);
+    if (worst == NULL) {
+        return json_null();
+    }
+    /* "status 403" */
+    size_t length = strcspn(worst->worst_code, " ");
+    uint64_t http_status = UINT64_MAX;
+    if (worst->worst_code[length] == ' ') {
+        (void)text_to_u64(worst->worst_code + length + 1, 0, 999, &http_status);
+    }
+    json_t *check = json_object();
+    document_set(check, "check", document_text(worst->worst_check));
+    document_set(check, "code", document_format("%.*s", (int)length, worst->worst_code));
+    document_set(check, "http_status", document_known(http_status));
+    document_set(check, "failing_ms", document_number(worst->failing_ms));
+    return check;
+}
+
+bool document_node_is_probing(const struct api_facts *facts, uint32_t node, uint32_t service,
+                              uint32_t region) {
+    const struct spec_revision *revision = state_find_revision(facts->state, 0);
+    if (!document_node_is_seen(facts, node)) {
+        return false;
+    }
+    if (revision != NULL && facts->wall_ms < revision->wall_ms + SPEC_IS_NEW_MS) {
+        return true;
+    }
+    const struct report_opinion *opinion = opinion_of(facts, node, service, region);
+    if (opinion == NULL) {
+        return false;
+    }
+    /* A check that has no state yet, and whose last result counted. */
+    bool counts = opinion->failing_ms > 0 || text_equal(opinion->worst_code, "ok");
+    const struct report *report = document_report(facts, node);
+    bool is_cut_off = report->control_total > 0 && report->control_reachable == 0;
+    return opinion->value != OPINION_UNKNOWN || (counts && !is_cut_off);
+}
+
+/* The file's name in the spec; "": the reason isn't about a file. */
+static const char *file_of(const struct spec_check *check, const char *code) {
+    return text_starts_with(code, "ca_")     ? check->ca_file
+           : text_starts_with(code, "cert_") ? check->cert_file
+           : text_starts_with(code, "key_")  ? check->key_file
+                                             : "";
+}
+
+/* The first reason that a node gives in any region; NULL: it can make the check. */
+static const struct reason *find_reason(const struct api_facts *facts, uint32_t node,
+                                        uint32_t service, const char *check) {
+    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
+        const struct report_opinion *opinion = opinion_of(facts, node, service, r);
+        const struct reason *reason = opinion != NULL && text_equal(opinion->worst_check, check)
+                                          ? reason_of(opinion->worst_code)
+                                          : NULL;
+        if (reason != NULL) {
+            return reason;
+        }
+    }
+    return NULL;
+}
+
+/* Appends a sentence for each reason: nodes may have different ones. */
+static void tell(const struct api_facts *facts, uint32_t service, const struct spec_check *check,
+                 json_t *sentences) {
+    for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
+        const struct reason *reason = &reasons[i];
+        const char *file = file_of(check, reason->code);
+        struct buffer line;
+        uint32_t count = 0;
+        buffer_init(&line, 0);
+        buffer_append_format(&line, "check %s on ", check->name);
+        for (uint32_t n = 0; n < facts->state->node_count; n++) {
+            if (find_reason(facts, n, service, check->name) == reason) {
+                buffer_append_format(&line, "%s%s", count++ == 0 ? "" : ", ",
+                                     facts->state->nodes[n].name);
+            }
+        }
+        buffer_append_format(&line, ": %s%s%s", file, file[0] == '\0' ? "" : " ", reason->words);
+        if (count > 0) {
+            document_append(sentences, document_line(&line));
+        }
+        buffer_finish(&line);
+    }
+}
+
+void document_append_unmade(const struct api_facts *facts, uint32_t service, bool with_set,
+                            json_t *sentences) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    for (uint32_t c = 0; c < spec->check_count; c++) {
+        tell(facts, service, &spec->checks[c], sentences);
+    }
+    if (with_set && spec->mongo.used) {
+        struct spec_check set = {.name = MONGO_CHECK_NAME};
+        struct mongo_uri uri;
+        if (mongo_uri_parse(spec->mongo.uri, &uri) == NULL) {
+            (void)TEXT_COPY(set.key_file, uri.cert_file);
+        }
+        tell(facts, service, &set, sentences);
+    }
+}

@@ -1,0 +1,72 @@
+#include "errors.h"
+
+#include <inttypes.h>
+
+#include "concerns/rows.h"
+
+static uint32_t percent_of(const struct report_opinion *opinion, bool of_day) {
+    return of_day ? opinion->errors_day_percent : opinion->errors_percent;
+}
+
+/* The opinion with the highest share that a majority of the reports has reached: one node with a
+ * bad network says nothing about the region. NULL: no node reports. */
+static const struct report_opinion *find_median(const struct api_facts *facts, uint32_t service,
+                                                uint32_t region, bool of_day) {
+    const struct report_opinion *sorted[NODE_MAX];
+    uint32_t count = 0;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report *report = document_report(facts, n);
+        if (report == NULL || report->spec_index != facts->state->spec_index ||
+            facts->state->nodes[n].expired) {
+            continue;
+        }
+        const struct report_opinion *opinion = &report->opinions[service][region];
+        uint32_t at = count++;
+        for (; at > 0 && percent_of(sorted[at - 1], of_day) < percent_of(opinion, of_day); at--) {
+            sorted[at] = sorted[at - 1];
+        }
+        sorted[at] = opinion;
+    }
+    return count == 0 ? NULL : sorted[count / 2];
+}
+
+static const char *check_of(const struct api_facts *facts, uint32_t service,
+                            const struct report_opinion *opinion) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    return opinion->errors_check < spec->check_count ? spec->checks[opinion->errors_check].name
+                                                     : MONGO_CHECK_NAME;
+}
+
+json_t *document_errors(const struct api_facts *facts, uint32_t service) {
+    json_t *rows = json_array();
+    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
+        const struct report_opinion *now = find_median(facts, service, r, false);
+        const struct report_opinion *day = find_median(facts, service, r, true);
+        if (now == NULL || day == NULL || day->errors_day_percent == 0) {
+            continue;
+        }
+        json_t *row = json_object();
+        document_set(row, "region", document_region(facts->state, r));
+        document_set(row, "check",
+                     document_text(check_of(facts, service, now->errors_percent > 0 ? now : day)));
+        document_set(row, "percent", document_number(now->errors_percent));
+        document_set(row, "day_percent", document_number(day->errors_day_percent));
+        document_append(rows, row);
+    }
+    return rows;
+}
+
+void document_say_errors(const struct api_facts *facts, uint32_t service, uint32_t region,
+                         char text[CONCERN_TEXT_SIZE]) {
+    const struct report_opinion *opinion = find_median(facts, service, region, false);
+    const char *name = document_region_name(facts->state, region);
+    if (opinion == NULL || opinion->errors_percent == 0) {
+        concern_say(text, "%s fails many of its probes", name);
+        return;
+    }
+    bool has_code = opinion->errors != ERRORS_FEW && opinion->worst_code[0] != '\0';
+    concern_say(text, "%s fails %" PRIu32 "%% of its probes (check %s%s%s)", name,
+                opinion->errors_percent,
+                has_code ? opinion->worst_check : check_of(facts, service, opinion),
+                has_code ? ": " : "", has_code ? opinion->worst_code : "");
+}

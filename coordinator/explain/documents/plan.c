@@ -1,0 +1,133 @@
+/* `plan`: what a move would do, step by step, before anybody says yes. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "capacity.h"
+#include "forced.h"
+#include "explain/document_mongo.h"
+#include "explain/document_parts.h"
+
+/* What is there before the step; NULL: nothing. */
+static json_t *text_now(const struct api_facts *facts, const struct move_preview *preview,
+                        uint32_t i) {
+    const struct state *state = facts->state;
+    const char *from = document_region_name(state, preview->from);
+    const struct service *s = &state->services[preview->service];
+    uint32_t debt = preview->plan.steps[i].debt;
+    uint32_t capacity = preview->plan.steps[i].zone - PLACE_OF_CAPACITY;
+    switch (preview->plan.steps[i].kind) {
+    case STEP_SETTLE:
+        return debt < s->debt_count ? document_format("%s may land", s->debts[debt].eid) : NULL;
+    case STEP_LEASE:
+        return document_format("held by %s", from);
+    case STEP_SCALE:
+    case STEP_LOWER:
+        return document_copies_now(facts, preview->service, capacity, preview->to);
+    default:
+        return document_text(preview->kind == EXECUTION_REPAIR ? "as found" : from);
+    }
+}
+
+static json_t *text_then(const struct api_facts *facts, const struct move_preview *preview,
+                         uint32_t i) {
+    const struct state *state = facts->state;
+    char fence[EID_SIZE];
+    enum step_kind kind = preview->plan.steps[i].kind;
+    if (kind == STEP_WRITE && document_writes_alone(facts, preview)) {
+        return document_text("w:1");
+    }
+    if (step_kinds[kind].then != NULL) {
+        return document_text(step_kinds[kind].then);
+    }
+    if (step_kinds[kind].target == TARGET_COPIES) {
+        return document_copies_then(facts, preview->service, kind,
+                                    preview->plan.steps[i].zone - PLACE_OF_CAPACITY);
+    }
+    if (kind == STEP_ADOPT) {
+        eid_format(fence, state->services[preview->service].name, state->incarnation,
+                   preview->epoch, i);
+        return document_text(fence);
+    }
+    return document_text(preview->kind == EXECUTION_RELEASE
+                             ? "left alone"
+                             : document_region_name(state, preview->to));
+}
+
+static json_t *plan_steps(const struct api_facts *facts, const struct move_preview *preview) {
+    const struct plan *plan = &preview->plan;
+    json_t *rows = json_array();
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct step_row *kind = &step_kinds[plan->steps[i].kind];
+        json_t *row = json_object();
+        json_t *needs = json_array();
+        for (uint32_t j = 0; j < i; j++) {
+            if ((plan->steps[i].needs >> j & 1) != 0) {
+                document_append(needs, document_text(plan->steps[j].name));
+            }
+        }
+        document_set(row, "name", document_text(plan->steps[i].name));
+        document_set(row, "kind", document_text(kind->word));
+        document_set(row, "target",
+                     document_step_target(facts->state, preview->service, plan->steps[i].kind,
+                                          plan->steps[i].zone, plan->steps[i].debt, &preview->mongo,
+                                          preview->to));
+        document_set(row, "now",
+                     kind->now != NULL ? document_text(kind->now) : text_now(facts, preview, i));
+        document_set(row, "then", text_then(facts, preview, i));
+        document_set(row, "needs", needs);
+        document_append(rows, row);
+    }
+    return rows;
+}
+
+/* How long the service's last move of this kind took; before the first one, how long its steps
+ * usually take. */
+static uint64_t expected_ms(const struct api_facts *facts, const struct move_preview *preview) {
+    const struct state *state = facts->state;
+    uint64_t sum_ms = 0;
+    for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
+        const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
+        bool alike = execution_kind_moves(preview->kind) ? execution_kind_moves(move->kind)
+                                                         : move->kind == preview->kind;
+        if (alike && !move->would_have && move->result == RESULT_DONE &&
+            text_equal(move->service, state->services[preview->service].name)) {
+            return move->took_ms;
+        }
+    }
+    for (uint32_t i = 0; i < preview->plan.count; i++) {
+        enum step_kind kind = preview->plan.steps[i].kind;
+        sum_ms += kind == STEP_LEASE ? state->services[preview->service].longest_lease_ms
+                                     : step_kinds[kind].usual_ms;
+    }
+    return sum_ms;
+}
+
+json_t *document_plan(const struct api_facts *facts, const struct move_preview *preview) {
+    const struct state *state = facts->state;
+    const struct spec_service *spec = &state->spec.services[preview->service];
+    uint32_t passing = 0;
+    uint32_t total = 0;
+    json_t *object = json_object();
+    json_t *epoch = json_object();
+    document_set(epoch, "old", document_number(preview->epoch - 1));
+    document_set(epoch, "new", document_number(preview->epoch));
+    document_set(object, "service", document_text(spec->name));
+    document_set(object, "kind", document_text(execution_kind_text(preview->kind)));
+    document_set(object, "from", document_region(state, preview->from));
+    document_set(object, "to", document_region(state, preview->to));
+    document_set(object, "epoch", epoch);
+    document_set(object, "plan", document_text(preview->hash));
+    document_set(object, "expected_ms", document_number(expected_ms(facts, preview)));
+    document_set(object, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
+    document_set(object, "steps", plan_steps(facts, preview));
+    document_set(object, "gates", document_gates(preview->gates, &passing, &total));
+    document_set(object, "passing", document_number(passing));
+    document_set(object, "total", document_number(total));
+    document_set(object, "failing", document_gate_words(preview->failing));
+    document_set(object, "loss", document_loss(facts, preview));
+    document_set(object, "skipped", document_gate_words(preview->skipped_gates));
+    document_set(object, "warnings", document_write_warnings(facts, preview));
+    document_set(object, "forced", document_forced(facts, preview));
+    return object;
+}

@@ -1,0 +1,210 @@
+/* Runs of runbooks, and runbooks before they are run. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "explain/documents.h"
+#include "base/advice.h"
+#include "base/text.h"
+#include "yaml/schedule_text.h"
+#include "core/schedule.h"
+#include "explain/document_parts.h"
+
+/* What the step took in the last run that is kept; UINT64_MAX: it never ended well. */
+static uint64_t usual_ms(const struct state *state, const struct run *run, uint32_t step) {
+    const struct run *last = NULL;
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *other = &state->runs[i];
+        bool same = other->number != 0 && other->number != run->number &&
+                    text_equal(other->service, run->service) &&
+                    text_equal(other->runbook, run->runbook) && step < other->step_count &&
+                    other->steps[step].phase == RUN_STEP_DONE &&
+                    other->steps[step].what.kind == run->steps[step].what.kind &&
+                    text_equal(other->steps[step].what.text, run->steps[step].what.text);
+        if (same && (last == NULL || other->number > last->number)) {
+            last = other;
+        }
+    }
+    if (last == NULL) {
+        return UINT64_MAX;
+    }
+    const struct run_step *before = &last->steps[step];
+    return before->ended_wall_ms > before->started_wall_ms
+               ? before->ended_wall_ms - before->started_wall_ms
+               : 0;
+}
+
+/* UINT64_MAX: it hasn't begun. */
+static uint64_t took_ms(const struct api_facts *facts, uint64_t begun_ms, uint64_t ended_ms) {
+    uint64_t end_ms = ended_ms == 0 ? facts->wall_ms : ended_ms;
+    return begun_ms == 0 ? UINT64_MAX : end_ms > begun_ms ? end_ms - begun_ms : 0;
+}
+
+static json_t *step_text(const struct spec_run_step *step) {
+    char time[DURATION_TEXT_SIZE];
+    switch (step->kind) {
+    case RUN_WAIT:
+        return document_text(document_duration(step->for_ms, time));
+    case RUN_SCALE:
+        return document_format("%s to %" PRIu32, step->text, step->copies);
+    case RUN_HTTP:
+        return step->for_ms == 0 ? document_text(step->text)
+                                 : document_format("%s for %s", step->text,
+                                                   document_duration(step->for_ms, time));
+    default:
+        return document_text(step->text);
+    }
+}
+
+static json_t *step_row(const struct api_facts *facts, const struct run *run, uint32_t index) {
+    const struct run_step *step = &run->steps[index];
+    bool is_current = run_is_open(run) && index == run->step;
+    json_t *row = json_object();
+    document_set(row, "index", document_number(index + 1));
+    document_set(row, "kind", document_text(run_step_kind_text(step->what.kind)));
+    document_set(row, "text", step_text(&step->what));
+    document_set(row, "phase", document_text(run_step_phase_text(step->phase)));
+    document_set(row, "region", document_text(step->region));
+    document_set(row, "detail", document_text(step->detail));
+    document_set(row, "trouble",
+                 is_current && facts->run_trouble != NULL
+                     ? document_text(facts->run_trouble(facts->trouble_context, run->number))
+                     : NULL);
+    document_set(row, "took_ms",
+                 document_known(took_ms(facts, step->started_wall_ms, step->ended_wall_ms)));
+    document_set(row, "usual_ms", document_known(usual_ms(facts->state, run, index)));
+    return row;
+}
+
+static json_t *choices(const struct run *run) {
+    json_t *rows = json_array();
+    char number[24], step[16];
+    (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
+    (void)snprintf(step, sizeof step, "%" PRIu32, run->step + 1);
+    if (run_waits_for_person(run) && run->phase == RUN_OPEN) {
+        document_append(rows, document_text(ADVICE(runs_approve, number, step)));
+    } else if (run->phase == RUN_ASKS) {
+        document_append(rows, document_text(ADVICE(runs_retry, number)));
+        document_append(rows, document_text(ADVICE(runs_skip, number)));
+    }
+    if (run_waits_for_person(run)) {
+        document_append(rows, document_text(ADVICE(runs_abort, number)));
+    }
+    return rows;
+}
+
+static json_t *run_row(const struct api_facts *facts, const struct run *run) {
+    json_t *row = json_object();
+    json_t *steps = json_array();
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        document_append(steps, step_row(facts, run, i));
+    }
+    document_set(row, "number", run->number == 0 ? NULL : document_number(run->number));
+    document_set(row, "service", document_text(run->service));
+    document_set(row, "runbook", document_text(run->runbook));
+    document_set(row, "phase", document_text(run_phase_text(run->phase)));
+    document_set(row, "step", run_is_open(run) ? document_number(run->step + 1) : NULL);
+    document_set(row, "waits", document_bool(run_waits_for_person(run)));
+    document_set(row, "actor", document_text(run->actor));
+    document_set(row, "reason", document_text(run->reason));
+    document_set(row, "began_at", document_time(run->begun_wall_ms));
+    document_set(row, "ended_at", document_time(run->ended_wall_ms));
+    document_set(row, "took_ms",
+                 document_known(took_ms(facts, run->begun_wall_ms, run->ended_wall_ms)));
+    document_set(row, "steps", steps);
+    document_set(row, "choices", choices(run));
+    return row;
+}
+
+/* The open ones first, then the newest. */
+static bool comes_before(const struct run *a, const struct run *b) {
+    return run_is_open(a) != run_is_open(b) ? run_is_open(a) : a->number > b->number;
+}
+
+json_t *document_runs(const struct api_facts *facts, const char *service, uint64_t number) {
+    const struct run *found[RUN_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < facts->state->run_count; i++) {
+        const struct run *run = &facts->state->runs[i];
+        bool fits = run->number != 0 && (number == 0 || run->number == number) &&
+                    (service[0] == '\0' || text_equal(run->service, service));
+        uint32_t at = count;
+        while (fits && at > 0 && comes_before(run, found[at - 1])) {
+            found[at] = found[at - 1];
+            at--;
+        }
+        if (fits) {
+            found[at] = run;
+            count++;
+        }
+    }
+    json_t *rows = json_array();
+    for (uint32_t i = 0; i < count; i++) {
+        document_append(rows, run_row(facts, found[i]));
+    }
+    json_t *document = json_object();
+    document_set(document, "runs", rows);
+    return document;
+}
+
+/* "approve, scale, restart" */
+static json_t *outline(const struct spec_runbook *runbook) {
+    struct buffer text;
+    buffer_init(&text, 0);
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        buffer_append_format(&text, "%s%s", i == 0 ? "" : ", ",
+                             run_step_kind_text(runbook->steps[i].kind));
+    }
+    json_t *line = document_line(&text);
+    buffer_finish(&text);
+    return line;
+}
+
+static json_t *report_row(const struct api_facts *facts, uint32_t service, uint32_t runbook) {
+    static const char *const purposes[RUN_PURPOSE_COUNT] = {"run", "backup", "drill"};
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    const struct spec_runbook *wanted = &spec->runbooks[runbook];
+    const struct runbook_record *record = &facts->state->services[service].records[runbook];
+    bool counts = record->slot_ms != 0;
+    char schedule[SCHEDULE_TEXT_SIZE];
+    json_t *row = json_object();
+    document_set(row, "service", document_text(spec->name));
+    document_set(row, "runbook", document_text(wanted->name));
+    document_set(row, "outline", outline(wanted));
+    document_set(row, "counts_as", document_text(purposes[wanted->counts_as]));
+    document_set(row, "schedule", document_text(schedule_format(&wanted->schedule, schedule)));
+    document_set(row, "next_at",
+                 counts ? document_time(schedule_next_ms(
+                              &wanted->schedule,
+                              facts->wall_ms > record->slot_ms ? facts->wall_ms : record->slot_ms))
+                        : NULL);
+    document_set(row, "good_at", document_time(record->good_wall_ms));
+    document_set(row, "good", document_number(record->good));
+    document_set(row, "bad", document_number(record->bad));
+    return row;
+}
+
+json_t *document_runbooks(const struct api_facts *facts, const char *service) {
+    const struct spec *spec = &facts->state->spec;
+    json_t *rows = json_array();
+    for (uint32_t s = 0; s < spec->service_count; s++) {
+        bool fits = service[0] == '\0' || text_equal(service, spec->services[s].name);
+        for (uint32_t i = 0; fits && i < spec->services[s].runbook_count; i++) {
+            document_append(rows, report_row(facts, s, i));
+        }
+    }
+    json_t *document = json_object();
+    document_set(document, "runbooks", rows);
+    return document;
+}
+
+json_t *document_runbook(const struct api_facts *facts, uint32_t service, uint32_t runbook) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    const struct spec_runbook *wanted = &spec->runbooks[runbook];
+    struct run run = {.step_count = wanted->step_count};
+    (void)TEXT_COPY(run.service, spec->name);
+    (void)TEXT_COPY(run.runbook, wanted->name);
+    for (uint32_t i = 0; i < wanted->step_count; i++) {
+        run.steps[i].what = wanted->steps[i];
+    }
+    return run_row(facts, &run);
+}

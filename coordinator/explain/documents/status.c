@@ -1,0 +1,320 @@
+/* `status`: one screen that says whether anything is wrong. */
+#include <limits.h>
+#include <string.h>
+
+#include "explain/rehearsal.h"
+#include "base/text.h"
+#include "core/errors.h"
+#include "core/steady.h"
+#include "concerns/cure.h"
+#include "errors.h"
+#include "explain/document_mongo.h"
+#include "summary.h"
+#include "explain/outage.h"
+
+static const struct override *find_override(const struct api_facts *facts, enum override_kind kind,
+                                            uint32_t service, uint32_t region) {
+    const struct state *state = facts->state;
+    const char *name = document_region_name(state, region);
+    return state_override(state, kind, state->services[service].name,
+                          name[0] == '\0' ? NULL : name);
+}
+
+static const char *suspect_state(const struct api_facts *facts, uint32_t service) {
+    const struct suspect *suspect = &facts->state->services[service].suspect;
+    struct votes votes;
+    votes_count(facts->state, service, suspect->region, &votes);
+    if (suspect->note == NOTE_BLOCKED) {
+        return "blocked";
+    }
+    bool has_votes =
+        votes_verdict(&votes) == OPINION_DOWN || errors_are_the_reason(facts->state, service);
+    return has_votes ? "confirming" : "suspect";
+}
+
+/* Lowering a standby's copies moves nothing, and gives way to any failover. */
+static bool is_moving(const struct service *service) {
+    return document_is_moving(service) && service->execution.kind != EXECUTION_STANDBY;
+}
+
+const char *document_service_state(const struct api_facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    if (is_moving(s)) {
+        return "moving";
+    }
+    if (!s->adopted) {
+        return "not-adopted";
+    }
+    if (s->released) {
+        return "released";
+    }
+    if (s->half_moved) {
+        return "half-moved";
+    }
+    struct target_facts elsewhere;
+    if (cure_find_elsewhere(facts, service, &elsewhere)) {
+        return "records-elsewhere";
+    }
+    if (find_override(facts, OVERRIDE_VETO, service, NONE_INDEX) != NULL ||
+        (s->suspect.open && s->suspect.rejected)) {
+        return "vetoed";
+    }
+    if (find_override(facts, OVERRIDE_PAUSE, service, NONE_INDEX) != NULL) {
+        return "paused";
+    }
+    if (s->suspect.open) {
+        return suspect_state(facts, service);
+    }
+    struct outage outage;
+    if (outage_judge(facts, service, &outage)) {
+        return "looks-down";
+    }
+    if (errors_are_seen(facts->state, service, s->active)) {
+        return "errors";
+    }
+    if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
+        return "maintenance";
+    }
+    return document_lacks_quorum(facts) ? "unknown" : "ok";
+}
+
+/* The shortest time in which a critical check notices a dead region. */
+static uint64_t detection_ms(const struct spec_service *spec) {
+    uint64_t soonest_ms = UINT64_MAX;
+    for (uint32_t i = 0; i < spec->check_count; i++) {
+        const struct spec_check *check = &spec->checks[i];
+        uint64_t ms = (uint64_t)check->fall * check->interval_ms + check->timeout_ms;
+        if (spec_check_vouches(check) && ms < soonest_ms) {
+            soonest_ms = ms;
+        }
+    }
+    if (spec->mongo.used) {
+        uint64_t ms = (uint64_t)spec->mongo.fall * spec->mongo.interval_ms + spec->mongo.timeout_ms;
+        soonest_ms = ms < soonest_ms ? ms : soonest_ms;
+    }
+    return soonest_ms == UINT64_MAX ? 0 : soonest_ms;
+}
+
+/* Detection, then the window, in which every check is probed again; rounded up to 5 s. */
+static uint64_t expected_s(const struct spec_service *spec, uint64_t confirm_ms) {
+    uint64_t detect_ms = detection_ms(spec);
+    uint64_t window_ms = confirm_ms > detect_ms ? confirm_ms : detect_ms;
+    return (detect_ms + window_ms + 4999) / 5000 * 5;
+}
+
+/* If the region is already suspected: what the open window will lead to. */
+static json_t *if_window_ends(const struct api_facts *facts, uint32_t service) {
+    struct move_preview preview;
+    preview_automatic(facts, service, &preview);
+    if (document_waits_for_approval(facts, service, &preview)) {
+        return document_text("waits for approval");
+    }
+    uint64_t in_ms = document_moves_in_ms(facts, service, &preview);
+    return in_ms == UINT64_MAX
+               ? NULL
+               : document_format("moves in ~%llus", (unsigned long long)(in_ms + 999) / 1000);
+}
+
+static json_t *if_active_died(const struct api_facts *facts, uint32_t service, uint32_t to) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    const struct service *s = &facts->state->services[service];
+    if (!s->adopted) {
+        return document_text("would only watch: not adopted");
+    }
+    if (s->released) {
+        return document_text("nothing: released");
+    }
+    if (is_moving(s)) {
+        return json_null();
+    }
+    if (document_lacks_quorum(facts)) {
+        return document_text("nothing: no quorum");
+    }
+    if (spec->mode == MODE_OBSERVE) {
+        return document_text("nothing: observe");
+    }
+    if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
+        return document_text("nothing: in maintenance");
+    }
+    if (to == NONE_INDEX) {
+        return document_text("stays: no target is fit");
+    }
+    json_t *window = s->suspect.open ? if_window_ends(facts, service) : NULL;
+    if (window != NULL) {
+        return window;
+    }
+    struct rehearsal rehearsal;
+    rehearse(facts, service, NONE_INDEX, &rehearsal);
+    const char *obstacle = rehearsal_obstacle(&rehearsal);
+    if (obstacle != NULL) {
+        return document_format("blocked: %s", obstacle);
+    }
+    return document_format(
+        spec->mode == MODE_AUTO ? "moves in ~%llus" : "asks for approval in ~%llus",
+        (unsigned long long)expected_s(spec, steady_confirm_ms(facts->state, service)));
+}
+
+static uint32_t choose_target(const struct api_facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    return is_moving(s) ? s->execution.to : preview_choose_target(facts, service);
+}
+
+/* What it is at. Capacity is raised beside other steps: that counts while nothing else is open, or
+ * may begin. */
+static const char *current_step(const struct execution *execution) {
+    bool preparing = execution_is_preparing(execution);
+    const char *first = "";
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step_is_ended(step->phase)) {
+            continue;
+        }
+        if ((step_kinds[step->kind].stage == STAGE_CAPACITY) == preparing) {
+            return step->name;
+        }
+        first = first[0] == '\0' ? step->name : first;
+    }
+    return first;
+}
+
+/* The open execution, or the last one, in short. */
+static json_t *move_of_service(const struct api_facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct execution *execution = &state->services[service].execution;
+    bool open = execution_is_open(execution);
+    uint64_t end_ms = open ? facts->wall_ms : execution->end_wall_ms;
+    if (execution->phase == EXECUTION_NONE) {
+        return NULL;
+    }
+    json_t *move = json_object();
+    document_set(move, "epoch", document_number(execution->epoch));
+    document_set(move, "kind", document_text(execution_kind_text(execution->kind)));
+    document_set(move, "phase",
+                 document_text(execution_is_preparing(execution)              ? "preparing"
+                               : open && execution->kind == EXECUTION_STANDBY ? "lowering"
+                               : open && !execution_is_moving(execution)
+                                   ? "raising"
+                                   : execution_phase_text(execution->phase)));
+    document_set(move, "result", document_text(execution_result_text(execution->result)));
+    document_set(move, "from", document_region(state, execution->from));
+    document_set(move, "to", document_region(state, execution->to));
+    document_set(move, "step", document_text(open ? current_step(execution) : ""));
+    document_set(
+        move, "took_ms",
+        document_number(end_ms > execution->start_wall_ms ? end_ms - execution->start_wall_ms : 0));
+    return move;
+}
+
+/* How the group votes on the region where the service is active. */
+static json_t *verdict_of_active(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    struct votes votes;
+    if (!s->adopted || s->active >= state->spec.region_count) {
+        return NULL;
+    }
+    votes_count(state, service, s->active, &votes);
+    return document_text(opinion_text(votes_verdict(&votes)));
+}
+
+static json_t *status_of_service(const struct api_facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct service *s = &state->services[service];
+    uint32_t to = choose_target(facts, service);
+    json_t *row = json_object();
+    document_set(row, "name", document_text(spec->name));
+    document_set(row, "owner", document_text(spec->owner));
+    document_set(row, "active", s->adopted ? document_region(state, s->active) : NULL);
+    document_set(row, "epoch", document_number(s->epoch));
+    document_set(row, "mode", document_text(mode_text(spec->mode)));
+    document_set(row, "state", document_text(document_service_state(facts, service)));
+    document_set(row, "target", document_region(state, to));
+    document_set(row, "lag_ms", document_known(document_set_lag_ms(facts, service, to)));
+    document_set(row, "if_active_died", if_active_died(facts, service, to));
+    document_set(row, "suspect_region",
+                 s->suspect.open ? document_region(state, s->suspect.region) : NULL);
+    document_set(row, "confirming_ms", document_known(document_confirming_ms(facts, service)));
+    document_set(row, "confirm_ms", document_number(steady_confirm_ms(facts->state, service)));
+    document_set(row, "verdict", verdict_of_active(state, service));
+    document_set(row, "errors", document_errors(facts, service));
+    document_set(row, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
+    document_set(row, "move", move_of_service(facts, service));
+    return row;
+}
+
+static json_t *regions_of(const struct state *state) {
+    json_t *rows = json_array();
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        const char *name = state->spec.regions[r].name;
+        json_t *row = json_object();
+        document_set(row, "name", document_text(name));
+        document_set(
+            row, "maintenance",
+            document_bool(state_override(state, OVERRIDE_MAINTENANCE, NULL, name) != NULL));
+        document_append(rows, row);
+    }
+    return rows;
+}
+
+static json_t *spare_observers(const struct api_facts *facts) {
+    int least = outage_least_spare_observers(facts, false);
+    return least == INT_MAX ? json_null() : json_integer(least);
+}
+
+static const char *automation_word(const struct api_facts *facts) {
+    const struct state *state = facts->state;
+    if (state->halted) {
+        return "halted";
+    }
+    if (document_lacks_quorum(facts)) {
+        return "off";
+    }
+    for (uint32_t i = 0; i < state->override_count; i++) {
+        const struct override *held = &state->overrides[i];
+        bool over = held->until_ms != 0 && state->time_ms >= held->until_ms;
+        bool holds = held->kind == OVERRIDE_PAUSE || held->kind == OVERRIDE_VETO;
+        if (holds && !over && held->service[0] == '\0') {
+            return "off";
+        }
+    }
+    return "on";
+}
+
+static json_t *nodes_seen(const struct api_facts *facts) {
+    uint32_t seen = 0;
+    for (uint32_t i = 0; i < facts->state->node_count; i++) {
+        seen += document_node_is_seen(facts, i);
+    }
+    json_t *nodes = json_object();
+    document_set(nodes, "seen", document_number(seen));
+    document_set(nodes, "total", document_number(facts->state->node_count));
+    return nodes;
+}
+
+json_t *document_status(const struct api_facts *facts) {
+    const struct state *state = facts->state;
+    uint32_t leader = state_find_node(state, facts->leader_id);
+    uint64_t age_ms = facts_age_ms(facts);
+    json_t *status = json_object();
+    document_set(status, "cluster", document_text(state->cluster));
+    document_set(status, "leader",
+                 leader == NONE_INDEX ? NULL : document_text(state->nodes[leader].name));
+    document_set(status, "node", document_text(facts->node));
+    document_set(status, "term", document_number(facts->term));
+    document_set(status, "applied_index", document_number(state->applied_index));
+    document_set(status, "wall_at", document_time(facts->wall_ms));
+    document_set(status, "stale", document_bool(!facts->leads));
+    document_set(status, "age_ms", document_known(age_ms));
+    document_set(status, "nodes", nodes_seen(facts));
+    document_set(status, "automation", document_text(automation_word(facts)));
+    document_set(status, "spare_observers", spare_observers(facts));
+    document_set(status, "outlook", document_outlook(facts));
+    json_t *services = json_array();
+    for (uint32_t i = 0; i < state->spec.service_count; i++) {
+        document_append(services, status_of_service(facts, i));
+    }
+    document_set(status, "services", services);
+    document_set(status, "regions", regions_of(state));
+    document_summarize(facts, status);
+    return status;
+}

@@ -1,0 +1,166 @@
+/* One sentence for whoever has just woken up, and below it the list of concerns. */
+#include "summary.h"
+
+#include <inttypes.h>
+#include <limits.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "concerns/rows.h"
+#include "explain/outage.h"
+
+#define NAMED_MAX 3 /* other services in the sentence */
+
+struct summary {
+    const struct api_facts *facts;
+    json_t *rows;
+    bool has_first;
+    struct concern first;        /* the one that the sentence tells */
+    bool is_urgent[SERVICE_MAX]; /* by place: a concern of level NOW */
+};
+
+/* An outage comes before its cause, and a move before what can wait. Else the table's order holds.
+ */
+static int rank_of(const struct concern *concern) {
+    if (concern->level == CONCERN_NOW) {
+        return concern->region != NONE_INDEX ? 4 : 3;
+    }
+    return concern->alarm == ALARM_MOVING ? 2 : (int)concern->level;
+}
+
+static void weigh(struct summary *summary, const struct concern *concern) {
+    if (!summary->has_first || rank_of(concern) > rank_of(&summary->first)) {
+        summary->first = *concern;
+        summary->has_first = true;
+    }
+    if (concern->level == CONCERN_NOW && concern->service != NONE_INDEX) {
+        summary->is_urgent[concern->service] = true;
+    }
+}
+
+static void add_row(void *context, const struct concern *concern) {
+    struct summary *summary = context;
+    const struct state *state = summary->facts->state;
+    if (concern->hidden) {
+        return;
+    }
+    weigh(summary, concern);
+    json_t *row = json_object();
+    document_set(row, "word", document_text(concern->word));
+    document_set(row, "service",
+                 concern->service == NONE_INDEX
+                     ? NULL
+                     : document_text(state->services[concern->service].name));
+    document_set(row, "text", document_text(concern->text));
+    document_set(row, "command", document_text(concern->command));
+    document_set(row, "level", document_text(concern_level_text(concern->level)));
+    document_set(row, "alarm",
+                 concern->alarm == ALARM_NONE ? NULL : document_text(alarm_word(concern->alarm)));
+    document_set(row, "since_at", document_time(concern->since_wall_ms));
+    document_append(summary->rows, row);
+}
+
+static void add_line(void *context, const struct concern *concern) {
+    struct summary *summary = context;
+    if (concern->hidden) {
+        return;
+    }
+    weigh(summary, concern);
+    /* The sentence of an outage says all that its line would. */
+    if (concern->region == NONE_INDEX || concern->alarm == ALARM_MOVE_STOPPED) {
+        document_append(summary->rows,
+                        document_format("%s%s %s%s%s", concern->word,
+                                        concern->service == NONE_INDEX ? "" : ":", concern->text,
+                                        concern->command[0] == '\0' ? "" : ": ", concern->command));
+    }
+}
+
+/* "shop, search, mail and 1 more need attention. " This comes first, since the sentence may end
+ * with a command to copy. */
+static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT_SIZE]) {
+    const struct state *state = summary->facts->state;
+    char names[CONCERN_TEXT_SIZE] = "";
+    uint32_t count = 0;
+    bool has_others = false;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (summary->is_urgent[s] && count++ < NAMED_MAX) {
+            concern_say(names, "%s%s", count == 1 ? "" : ", ", state->services[s].name);
+        }
+        has_others = has_others || (summary->is_urgent[s] && s != summary->first.service);
+    }
+    if (count > NAMED_MAX) {
+        concern_say(names, " and %" PRIu32 " more", count - NAMED_MAX);
+    }
+    if (has_others) {
+        concern_say(text, "%s %s attention. ", names, count == 1 ? "needs" : "need");
+    }
+}
+
+static json_t *calm_sentence(const struct state *state) {
+    uint32_t managed = 0;
+    uint32_t last = 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        managed += service_is_managed(&state->services[s]);
+        last = service_is_managed(&state->services[s]) ? s : last;
+    }
+    if (state->spec.service_count == 0) {
+        return document_text("The group runs, and has no service yet.");
+    }
+    if (managed == 0) {
+        return document_format("No service is adopted, so Noctua only watches. Next: %s",
+                               ADVICE(adopt, state->services[0].name));
+    }
+    if (state->spec.service_count == 1) {
+        return document_format("All is well: %s serves from %s.", state->services[last].name,
+                               document_region_name(state, state->services[last].active));
+    }
+    if (managed < state->spec.service_count) {
+        return document_format("All is well. Noctua manages %" PRIu32 " of %" PRIu32 " services.",
+                               managed, state->spec.service_count);
+    }
+    return document_format("All is well with all %" PRIu32 " services.", managed);
+}
+
+static json_t *sentence_of(const struct summary *summary) {
+    char before[CONCERN_TEXT_SIZE] = "";
+    say_all_urgent(summary, before);
+    return document_format("%s%s", before, summary->first.sentence);
+}
+
+static json_t *level_of(const struct summary *summary) {
+    return summary->has_first ? document_text(concern_level_text(summary->first.level)) : NULL;
+}
+
+json_t *document_outlook(const struct api_facts *facts) {
+    int spare = outage_least_spare_observers(facts, false);
+    if (spare == INT_MAX || document_lacks_quorum(facts)) {
+        return NULL;
+    }
+    if (spare < 0) {
+        return document_text("Too few regions vote: until more do, each failover needs a person.");
+    }
+    if (spare == 0) {
+        return document_text("No vote to spare: if a region besides the active one stops voting, a "
+                             "failover needs a person.");
+    }
+    return document_format("Failovers still start by themselves if %d more region%s voting.", spare,
+                           spare == 1 ? " stops" : "s stop");
+}
+
+void document_summarize(const struct api_facts *facts, json_t *status) {
+    struct summary summary = {.facts = facts, .rows = json_array()};
+    concerns_each(facts, add_row, &summary);
+    document_set(status, "summary",
+                 summary.has_first ? sentence_of(&summary) : calm_sentence(facts->state));
+    document_set(status, "level", level_of(&summary));
+    document_set(status, "concerns", summary.rows);
+}
+
+json_t *document_summarize_service(const struct api_facts *facts, uint32_t service,
+                                   json_t *object) {
+    struct summary summary = {.facts = facts, .rows = json_array()};
+    concerns_of_service(facts, service, add_line, &summary);
+    document_set(object, "summary", summary.has_first ? sentence_of(&summary) : NULL);
+    document_set(object, "level", level_of(&summary));
+    return summary.rows;
+}

@@ -1,0 +1,67 @@
+/* How the application's writes fare with the members that are left. */
+#include <inttypes.h>
+
+#include "explain/document_mongo.h"
+
+/* The command itself waits for the default concern, unless it names another one. */
+#define SET_MAJORITY                                                                               \
+    "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: \"majority\"}, "            \
+    "writeConcern: {w: 1}})"
+
+bool document_writes_alone(const struct api_facts *facts, const struct move_preview *preview) {
+    return execution_kind_moves(preview->kind) &&
+           mongo_writes_alone(&facts->state->spec.services[preview->service].mongo, &preview->mongo,
+                              preview->to, preview->skipped_gates);
+}
+
+bool document_append_unmet_concern(const struct mongo_facts *facts, const struct mongo_count *count,
+                                   struct buffer *text) {
+    if (facts->default_w == MONGO_W_BY_TAGS || facts->default_w <= count->copies) {
+        return false;
+    }
+    buffer_append_format(text,
+                         "the default write concern is w:%" PRIu32 ", and only %" PRIu32
+                         " member%s can acknowledge: writes that name no concern fail or hang. In "
+                         "mongosh, on the primary: " SET_MAJORITY,
+                         facts->default_w, count->copies, count->copies == 1 ? "" : "s");
+    return true;
+}
+
+static void warn_of_concern(const struct mongo_view *view, const struct mongo_verdict *verdict,
+                            const struct mongo_count *count, json_t *warnings) {
+    struct buffer text;
+    buffer_init(&text, 0);
+    buffer_append_text(&text, "After the move ");
+    if (document_append_unmet_concern(&view->facts, count, &text)) {
+        document_append(warnings, document_line(&text));
+    } else if (view->facts.default_w == MONGO_W_BY_TAGS &&
+               (verdict->declared || verdict->silent > 0)) {
+        document_append(warnings,
+                        document_text("The default write concern names tags (getLastErrorModes): "
+                                      "check that the members that answer can meet it."));
+    }
+    buffer_finish(&text);
+}
+
+json_t *document_write_warnings(const struct api_facts *facts, const struct move_preview *preview) {
+    const struct spec_mongo *mongo = &facts->state->spec.services[preview->service].mongo;
+    const struct mongo_view *view = &preview->mongo;
+    struct mongo_verdict verdict;
+    json_t *warnings = json_array();
+    mongo_judge(mongo, view, preview->to, &verdict);
+    if (!execution_kind_moves(preview->kind) || verdict.member == NONE_INDEX) {
+        return warnings;
+    }
+    struct mongo_count count = mongo_count(&view->facts, mongo_premise_of(view, view->dead));
+    if (document_writes_alone(facts, preview)) {
+        document_append(warnings,
+                        document_format("The service switches after a w:1 write: a majority write "
+                                        "needs %" PRIu32 " members, and %" PRIu32
+                                        " can acknowledge. Until more are back, w:majority writes "
+                                        "hang, and new writes are lost if %s fails.",
+                                        count.data_need, count.data_alive,
+                                        view->facts.members[verdict.member].host));
+    }
+    warn_of_concern(view, &verdict, &count, warnings);
+    return warnings;
+}

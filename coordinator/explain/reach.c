@@ -1,0 +1,129 @@
+#include "explain/reach.h"
+
+#include "base/text.h"
+#include "core/capacity.h"
+#include "core/mongo_count.h"
+#include "explain/document_parts.h"
+
+const struct report *reach_report(const struct api_facts *facts, uint32_t node) {
+    const struct report *report = document_report(facts, node);
+    bool tells =
+        report != NULL && report->tells_reach && report->spec_index == facts->state->spec_index;
+    return tells ? report : NULL;
+}
+
+const struct lost_link *reach_find_lost_link(const struct report *report, uint64_t node_id) {
+    for (uint32_t i = 0; i < report->lost_link_count; i++) {
+        if (report->lost_links[i].node_id == node_id) {
+            return &report->lost_links[i];
+        }
+    }
+    return NULL;
+}
+
+const struct report_route *reach_find_route(const struct report *report, enum route_kind kind,
+                                            uint64_t id) {
+    for (uint32_t i = 0; i < report->route_count; i++) {
+        if (report->routes[i].kind == kind && report->routes[i].id == id) {
+            return &report->routes[i];
+        }
+    }
+    return NULL;
+}
+
+static bool has_lost(const struct api_facts *facts, uint32_t node, uint32_t other) {
+    const struct report *report = document_report(facts, node);
+    const struct lost_link *lost =
+        report == NULL ? NULL : reach_find_lost_link(report, facts->state->nodes[other].id);
+    return lost != NULL && lost->for_ms >= REACH_CUT_MS;
+}
+
+bool reach_link_is_cut(const struct api_facts *facts, uint32_t a, uint32_t b) {
+    return has_lost(facts, a, b) && has_lost(facts, b, a);
+}
+
+bool reach_route_hinders(const struct report_route *route, uint32_t service, uint32_t to) {
+    return !route->works && (route->services >> service & 1) != 0 &&
+           (route->region == NONE_INDEX || route->region == to);
+}
+
+const char *reach_member_trouble(const struct api_facts *facts, uint32_t node, uint32_t service,
+                                 const struct mongo_member *member) {
+    const struct report *report = reach_report(facts, node);
+    if (report == NULL || !member->answers) {
+        return NULL;
+    }
+    const struct mongo_facts *own = &report->mongo[service];
+    /* Nodes ask at different moments: one of them is the first to miss a member that has died. */
+    const struct spec_mongo *spec = &facts->state->spec.services[service].mongo;
+    uint64_t ahead_ms = (uint64_t)spec->interval_ms + spec->timeout_ms + REPORT_INTERVAL_MS;
+    const char *of_seed = NULL;
+    for (uint32_t i = 0; i < own->member_count; i++) {
+        const struct mongo_member *asked = &own->members[i];
+        bool fails = !asked->answers && asked->trouble[0] != '\0';
+        if (text_equal(asked->host, member->host)) {
+            return fails && asked->age_ms > member->age_ms + ahead_ms ? asked->trouble : NULL;
+        }
+        of_seed = fails ? asked->trouble : of_seed;
+    }
+    /* Without a config the node knows only the seeds. */
+    return own->member_total == 0 ? of_seed : NULL;
+}
+
+bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t service, uint32_t lost,
+                     uint32_t to, const struct mongo_view *view) {
+    struct {
+        uint32_t voters, electable;
+    } by_any = {0, 0}, by_node = {0, 0};
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        voters += member->votes;
+        if (!member->answers || (lost != NONE_INDEX && member->region == lost)) {
+            continue;
+        }
+        bool is_electable = member->region == to && mongo_member_is_electable(member);
+        bool is_reached = reach_member_trouble(facts, node, service, member) == NULL;
+        by_any.voters += member->votes;
+        by_any.electable += is_electable;
+        by_node.voters += member->votes && is_reached;
+        by_node.electable += is_electable && is_reached;
+    }
+    uint32_t need = mongo_vote_majority(voters);
+    return (by_any.electable > 0 && by_node.electable == 0) ||
+           (by_any.voters >= need && by_node.voters < need);
+}
+
+bool reach_route_is_needed(const struct state *state, const struct report_route *route,
+                           uint32_t service, uint32_t to) {
+    return route->kind == ROUTE_ZONE || (route->kind == ROUTE_CAPACITY && to != NONE_INDEX &&
+                                         capacity_is_cold(state, service, to));
+}
+
+static bool lacks_route(const struct state *state, const struct report *report, uint32_t service,
+                        uint32_t to) {
+    for (uint32_t i = 0; i < report->route_count; i++) {
+        const struct report_route *route = &report->routes[i];
+        if (reach_route_is_needed(state, route, service, to) &&
+            reach_route_hinders(route, service, to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t reach_unable_nodes(const struct api_facts *facts, uint32_t service, uint32_t to) {
+    struct policy_input nothing;
+    struct mongo_view view;
+    uint32_t lost = facts->state->services[service].active;
+    uint32_t unable = 0;
+    policy_view_set(facts->state, document_policy(facts, &nothing), service, &view);
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report *report = reach_report(facts, n);
+        if (report != NULL && (lacks_route(facts->state, report, service, to) ||
+                               reach_lacks_set(facts, n, service, lost, to, &view))) {
+            unable |= 1U << n;
+        }
+    }
+    return unable;
+}

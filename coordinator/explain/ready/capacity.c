@@ -1,0 +1,56 @@
+/* `ready`: the copies that users would find. A move goes on without them, so a row fails only for
+ * a cold standby. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "core/capacity.h"
+#include "documents/capacity.h"
+#include "ready.h"
+
+/* `replicas: match` is only as good as the leader's readings of the active region. */
+static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
+    const struct state *state = ready->facts->state;
+    const char *active = document_region_name(state, ready->rehearsal->lost);
+    uint32_t peak = state->services[ready->service].peaks[capacity];
+    struct copies_facts copies =
+        document_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->lost);
+    if (state->spec.services[ready->service].capacity[capacity].replicas != 0 ||
+        (copies.known && (peak != 0 || copies.ready == 0 || copies.asked == 0))) {
+        return;
+    }
+    ready_add(ready, what,
+              peak == 0
+                  ? document_format("the peak in %s was never recorded, so a move would ask for "
+                                    "only %" PRIu32 "%s%s",
+                                    active, capacity_wanted(state, ready->service, capacity),
+                                    copies.known ? "" : ": ", copies.known ? "" : copies.words)
+                  : document_format("the peak of %" PRIu32 " may be out of date, as %s can't be "
+                                    "read: %s",
+                                    peak, active, copies.words),
+              "the peak", READY_WARNING);
+}
+
+/* The standby runs nothing of this capacity, and its API has just shown that a raise would fail. */
+static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
+    const struct state *state = ready->facts->state;
+    uint32_t to = ready->rehearsal->to;
+    const struct spec_capacity *spec = &state->spec.services[ready->service].capacity[capacity];
+    struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);
+    return capacity_is_cold(state, ready->service, to) && spec->has_standby && spec->standby == 0 &&
+           copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
+}
+
+void ready_add_capacity(struct ready *ready) {
+    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
+    for (uint32_t c = 0; c < spec->capacity_count; c++) {
+        struct copies_line line =
+            document_copies_line(ready->facts, ready->service, c, ready->rehearsal->to);
+        char what[NAME_SIZE + 16];
+        (void)snprintf(what, sizeof what, "capacity %s", spec->capacity[c].name);
+        ready_add(ready, what, line.value, line.limit,
+                  would_stay_empty(ready, c) ? READY_FAIL
+                                             : ready_warn_unless(line.would_be_enough));
+        (void)snprintf(what, sizeof what, "peak %s", spec->capacity[c].name);
+        add_peak(ready, c, what);
+    }
+}

@@ -1,0 +1,108 @@
+/* The rows of `ready` about checks that stop no move today: sources that are left out of the
+ * opinion, and certificates that end soon. */
+#include "ready.h"
+
+static const struct {
+    const char *prometheus, *cloudwatch;
+} reasons[SOURCE_SILENCE_COUNT] = {
+    [SILENCE_NO_DATA] = {"the query has no data", "the alarm has insufficient data"},
+    [SILENCE_NO_ANSWER] = {"Prometheus doesn't answer", "CloudWatch doesn't answer"},
+    [SILENCE_BAD_ANSWER] = {"the answer is not one of Prometheus, or is over 64 KiB",
+                            "the answer is not one of CloudWatch"},
+    [SILENCE_BAD_QUESTION] = {"Prometheus refuses the query, or its result is no number",
+                              "CloudWatch has no alarm of that name"},
+    [SILENCE_TLS] = {"the TLS handshake with Prometheus fails",
+                     "the TLS handshake with CloudWatch fails"},
+    [SILENCE_DENIED] =
+        {"Prometheus refuses the credentials in `headers`",
+         "CloudWatch refuses the credentials, or they lack cloudwatch:DescribeAlarms"},
+    [SILENCE_OWN] =
+        {"the node can't ask; event probe_file in its log names a file or a secret that it lacks",
+         "the node has no AWS credentials, or can't assume the role"},
+};
+
+/* NULL: the node has not reported under the current spec. */
+static const struct report_checks *checks_of(const struct ready *ready, uint32_t node,
+                                             uint32_t region) {
+    const struct report *report = document_report(ready->facts, node);
+    bool is_current = report != NULL && report->spec_index == ready->facts->state->spec_index;
+    return is_current ? &report->opinions[ready->service][region].checks : NULL;
+}
+
+static void add_silence(struct ready *ready, uint32_t place, uint32_t region,
+                        enum source_silence silence) {
+    const struct state *state = ready->facts->state;
+    const struct spec_check *check = &state->spec.services[ready->service].checks[place];
+    uint32_t count = 0;
+    struct buffer line;
+    buffer_init(&line, 0);
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        const struct report_checks *checks = checks_of(ready, n, region);
+        if (checks != NULL && checks->silences[place] == silence) {
+            buffer_append_format(&line, "%s%s", count++ == 0 ? "" : ", ", state->nodes[n].name);
+        }
+    }
+    if (count > 0 && !line.failed) {
+        ready_add(ready, "sources",
+                  document_format("check %s of %s is left out on %s: %s", check->name,
+                                  document_region_name(state, region), line.data,
+                                  check->type == CHECK_CLOUDWATCH ? reasons[silence].cloudwatch
+                                                                  : reasons[silence].prometheus),
+                  "every node", READY_WARNING);
+    }
+    buffer_finish(&line);
+}
+
+/* A row for each reason: nodes may have different ones. An idle standby has no data. */
+static void add_source(struct ready *ready, uint32_t place, uint32_t region) {
+    for (unsigned silence = SILENCE_NONE + 1; silence < SOURCE_SILENCE_COUNT; silence++) {
+        if (silence != SILENCE_NO_DATA || region == ready->rehearsal->lost) {
+            add_silence(ready, place, region, (enum source_silence)silence);
+        }
+    }
+}
+
+/* Nodes may reach different servers: the certificate that ends first counts. */
+static void add_certificate(struct ready *ready, uint32_t region) {
+    const struct api_facts *facts = ready->facts;
+    const struct spec_service *spec = &facts->state->spec.services[ready->service];
+    const struct report_checks *first = NULL;
+    const char *node = "";
+    char time[DURATION_TEXT_SIZE];
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report_checks *checks = checks_of(ready, n, region);
+        if (checks != NULL && checks->certificate_end_wall_ms != 0 &&
+            checks->certificate_check < spec->check_count &&
+            (first == NULL || checks->certificate_end_wall_ms < first->certificate_end_wall_ms)) {
+            first = checks;
+            node = facts->state->nodes[n].name;
+        }
+    }
+    if (first == NULL) {
+        return;
+    }
+    uint64_t end_ms = first->certificate_end_wall_ms;
+    bool has_ended = end_ms <= facts->wall_ms;
+    ready_add(ready, "check certificate",
+              document_format(
+                  "check %s of %s: %s%s %s%s", spec->checks[first->certificate_check].name,
+                  document_region_name(facts->state, region),
+                  first->certificate_is_own ? "the client certificate on "
+                                            : "a certificate of the server",
+                  first->certificate_is_own ? node : "", has_ended ? "has expired" : "expires in ",
+                  has_ended ? "" : document_duration(end_ms - facts->wall_ms, time)),
+              "7 days", READY_WARNING);
+}
+
+void ready_add_check_warnings(struct ready *ready) {
+    const struct spec *spec = &ready->facts->state->spec;
+    const struct spec_service *service = &spec->services[ready->service];
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        for (uint32_t c = 0; c < service->check_count; c++) {
+            if (spec_check_is_source(&service->checks[c])) {
+                add_source(ready, c, r);
+            }
+        }
+        add_certificate(ready, r);
+    }
+}

@@ -1,0 +1,285 @@
+/* `ready`: the rehearsal, row by row. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "explain/reach.h"
+#include "base/text.h"
+#include "ready.h"
+
+/* "14s, until 03:37:20Z (in 29m46s)" */
+static json_t *passing_value(const struct api_facts *facts, const char *value, uint64_t end_ms) {
+    char at[CLOCK_TEXT_SIZE];
+    char left[DURATION_TEXT_SIZE];
+    if (end_ms >= TIME_MAX_MS) {
+        return document_text(value); /* the next TICK dates it */
+    }
+    uint64_t left_ms = end_ms > facts->wall_ms ? end_ms - facts->wall_ms : 0;
+    return document_format("%s, until %s (in %s)", value, document_clock_or_date(facts, end_ms, at),
+                           document_duration(left_ms, left));
+}
+
+static bool is_alive(enum opinion_value value) {
+    return value == OPINION_UP || value == OPINION_DEGRADED;
+}
+
+/* Appends "; n3 sees us-west-2 down (check web: status)" for each survivor that lacks the opinion
+ * that is needed of it: any opinion, or with `must_be_alive` a good one. */
+static void append_dissent(const struct ready *ready, uint32_t region, bool must_be_alive,
+                           struct buffer *line) {
+    const struct state *state = ready->facts->state;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        enum opinion_value value = state->services[ready->service].opinions[region][n].value;
+        if ((ready->rehearsal->heard >> n & 1) == 0 || is_alive(value) ||
+            (value == OPINION_DOWN && !must_be_alive)) {
+            continue;
+        }
+        buffer_append_format(line,
+                             value == OPINION_DOWN ? "; %s sees %s down" : "; %s can't judge %s",
+                             state->nodes[n].name, document_region_name(state, region));
+        const struct report *report = document_report(ready->facts, n);
+        if (report != NULL && report->spec_index == state->spec_index) {
+            const struct report_opinion *opinion = &report->opinions[ready->service][region];
+            if (opinion->worst_check[0] != '\0') {
+                buffer_append_format(line, " (check %s: %s)", opinion->worst_check,
+                                     opinion->worst_code);
+            }
+        }
+    }
+}
+
+/* Appends "; no survivor gets an answer from db-x1:27017" for each voter outside the region. */
+static void append_silent_voters(const struct rehearsal *rehearsal, struct buffer *line) {
+    const struct mongo_facts *set = &rehearsal->mongo.facts;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        const struct mongo_member *member = &set->members[i];
+        if (member->votes && !member->answers && member->region != rehearsal->lost) {
+            buffer_append_format(line,
+                                 (rehearsal->cut_off_members >> i & 1) != 0
+                                     ? "; the member to promote doesn't reach %s"
+                                     : "; no survivor gets an answer from %s",
+                                 member->host);
+        }
+    }
+}
+
+/* Appends "; n2 and n3 don't reach each other" for each such pair of survivors. */
+static void append_cut_links(const struct ready *ready, struct buffer *line) {
+    const struct state *state = ready->facts->state;
+    uint32_t survivors = ready->rehearsal->survivors;
+    for (uint32_t a = 0; a < state->node_count; a++) {
+        for (uint32_t b = a + 1; b < state->node_count; b++) {
+            if ((survivors >> a & survivors >> b & 1) != 0 &&
+                reach_link_is_cut(ready->facts, a, b)) {
+                buffer_append_format(line, "; %s and %s don't reach each other",
+                                     state->nodes[a].name, state->nodes[b].name);
+            }
+        }
+    }
+}
+
+/* The value of a gate that only the loss of the region closes, and who is missing then. */
+static json_t *value_without_region(const struct ready *ready, enum gate gate, const char *value) {
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    struct buffer line;
+    buffer_init(&line, 0);
+    buffer_append_format(&line, "%s without %s", value,
+                         document_region_name(ready->facts->state, rehearsal->lost));
+    if (gate == GATE_TARGET_HEALTHY) {
+        append_dissent(ready, rehearsal->to, true, &line);
+    } else if (gate == GATE_OBSERVERS) {
+        append_dissent(ready, rehearsal->lost, false, &line);
+    } else if (gate_is_of_set(gate)) {
+        append_silent_voters(rehearsal, &line);
+    }
+    json_t *shown = document_line(&line);
+    buffer_finish(&line);
+    return shown;
+}
+
+/* A gate as the rehearsal reads it. NULL: `value` says all. */
+static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const char *value) {
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    const struct gate_reading *reading = &rehearsal->gates[gate];
+    char clocks[REASON_SIZE];
+    if (reading->result != GATE_FAIL) {
+        bool elects = gate == GATE_MONGO_ELECTION && rehearsal->mongo.primary == NONE_INDEX;
+        return gate == GATE_OBSERVERS
+                   ? document_format("%" PRIu64 " to spare", reading->value - reading->limit)
+               : elects ? document_text("the survivors would elect a primary")
+                        : NULL;
+    }
+    switch (gate) {
+    case GATE_COOLDOWN:
+        return passing_value(ready->facts, value, rehearsal->cooldown_end_ms);
+    case GATE_FLAPPING:
+        return passing_value(ready->facts, value, rehearsal->flapping_end_ms);
+    case GATE_CLOCK:
+        return document_clock_line(ready->facts, clocks, sizeof clocks) != CLOCKS_FINE
+                   ? document_text(clocks)
+                   : value_without_region(ready, gate, value);
+    case GATE_OBSERVERS:
+        return value_without_region(ready, gate, "too few");
+    default:
+        return gate_is_manual(gate) ? value_without_region(ready, gate, value) : NULL;
+    }
+}
+
+/* A gate that is closed today shows today's reading: it holds up an operator's move as well. */
+static void add_gate(struct ready *ready, const struct move_preview *today, enum gate gate) {
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    bool fails_today = (today->failing & GATE_BIT(gate)) != 0;
+    const struct gate_reading *reading =
+        fails_today ? &today->gates[gate] : &rehearsal->gates[gate];
+    /* No faults: the first two end by themselves, and a layout is the operator's choice. */
+    const uint32_t only_warn =
+        GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_FLAPPING) | rehearsal->by_layout;
+    char value[GATE_TEXT_SIZE];
+    char limit[GATE_TEXT_SIZE];
+    if (reading->result == GATE_NOT_APPLICABLE) {
+        return;
+    }
+    document_gate_value(gate, reading, value);
+    document_gate_limit(gate, reading, limit);
+    json_t *shown = fails_today ? NULL : rehearsed_value(ready, gate, value);
+    bool passes = reading->result != GATE_FAIL;
+    ready_add(ready, gate_word(gate), shown == NULL ? document_text(value) : shown,
+              gate == GATE_OBSERVERS ? "0" : limit,
+              !fails_today && (only_warn & GATE_BIT(gate)) != 0 ? ready_warn_unless(passes)
+                                                                : ready_pass_if(passes));
+}
+
+static void add_quorum(struct ready *ready) {
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    char limit[32];
+    (void)snprintf(limit, sizeof limit, "%" PRIu32 " nodes", rehearsal->quorum);
+    struct buffer line;
+    buffer_init(&line, 0);
+    buffer_append_format(&line, "%d without %s", __builtin_popcount(rehearsal->heard),
+                         document_region_name(ready->facts->state, rehearsal->lost));
+    append_cut_links(ready, &line);
+    ready_add(ready, "quorum", document_line(&line), limit, ready_pass_if(rehearsal->leaders != 0));
+    buffer_finish(&line);
+}
+
+/* How many more services the region takes; UINT32_MAX: any number. */
+static uint32_t room_by(const struct gate_reading *target_ready) {
+    return target_ready->limit == UINT64_MAX ? UINT32_MAX
+           : target_ready->result == GATE_FAIL
+               ? 0
+               : (uint32_t)(target_ready->limit + 1 - target_ready->value);
+}
+
+/* Other services leave the region at the same time, and may take the last place first. */
+static void add_room(struct ready *ready) {
+    const struct state *state = ready->facts->state;
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    uint64_t room = room_by(&rehearsal->gates[GATE_TARGET_READY]);
+    uint32_t leaving = 1;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        leaving += s != ready->service && service_is_managed(&state->services[s]) &&
+                   state->services[s].active == rehearsal->lost &&
+                   state->spec.services[s].mode != MODE_OBSERVE &&
+                   spec_may_serve(&state->spec, s, rehearsal->to);
+    }
+    if (room == 0) {
+        return; /* the gate says so */
+    }
+    for (uint32_t r = 0; r < state->spec.region_count && room < leaving; r++) {
+        struct rehearsal elsewhere;
+        if (r != rehearsal->lost && r != rehearsal->to &&
+            spec_may_serve(&state->spec, ready->service, r)) {
+            rehearse(ready->facts, ready->service, r, &elsewhere);
+            room += (elsewhere.failing & ~rehearsal->failing) == 0
+                        ? room_by(&elsewhere.gates[GATE_TARGET_READY])
+                        : 0;
+        }
+    }
+    if (room < leaving) {
+        ready_add(ready, "room",
+                  document_format("%" PRIu32 " services would leave %s, and the targets have room "
+                                  "for %" PRIu64 " (`max_active`)",
+                                  leaving, document_region_name(state, rehearsal->lost), room),
+                  "every service", READY_WARNING);
+    }
+}
+
+/* The rehearsal takes a member without a region to survive. An arbiter can't have a tag. */
+static void add_unplaced_voters(struct ready *ready) {
+    const struct state *state = ready->facts->state;
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    const struct spec_mongo *mongo = &state->spec.services[ready->service].mongo;
+    struct mongo_view view = rehearsal->mongo;
+    struct mongo_verdict verdict;
+    const char *host = NULL;
+    for (uint32_t i = 0; i < view.facts.member_count; i++) {
+        struct mongo_member *member = &view.facts.members[i];
+        if (member->region == NONE_INDEX && member->votes && !member->arbiter && member->answers) {
+            member->answers = false;
+            host = member->host;
+        }
+    }
+    mongo_judge(mongo, &view, rehearsal->to, &verdict);
+    if (host != NULL &&
+        (verdict.voters_alive < verdict.need || verdict.data_alive < verdict.data_need)) {
+        ready_add(ready, "mongo tags",
+                  document_format("the move needs %s, which may stand in %s: its tag `%s` names no "
+                                  "region of the spec",
+                                  host, document_region_name(state, rehearsal->lost),
+                                  mongo->region_tag),
+                  "a region", READY_WARNING);
+    }
+}
+
+static bool member_survives(const struct rehearsal *rehearsal, uint32_t place) {
+    const struct mongo_member *member = &rehearsal->mongo.facts.members[place];
+    return member->votes && (member->answers || (rehearsal->cut_off_members >> place & 1) != 0);
+}
+
+/* While the primary at home reaches all members, nobody notices that two others are cut apart. */
+static void add_member_links(struct ready *ready) {
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    const struct mongo_facts *set = &rehearsal->mongo.facts;
+    for (uint32_t a = 0; a < set->member_count; a++) {
+        for (uint32_t b = 0; b < set->member_count; b++) {
+            bool mutual = (set->members[b].unheard >> a & 1) != 0;
+            if ((set->members[a].unheard >> b & 1) != 0 && member_survives(rehearsal, a) &&
+                member_survives(rehearsal, b) && (!mutual || a < b)) {
+                ready_add(ready, "mongo links",
+                          document_format(mutual ? "%s and %s don't reach each other"
+                                                 : "%s doesn't reach %s",
+                                          set->members[a].host, set->members[b].host),
+                          "every voter", READY_WARNING);
+            }
+        }
+    }
+}
+
+/* Nobody suspects a region in maintenance. */
+static void add_maintenance(struct ready *ready) {
+    const struct state *state = ready->facts->state;
+    const struct service *s = &state->services[ready->service];
+    const char *region = document_region_name(state, s->active);
+    const struct override *held = state_override(state, OVERRIDE_MAINTENANCE, s->name, region);
+    char at[CLOCK_TEXT_SIZE];
+    if (held != NULL) {
+        ready_add(ready, "maintenance",
+                  held->until_ms == 0
+                      ? document_format("%s, until it is taken back", region)
+                      : document_format("%s, until %s", region,
+                                        document_clock_or_date(ready->facts, held->until_ms, at)),
+                  "no", READY_WARNING);
+    }
+}
+
+void ready_add_rehearsal(struct ready *ready, const struct move_preview *today) {
+    add_quorum(ready);
+    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+        if (gate != GATE_MODE) { /* the last row of all */
+            add_gate(ready, today, (enum gate)gate);
+        }
+    }
+    add_room(ready);
+    add_unplaced_voters(ready);
+    add_member_links(ready);
+    add_maintenance(ready);
+}

@@ -1,0 +1,228 @@
+/* `ready`: whether a failover would succeed if the active region died now, for a runbook's first
+ * line and for cron. The rehearsal decides; the other rows are what a move needs to be carried
+ * out. */
+#include "ready.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/text.h"
+#include "documents/checks.h"
+
+#define CERTIFICATE_DAYS_MIN 7
+
+void ready_add(struct ready *ready, const char *what, json_t *value, const char *limit,
+               enum ready_result result) {
+    static const char *const words[] = {
+        [READY_PASS] = "pass", [READY_WARNING] = "warning", [READY_FAIL] = "FAIL"};
+    json_t *row = json_object();
+    document_set(row, "what", document_text(what));
+    document_set(row, "value", value);
+    document_set(row, "limit", document_text(limit));
+    document_set(row, "result", document_text(words[result]));
+    document_append(ready->rows, row);
+    ready->failures += result == READY_FAIL;
+}
+
+static void add_checks(struct ready *ready) {
+    json_t *sentences = json_array();
+    document_append_unmade(ready->facts, ready->service, false, sentences);
+    for (size_t i = 0; i < json_array_size(sentences); i++) {
+        ready_add(ready, "checks", json_incref(json_array_get(sentences, i)), "every node",
+                  READY_WARNING);
+    }
+    json_decref(sentences);
+}
+
+/* A certificate stops nothing until it has expired, and then its node is missing in the quorum. */
+static void add_certificates(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    const struct state *state = facts->state;
+    uint32_t least = UINT32_MAX;
+    const char *whose = "";
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        const struct report *report = document_report(facts, n);
+        if (report != NULL && report->certificate_days < least) {
+            least = report->certificate_days;
+            whose = state->nodes[n].name;
+        }
+    }
+    if (least != UINT32_MAX) {
+        ready_add(ready, "certificates", document_format("%" PRIu32 " days left, %s", least, whose),
+                  "7 days", ready_warn_unless(least >= CERTIFICATE_DAYS_MIN));
+    }
+}
+
+/* A node that can't read a secret sends no pages, or no heartbeat. */
+static void add_secrets(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct report *report = document_report(facts, n);
+        if (report != NULL && report->unread_secret[0] != '\0') {
+            ready_add(ready, "secrets",
+                      document_format(
+                          "%s can't use the secret of %s: `noctuad --check-config` there says why",
+                          facts->state->nodes[n].name, report->unread_secret),
+                      "every node", READY_WARNING);
+        }
+    }
+}
+
+/* What does no harm until the disaster: an idle group writes nothing, and control hosts in the
+ * active region answer. */
+static void add_survivor(struct ready *ready, uint32_t node, const struct report *report) {
+    const struct state *state = ready->facts->state;
+    uint32_t lost = ready->rehearsal->lost;
+    if (report->disk_is_full) {
+        ready_add(ready, "disk",
+                  document_format("the disk of %s is full, and the node may stop during the move: "
+                                  "make room in its data directory",
+                                  state->nodes[node].name),
+                  "every node", READY_WARNING);
+    }
+    if (report->spec_index == state->spec_index && (report->abstains_without >> lost & 1) != 0) {
+        ready_add(ready, "control",
+                  document_format("%s would not vote: most of its `control` hosts are in %s. Name "
+                                  "hosts in regions where no service runs",
+                                  state->nodes[node].name, document_region_name(state, lost)),
+                  "every node", READY_WARNING);
+    }
+}
+
+static void add_survivors(struct ready *ready) {
+    for (uint32_t n = 0; n < ready->facts->state->node_count; n++) {
+        const struct report *report = document_report(ready->facts, n);
+        if ((ready->rehearsal->survivors >> n & 1) != 0 && report != NULL) {
+            add_survivor(ready, n, report);
+        }
+    }
+}
+
+static void add_receivers(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    for (uint32_t i = 0; i < facts->trouble_count; i++) {
+        ready_add(ready, "messages",
+                  document_format("%s can't be told: %s", facts->troubles[i].receiver,
+                                  facts->troubles[i].words),
+                  "every receiver", READY_WARNING);
+    }
+}
+
+enum core_error document_ready_move(const struct api_facts *facts, uint32_t service, uint32_t to,
+                                    struct move_preview *ret) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    const struct service *s = &facts->state->services[service];
+    if (to == NONE_INDEX && service_is_managed(s)) {
+        struct rehearsal rehearsal;
+        rehearse(facts, service, NONE_INDEX, &rehearsal);
+        to = rehearsal.to != NONE_INDEX ? rehearsal.to : preview_choose_target(facts, service);
+    }
+    if (to == NONE_INDEX) { /* none is fit: of the first it says why */
+        to = s->active != spec->home || spec->target_count == 0 ? spec->home : spec->targets[0];
+    }
+    return preview_move(facts, service, EXECUTION_FAILOVER, to, 0, ret);
+}
+
+/* How many rows fail, by what they stop. */
+struct failures {
+    uint32_t rehearsal, latch, all;
+};
+
+static json_t *summary_of(const struct ready *ready, const struct move_preview *today,
+                          struct failures failures) {
+    const struct state *state = ready->facts->state;
+    const struct rehearsal *rehearsal = ready->rehearsal;
+    const char *service = state->services[ready->service].name;
+    const char *to = document_region_name(state, today->to);
+    if (failures.all == failures.latch) {
+        return document_format("%s could be moved to %s now%s.", service, to,
+                               failures.latch == 0 ? "" : ", but its latch is not ready");
+    }
+    if (today->failing != 0 || failures.all > failures.rehearsal + failures.latch) {
+        return document_format("%s could not be moved to %s now.", service, to);
+    }
+    bool holds_people = rehearsal->leaders == 0;
+    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+        holds_people = holds_people || ((rehearsal->failing & GATE_BIT(gate)) != 0 &&
+                                        gate_is_manual((enum gate)gate));
+    }
+    return holds_people
+               ? document_format("%s could not be moved to %s if %s died now.", service, to,
+                                 document_region_name(state, rehearsal->lost))
+               : document_format("%s could not be moved to %s now by itself; a person still can "
+                                 "move it.",
+                                 service, to);
+}
+
+json_t *document_ready(const struct api_facts *facts, const struct move_preview *preview,
+                       bool *ret_ready) {
+    const struct state *state = facts->state;
+    const struct spec_service *spec = &state->spec.services[preview->service];
+    struct rehearsal rehearsal;
+    struct failures failures;
+    rehearse(facts, preview->service, preview->to, &rehearsal);
+    struct ready ready = {facts, preview->service, &rehearsal, json_array(), 0};
+    ready_add_rehearsal(&ready, preview);
+    failures.rehearsal = ready.failures;
+    ready_add_latch(&ready);
+    failures.latch = ready.failures - failures.rehearsal;
+    ready_add_targets(&ready);
+    ready_add_set(&ready);
+    ready_add_capacity(&ready);
+    ready_add_reach(&ready);
+    add_checks(&ready);
+    ready_add_check_warnings(&ready);
+    add_certificates(&ready);
+    add_secrets(&ready);
+    add_survivors(&ready);
+    add_receivers(&ready);
+    ready_add_records(&ready);
+    ready_add(&ready, "mode", document_text(mode_text(spec->mode)), "auto",
+              ready_warn_unless(spec->mode == MODE_AUTO));
+    failures.all = ready.failures;
+    json_t *object = json_object();
+    document_set(object, "service", document_text(spec->name));
+    document_set(object, "from", document_region(state, preview->from));
+    document_set(object, "to", document_region(state, preview->to));
+    document_set(object, "ready", document_bool(failures.all == 0));
+    document_set(object, "summary", summary_of(&ready, preview, failures));
+    document_set(object, "rows", ready.rows);
+    *ret_ready = failures.all == 0;
+    return object;
+}
+
+bool document_should_be_ready(const struct api_facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    bool held = state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL ||
+                state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL;
+    return !held && service_is_managed(s) && state->spec.services[service].mode != MODE_OBSERVE &&
+           !s->suspect.open && !execution_is_moving(&s->execution);
+}
+
+/* "quorum, target_healthy" */
+static void name_failing(const json_t *rows, char *text, size_t size) {
+    size_t used = 0;
+    for (size_t i = 0; i < json_array_size(rows) && used < size; i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *result = json_string_value(json_object_get(row, "result"));
+        const char *what = json_string_value(json_object_get(row, "what"));
+        if (result != NULL && what != NULL && text_equal(result, "FAIL")) {
+            int written = snprintf(text + used, size - used, "%s%s", used == 0 ? "" : ", ", what);
+            used += written > 0 ? (size_t)written : 0;
+        }
+    }
+}
+
+bool document_is_ready(const struct api_facts *facts, uint32_t service, char *why, size_t size) {
+    struct move_preview preview;
+    bool ready = false;
+    enum core_error error = document_ready_move(facts, service, NONE_INDEX, &preview);
+    (void)snprintf(why, size, "%s", error == CORE_OK ? "" : core_error_text(error));
+    if (error == CORE_OK) {
+        json_t *document = document_ready(facts, &preview, &ready);
+        name_failing(json_object_get(document, "rows"), why, size);
+        json_decref(document);
+    }
+    return ready;
+}

@@ -1,0 +1,207 @@
+/* `ready`: the layout and the settings of a replica set. Its gates are the rehearsal's. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "explain/document_mongo.h"
+#include "ready.h"
+
+static bool has_electable(const struct mongo_facts *facts, uint32_t region) {
+    for (uint32_t i = 0; i < facts->member_count; i++) {
+        const struct mongo_member *member = &facts->members[i];
+        if (member->region == region && mongo_member_is_electable(member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* How to mend a set whose voters can't all acknowledge a write. */
+static const char *cure_for_stalls(const struct mongo_facts *set) {
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        if (set->members[i].votes && set->members[i].delay_s > 0) {
+            return "A delayed member acknowledges too late: give its vote to another member";
+        }
+    }
+    return "Use a member with data for each arbiter";
+}
+
+/* Where members stand, whatever happens to be alive now. */
+static void add_places(struct ready *ready, const struct mongo_facts *set) {
+    const struct state *state = ready->facts->state;
+    const struct spec_service *spec = &state->spec.services[ready->service];
+    for (uint32_t i = 0; i < spec->target_count; i++) {
+        if (!has_electable(set, spec->targets[i])) {
+            ready_add(ready, "mongo members",
+                      document_format("none to elect in %s",
+                                      document_region_name(state, spec->targets[i])),
+                      "1 a target", READY_FAIL);
+        }
+    }
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (document_set_depends_on(set, r)) {
+            ready_add(
+                ready, "mongo majority",
+                document_format("without %s the replica set has no majority, and a person must "
+                                "approve the move. Use 2+2+1",
+                                document_region_name(state, r)),
+                "any region may go", READY_WARNING);
+        } else if (document_set_stalls_without(set, r)) {
+            ready_add(ready, "mongo majority",
+                      document_format("without %s too few members with data are left for majority "
+                                      "writes, and a person must approve the move. %s",
+                                      document_region_name(state, r), cure_for_stalls(set)),
+                      "any region may go", READY_WARNING);
+        }
+    }
+}
+
+/* Members that were left out don't count, so the set is weaker than it looks. */
+static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
+    const struct service *s = &ready->facts->state->services[ready->service];
+    const struct mongo_facts *set = &view->facts;
+    const char *service = s->name;
+    for (uint32_t i = 0; i < s->left_out_count; i++) {
+        bool is_out = document_is_left_out(set, s->left_out[i].host);
+        if (is_out) {
+            ready_add(ready, "mongo members",
+                      document_format("%s is out since a forced reconfiguration: %s",
+                                      s->left_out[i].host,
+                                      ADVICE(mongo_readmit, service, s->left_out[i].host)),
+                      "every member", READY_WARNING);
+        }
+        if (is_out && document_would_impose(&s->left_out[i], view)) {
+            ready_add(ready, "mongo old side",
+                      document_format("%s knew of term %" PRIu64
+                                      ", newer than the set's: its config "
+                                      "would win. Start it only with an empty data directory",
+                                      s->left_out[i].host, s->left_out[i].known_term),
+                      "no newer term", READY_WARNING);
+        }
+    }
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        if (set->members[i].kept_out) {
+            ready_add(ready, "mongo votes",
+                      document_format("%s has no vote since a forced reconfiguration: %s",
+                                      set->members[i].host,
+                                      ADVICE(mongo_readmit, service, set->members[i].host)),
+                      "every member", READY_WARNING);
+        }
+    }
+}
+
+/* In mongosh; what holds without it stays so. */
+static void name_concern(const struct mongo_facts *set, char *command, size_t size) {
+    struct mongo_count count = mongo_count(set, (struct mongo_premise){0});
+    (void)snprintf(command, size,
+                   "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: %s}})",
+                   mongo_implies_majority(&count) ? "\"majority\"" : "1");
+}
+
+/* A config is forced when there is no primary left to set it at. */
+static void add_write_concern(struct ready *ready, const struct mongo_facts *set) {
+    const struct api_facts *facts = ready->facts;
+    const struct service *s = &facts->state->services[ready->service];
+    const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
+    struct target_facts target = {.write_concern = MONGO_CONCERN_UNNEEDED};
+    char command[128];
+    if (facts->target != NULL) {
+        facts->target(facts->trouble_context, s->name, NULL, &target);
+    }
+    name_concern(set, command, sizeof command);
+    bool would_force =
+        mongo->on_majority_lost != MONGO_LOST_NEVER && document_set_depends_on(set, s->active);
+    switch (target.write_concern) {
+    case MONGO_CONCERN_UNNEEDED:
+        break;
+    case MONGO_CONCERN_SET:
+        ready_add(ready, "mongo write concern", document_text("set"), "set", READY_PASS);
+        break;
+    case MONGO_CONCERN_UNSET:
+        ready_add(
+            ready, "mongo write concern",
+            document_format("none: the set may refuse a forced config, as it has an arbiter. In "
+                            "mongosh, now: %s",
+                            command),
+            "set", would_force ? READY_FAIL : READY_WARNING);
+        break;
+    case MONGO_CONCERN_UNKNOWN:
+        ready_add(ready, "mongo write concern",
+                  document_text("not known: give Noctua's user the action getDefaultRWConcern"),
+                  "set", READY_WARNING);
+        break;
+    }
+}
+
+/* Of the regions whose loss leaves too few members for the default write concern, the active one,
+ * else the first. */
+static void add_default_concern(struct ready *ready, const struct mongo_facts *set) {
+    const struct state *state = ready->facts->state;
+    bool warned = false;
+    for (uint32_t i = 0; i <= state->spec.region_count && !warned; i++) {
+        uint32_t lost = i == 0 ? state->services[ready->service].active : i - 1;
+        struct mongo_count count = document_count_without(set, lost);
+        struct buffer text;
+        buffer_init(&text, 0);
+        buffer_append_format(&text, "without %s ", document_region_name(state, lost));
+        warned = count.copies > 0 && document_append_unmet_concern(set, &count, &text);
+        if (warned) {
+            ready_add(ready, "mongo default writes", document_line(&text), "any region may go",
+                      READY_WARNING);
+        }
+        buffer_finish(&text);
+    }
+}
+
+static void add_config(struct ready *ready, const struct mongo_facts *set) {
+    char why[REASON_SIZE];
+    json_t *value = set->member_total > 0 ? document_format("%s, %" PRIu32 " members",
+                                                            set->set_name, set->member_total)
+                    : document_set_is_none(ready->facts, ready->service, why, sizeof why)
+                        ? document_text(why)
+                        : document_text("never read");
+    ready_add(ready, "mongo config", value, "read", ready_pass_if(set->member_total > 0));
+}
+
+void ready_add_set(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
+    struct mongo_view view;
+    if (!mongo->used) {
+        return;
+    }
+    document_view_set(facts, ready->service, &view);
+    const char *login = document_set_login_trouble(facts, ready->service);
+    add_config(ready, &view.facts);
+    if (login[0] != '\0') {
+        ready_add(ready, "mongo login",
+                  document_text(text_equal(login, "auth")
+                                    ? "the server refuses the credentials, or they lack rights"
+                                : text_equal(login, "key_encrypted")
+                                    ? "the client key is encrypted: write it without a passphrase"
+                                    : "a node can't read the credentials"),
+                  "every node", READY_FAIL);
+    }
+    if (view.facts.member_total > 0) {
+        add_places(ready, &view.facts);
+        add_kept_out(ready, &view);
+        add_write_concern(ready, &view.facts);
+        add_default_concern(ready, &view.facts);
+    }
+    if (mongo->write_check[0] == '\0') {
+        ready_add(ready, "mongo write_check", document_text("none"), "a collection", READY_WARNING);
+    } else {
+        char age[DURATION_TEXT_SIZE];
+        bool ever = view.facts.write_age_ms != MONGO_AGE_NEVER;
+        bool good = ever && view.facts.write_age_ms <= mongo->max_lag_age_ms;
+        ready_add(
+            ready, "mongo write_check",
+            ever ? document_format("%s ago%s%s", document_duration(view.facts.write_age_ms, age),
+                                   view.facts.write_trouble[0] == '\0' ? "" : ", ",
+                                   view.facts.write_trouble)
+                 : document_format("never%s%s", view.facts.write_trouble[0] == '\0' ? "" : ", ",
+                                   view.facts.write_trouble),
+            "w:majority", ready_warn_unless(good));
+    }
+}

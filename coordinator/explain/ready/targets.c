@@ -1,0 +1,160 @@
+/* `ready`: the zones, the latch and the replica set's fence, as the leader read them last. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "ready.h"
+
+#define TTL_MAX_S 60
+
+/* zone NULL: the replica set. */
+static void add_target(struct ready *ready, const char *zone, const char *limit) {
+    const struct api_facts *facts = ready->facts;
+    const char *service = facts->state->spec.services[ready->service].name;
+    struct target_facts target = {.result = TARGET_NOT_READ, .words = "only the leader reads it"};
+    char wrong[TARGET_LINE_SIZE];
+    char what[NAME_SIZE + 8] = "mongo fence";
+    char age[DURATION_TEXT_SIZE];
+    if (zone != NULL && text_equal(zone, LATCH_NAME)) {
+        (void)TEXT_COPY(what, "latch object");
+    } else if (zone != NULL) {
+        (void)snprintf(what, sizeof what, "zone %s", zone);
+    }
+    if (facts->target != NULL) {
+        facts->target(facts->trouble_context, service, zone, &target);
+    }
+    bool right = target.result == TARGET_RIGHT;
+    document_target_line(facts, ready->service, &target, wrong, sizeof wrong);
+    ready_add(ready, what,
+              right ? document_format("as it should be, read %s ago",
+                                      document_duration(facts->now_ms - target.read_ms, age))
+                    : document_text(wrong),
+              limit, ready_pass_if(right));
+}
+
+void ready_add_targets(struct ready *ready) {
+    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        add_target(ready, spec->zones[z].id, "records, fence");
+    }
+    if (spec->mongo.used) {
+        add_target(ready, NULL, "this service's");
+    }
+}
+
+/* Away from home the records name the active region alone; a repair or a move brings them there. */
+static void add_arms(struct ready *ready, const struct latch_facts *latch) {
+    const struct state *state = ready->facts->state;
+    const struct service *s = &state->services[ready->service];
+    bool at_home = s->active == state->spec.services[ready->service].home;
+    bool armed = latch->is_armed || (s->armed && !latch->are_pairs);
+    ready_add(ready, "latch records",
+              !at_home ? document_text("not armed, as it has to be away from home")
+              : armed  ? document_text("armed")
+                       : document_format("not armed: %s", ADVICE(dns_prepare, s->name)),
+              "armed", ready_pass_if(armed || !at_home));
+}
+
+/* The leader may die with its region, and another one must be able to write then. */
+static void add_rights(struct ready *ready, const struct latch_facts *latch) {
+    const struct state *state = ready->facts->state;
+    uint32_t n = 0;
+    for (; n < state->node_count; n++) {
+        const struct report *report = document_report(ready->facts, n);
+        if (report != NULL && report->spec_index == state->spec_index &&
+            (report->unwritable_latches >> ready->service & 1) != 0) {
+            break;
+        }
+    }
+    if (latch->write_ms != 0 && latch->write[0] == '\0' && n < state->node_count) {
+        ready_add(ready, "latch rights",
+                  document_format("%s couldn't write it: give every node the rights",
+                                  state->nodes[n].name),
+                  "to write it", READY_FAIL);
+        return;
+    }
+    ready_add(ready, "latch rights",
+              document_text(latch->write_ms == 0      ? "not tried yet"
+                            : latch->write[0] == '\0' ? "every node may write it"
+                                                      : latch->write),
+              "to write it",
+              latch->write_ms == 0 ? READY_WARNING : ready_pass_if(latch->write[0] == '\0'));
+}
+
+/* None of it stands in the way of a move: without a latch, that only needs Route 53's control
+ * plane. */
+void ready_add_latch(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    struct latch_facts latch;
+    char age[DURATION_TEXT_SIZE];
+    if (!spec_has_latch(&facts->state->spec.services[ready->service]) || facts->latch == NULL) {
+        return;
+    }
+    facts->latch(facts->trouble_context, ready->service, &latch);
+    add_target(ready, LATCH_NAME, "its word, fence");
+    add_rights(ready, &latch);
+    if (latch.checks_ms == 0) {
+        ready_add(ready, "latch checkers",
+                  document_text(latch.silence[0] == '\0' ? "not asked yet" : latch.silence),
+                  "can read it", READY_WARNING);
+    } else {
+        ready_add(ready, "latch checkers",
+                  document_format("%s, asked %s ago",
+                                  latch.checks[0] == '\0' ? "they can read it" : latch.checks,
+                                  document_duration(facts->now_ms - latch.checks_ms, age)),
+                  "can read it", ready_pass_if(latch.checks[0] == '\0'));
+    }
+    add_arms(ready, &latch);
+}
+
+static void add_record_sets(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    const struct spec_service *spec = &facts->state->spec.services[ready->service];
+    for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
+        struct target_facts target;
+        facts->target(facts->trouble_context, spec->name, spec->zones[z].id, &target);
+        if (target.sets != NULL && target.sets[0] != '\0') {
+            ready_add(ready, "record sets", document_text(target.sets), "the spec's",
+                      READY_WARNING);
+        }
+    }
+}
+
+/* Resolvers see the zone's TTL until a move or a repair writes the spec's. */
+static bool add_ttl_of_zones(struct ready *ready) {
+    const struct api_facts *facts = ready->facts;
+    const struct spec_service *spec = &facts->state->spec.services[ready->service];
+    bool any = false;
+    for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
+        struct target_facts target;
+        facts->target(facts->trouble_context, spec->name, spec->zones[z].id, &target);
+        if (target.ttl != NULL && target.ttl[0] != '\0') {
+            ready_add(ready, "ttl", document_text(target.ttl), "60s", READY_WARNING);
+            any = true;
+        }
+    }
+    return any;
+}
+
+static void add_ttl(struct ready *ready) {
+    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
+    uint32_t longest = 0;
+    const char *whose = "";
+    for (uint32_t i = 0; i < spec->record_count; i++) {
+        bool has_ttl = spec->records[i].kind != RECORD_ALIAS; /* an alias has its target's */
+        if (has_ttl && spec->records[i].ttl_s > longest) {
+            longest = spec->records[i].ttl_s;
+            whose = spec->records[i].name;
+        }
+    }
+    if (!add_ttl_of_zones(ready) && longest > 0) {
+        ready_add(ready, "ttl", document_format("%" PRIu32 "s, %s", longest, whose), "60s",
+                  ready_warn_unless(longest <= TTL_MAX_S));
+    }
+}
+
+void ready_add_records(struct ready *ready) {
+    add_record_sets(ready);
+    add_ttl(ready);
+}

@@ -1,0 +1,136 @@
+#include "tls.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/text.h"
+
+#define HOST_SIZE 512
+
+static enum error_code refuse_setup(struct error *error) {
+    return error_set(error, ERROR_INTERNAL, "the request's TLS can't be set up");
+}
+
+/* --- PEM texts ------------------------------------------------------------------------------ */
+
+static bool set_blob(CURL *easy, CURLoption option, const char *pem, char **kept) {
+    if (pem == NULL) {
+        return true;
+    }
+    *kept = strdup(pem); /* libcurl doesn't wipe its own copies */
+    struct curl_blob blob = {*kept, strlen(pem), CURL_BLOB_NOCOPY};
+    return *kept != NULL && curl_easy_setopt(easy, option, &blob) == CURLE_OK;
+}
+
+/* By its label (PKCS#8) or by a header (older ones). */
+static bool has_passphrase(const char *key) {
+    return strstr(key, "BEGIN ENCRYPTED") != NULL || strstr(key, ",ENCRYPTED") != NULL;
+}
+
+static enum error_code set_certificates(CURL *easy, const struct http_tls *tls,
+                                        struct http_tls_kept *kept, struct error *error) {
+    if (tls->key != NULL && has_passphrase(tls->key)) {
+        return error_set(error, ERROR_DENIED,
+                         "the client key is encrypted: write it without a passphrase");
+    }
+    bool ok = set_blob(easy, CURLOPT_CAINFO_BLOB, tls->ca, &kept->texts[0]) &&
+              set_blob(easy, CURLOPT_SSLCERT_BLOB, tls->certificate, &kept->texts[1]) &&
+              set_blob(easy, CURLOPT_SSLKEY_BLOB, tls->key, &kept->texts[2]);
+    if (tls->ca != NULL) { /* else the system's authorities would do as well */
+        ok = ok && curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK;
+    }
+    /* OpenSSL would ask for a passphrase on the terminal: this one is given, and wrong. */
+    ok = ok && curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "") == CURLE_OK;
+    if (tls->insecure) {
+        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+    }
+    return ok ? ERROR_OK : refuse_setup(error);
+}
+
+/* --- names ---------------------------------------------------------------------------------- */
+
+static bool append_text(struct curl_slist **list, const char *text) {
+    struct curl_slist *longer = curl_slist_append(*list, text);
+    *list = longer != NULL ? longer : *list;
+    return longer != NULL;
+}
+
+static bool has_host(const struct http_request *request) {
+    for (unsigned i = 0; i < HTTP_CLIENT_HEADER_MAX && request->headers[i] != NULL; i++) {
+        if (strncasecmp(request->headers[i], "host:", strlen("host:")) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* libcurl greets and checks the URL's host. So the URL gets the certificate's name, and the
+ * connection goes to where it went. */
+static bool rename_server(CURL *easy, CURLU *url, const char *host, const char *port,
+                          const struct http_request *request, struct curl_slist **headers,
+                          struct http_tls_kept *kept) {
+    char *renamed = NULL;
+    char to[HOST_SIZE], line[HOST_SIZE + 16];
+    bool ok = snprintf(to, sizeof to, "::%s:%s", host, port) < (int)sizeof to &&
+              curl_url_set(url, CURLUPART_HOST, request->tls->server_name, 0) == CURLUE_OK &&
+              curl_url_get(url, CURLUPART_URL, &renamed, 0) == CURLUE_OK &&
+              curl_easy_setopt(easy, CURLOPT_URL, renamed) == CURLE_OK &&
+              append_text(&kept->connect_to, to) &&
+              curl_easy_setopt(easy, CURLOPT_CONNECT_TO, kept->connect_to) == CURLE_OK;
+    curl_free(renamed);
+    if (ok && !has_host(request)) {
+        (void)snprintf(line, sizeof line, "Host: %s:%s", host, port);
+        ok = append_text(headers, line) &&
+             curl_easy_setopt(easy, CURLOPT_HTTPHEADER, *headers) == CURLE_OK;
+    }
+    return ok;
+}
+
+/* The environment's proxy isn't for this machine: client-go and curl's users expect so. */
+static bool set_proxy(CURL *easy, const char *proxy, const char *host) {
+    if (proxy != NULL) {
+        return curl_easy_setopt(easy, CURLOPT_PROXY, proxy) == CURLE_OK &&
+               curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK;
+    }
+    return !http_host_is_local(host, false) ||
+           curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK;
+}
+
+enum error_code http_tls_apply(CURL *easy, const struct http_request *request,
+                               struct curl_slist **headers, struct http_tls_kept *kept,
+                               struct error *error) {
+    const struct http_tls *tls = request->tls;
+    char *host = NULL, *port = NULL;
+    enum error_code code = set_certificates(easy, tls, kept, error);
+    CURLU *url = code == ERROR_OK ? curl_url() : NULL;
+    if (code != ERROR_OK) {
+        return code;
+    }
+    if (url == NULL || curl_url_set(url, CURLUPART_URL, request->url, CURLU_PATH_AS_IS) != 0 ||
+        curl_url_get(url, CURLUPART_HOST, &host, 0) != CURLUE_OK ||
+        curl_url_get(url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) != CURLUE_OK) {
+        code = error_set(error, ERROR_INVALID, "this is not a URL");
+    } else if (!request->direct && !set_proxy(easy, tls->proxy, host)) {
+        code = refuse_setup(error);
+    } else if (tls->server_name != NULL &&
+               !rename_server(easy, url, host, port, request, headers, kept)) {
+        code = error_set(error, ERROR_INVALID, "'%.100s' is no name of a server", tls->server_name);
+    }
+    curl_free(host);
+    curl_free(port);
+    curl_url_cleanup(url);
+    return code;
+}
+
+void http_tls_finish(struct http_tls_kept *kept) {
+    for (size_t i = 0; i < ARRAY_LENGTH(kept->texts); i++) {
+        if (kept->texts[i] != NULL) {
+            explicit_bzero(kept->texts[i], strlen(kept->texts[i]));
+            free(kept->texts[i]);
+        }
+    }
+    curl_slist_free_all(kept->connect_to);
+}

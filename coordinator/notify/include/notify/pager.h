@@ -1,0 +1,65 @@
+/* How a node pages people without the group: through PagerDuty's Events API v2 and a plain webhook.
+ * A dead man's switch covers a node that can't send anything any more.
+ *
+ * For each incident and each receiver, the pager keeps whether the incident is open and what the
+ * receiver was told. It sends until both agree: at least once, in order, with backoff. A receiver
+ * gets an end only if it may have got the beginning. An incident has the same deduplication key on
+ * every node. Nothing here blocks or fails the node. On the main loop.
+ * Source: PagerDuty, "Events API v2 Overview" and "Send an Alert Event" (202; 400: never again with
+ * the same body; 429 and 5xx: later). */
+#ifndef NOTIFY_PAGER_H
+#define NOTIFY_PAGER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "codec/incident_codec.h"
+
+#define PAGER_TEXT_SIZE 512
+#define PAGER_DETAIL_SIZE 768 /* with its words and the node, below PagerDuty's 1024 a summary */
+
+/* Texts are copied. "": none. */
+struct pager_receivers {
+    char pagerduty_key[PAGER_TEXT_SIZE], pagerduty_url[PAGER_TEXT_SIZE];
+    char webhook_url[PAGER_TEXT_SIZE];
+    char heartbeat_url[PAGER_TEXT_SIZE];
+    uint32_t heartbeat_ms;
+};
+
+struct pager;
+
+enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
+                             const char *node, struct pager **ret_pager, struct error *error);
+/* From now on. A receiver that is taken out gets nothing more; a new one gets what is open. */
+void pager_configure(struct pager *pager, const struct pager_receivers *receivers);
+
+/* Opens the incident. `detail` says more, for people; it stays as it was at the beginning.
+ * `services`: those of a region's incident, between blanks, else NULL. Another list pages again. */
+void pager_begin(struct pager *pager, const struct incident_key *key, const char *detail,
+                 const char *services);
+/* The open incident has one more cause: receivers get the new text under the same key. */
+void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail);
+/* An earlier process or another node has begun the incident. The incident stays open, and nothing
+ * is sent for it before pager_begin or pager_end. */
+void pager_inherit(struct pager *pager, const struct incident *incident);
+void pager_end(struct pager *pager, const struct incident_key *key);
+/* Sends what is due now; otherwise the pager does so within half a second. */
+void pager_send(struct pager *pager);
+
+/* Begun or inherited, and not ended. */
+bool pager_is_open(const struct pager *pager, const struct incident_key *key);
+/* The open incidents, and those whose end is on its way. `visit` may call pager_end. */
+void pager_each(const struct pager *pager,
+                void (*visit)(void *context, const struct incident *incident), void *context);
+/* Whether every receiver knows everything. */
+bool pager_is_told(const struct pager *pager);
+
+/* Whether the dead man's switch is fed. */
+void pager_set_well(struct pager *pager, bool well);
+/* What is under way ends; then `on_closed`. */
+void pager_close(struct pager *pager, void (*on_closed)(void *context), void *context);
+
+#endif

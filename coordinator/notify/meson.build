@@ -1,0 +1,25 @@
+notify_dep = declare_dependency(
+  link_with: static_library(
+    'notify',
+    'delivery.c',
+    'mail.c',
+    'messenger.c',
+    'messenger_body.c',
+    'pager.c',
+    'receiver_test.c',
+    include_directories: include_directories('include'),
+    dependencies: [
+      base_dep,
+      core_dep,
+      codec_dep,
+      yaml_dep,
+      http_dep,
+      uv_dep,
+      curl_dep,
+      openssl_dep,
+      jansson_dep,
+    ],
+  ),
+  include_directories: include_directories('include'),
+  dependencies: [base_dep, core_dep, codec_dep, yaml_dep, http_dep, uv_dep],
+)

@@ -1,0 +1,478 @@
+#include "notify/pager.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+
+#include <jansson.h>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "http/client.h"
+#include "delivery.h"
+
+#define LOOK_EVERY_MS 500
+#define SENDING_MAX 16 /* requests to one receiver at once */
+#define KEY_SIZE 256   /* PagerDuty's limit, with the NUL */
+#define SUMMARY_SIZE 1025
+/* Another node may have ended an inherited incident meanwhile, so its beginning is sent again. Not
+ * at once: a node with a full disk starts every few seconds. */
+#define INHERITED_AGAIN_MS 12000
+
+static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook"};
+
+/* One incident at one receiver. */
+struct delivery {
+    struct page *page;
+    enum incident_receiver receiver;
+    bool sending, sends_beginning;
+    enum incident_known known_before; /* the request that is under way */
+    uint32_t sent_edition;
+    uint64_t next_ms;
+    uint32_t delay_ms;
+};
+
+struct page {
+    TAILQ_ENTRY(page) link;
+    struct pager *pager;
+    struct incident incident;
+    uint32_t edition; /* of detail and services; 0: inherited, so there are none */
+    char detail[PAGER_DETAIL_SIZE];
+    char *services;    /* NULL: none */
+    uint64_t again_ms; /* when the beginning is sent again; 0: never */
+    struct delivery deliveries[INCIDENT_RECEIVER_COUNT];
+};
+
+struct pager {
+    struct http_client *http;
+    struct clock clock;
+    uv_timer_t timer;
+    char cluster[NAME_SIZE], node[NAME_SIZE];
+    struct pager_receivers receivers;
+    TAILQ_HEAD(, page) pages; /* oldest first */
+    uint32_t page_count;
+    uint32_t sending_count[INCIDENT_RECEIVER_COUNT];
+    bool well, beating;
+    uint64_t beat_ms; /* next */
+    struct delivery_end end;
+};
+
+static uint64_t now_of(const struct pager *pager) {
+    return clock_boottime_ms(&pager->clock);
+}
+
+static const char *address_of(const struct pager_receivers *receivers,
+                              enum incident_receiver receiver) {
+    if (receiver == INCIDENT_PAGERDUTY) {
+        return receivers->pagerduty_key[0] == '\0' ? "" : receivers->pagerduty_url;
+    }
+    return receivers->webhook_url;
+}
+
+/* --- what receivers get --- */
+
+static void set(json_t *object, const char *key, const char *value) {
+    (void)json_object_set_new(object, key, json_string(value));
+}
+
+/* `service` and `region`: whom the incident is about, or null. `services`: all that it covers. */
+static void set_subject(json_t *object, const struct page *page) {
+    const char *subject = page->incident.key.subject;
+    bool of_region = text_starts_with(subject, INCIDENT_REGION_PREFIX);
+    bool of_service = !of_region && subject[0] != '\0';
+    json_t *services = json_array();
+    const char *names = of_service ? subject : page->services != NULL ? page->services : "";
+    while (*names != '\0') {
+        size_t length = strcspn(names, " ");
+        (void)json_array_append_new(services, json_stringn(names, length));
+        names += length + strspn(names + length, " ");
+    }
+    (void)json_object_set_new(object, "service", of_service ? json_string(subject) : json_null());
+    (void)json_object_set_new(object, "region",
+                              of_region ? json_string(subject + strlen(INCIDENT_REGION_PREFIX))
+                                        : json_null());
+    (void)json_object_set_new(object, "services", services);
+}
+
+static const char *action_of(const struct delivery *delivery) {
+    return delivery->sends_beginning ? "trigger" : "resolve";
+}
+
+/* Every alarm is critical: rules at the receiver can lower that, by `class`. */
+static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
+                              const char *summary) {
+    const struct page *page = delivery->page;
+    const struct pager *pager = page->pager;
+    json_t *body = json_object();
+    set(body, "routing_key", pager->receivers.pagerduty_key);
+    set(body, "event_action", action_of(delivery));
+    set(body, "dedup_key", key);
+    if (delivery->sends_beginning) {
+        json_t *payload = json_object();
+        json_t *details = json_object();
+        set(payload, "summary", summary);
+        set(payload, "source", pager->node);
+        set(payload, "severity", "critical");
+        set(payload, "component", "noctua");
+        set(payload, "group", pager->cluster);
+        set(payload, "class", alarm_word(page->incident.key.alarm));
+        set(details, "detail", page->detail);
+        set_subject(details, page);
+        (void)json_object_set_new(payload, "custom_details", details);
+        (void)json_object_set_new(body, "payload", payload);
+    }
+    return body;
+}
+
+static json_t *webhook_body(const struct delivery *delivery, const char *key, const char *summary) {
+    const struct page *page = delivery->page;
+    const struct pager *pager = page->pager;
+    char at[CLOCK_TEXT_SIZE];
+    json_t *body = json_object();
+    set(body, "action", action_of(delivery));
+    set(body, "alarm", alarm_word(page->incident.key.alarm));
+    set(body, "key", key);
+    set(body, "cluster", pager->cluster);
+    set(body, "node", pager->node);
+    set_subject(body, page);
+    set(body, "summary", summary);
+    set(body, "at", clock_format_utc(clock_wall_ms(&pager->clock), at));
+    return body;
+}
+
+static json_t *body_of(const struct delivery *delivery) {
+    const struct page *page = delivery->page;
+    const struct pager *pager = page->pager;
+    enum alarm alarm = page->incident.key.alarm;
+    const char *subject = page->incident.key.subject;
+    const char *whose = alarm_judge(alarm) == ALARM_BY_ONE ? pager->node : subject;
+    const char *detail = page->detail[0] != '\0' ? page->detail : subject;
+    char key[KEY_SIZE];
+    char summary[SUMMARY_SIZE];
+    (void)snprintf(key, sizeof key, "%s/%s%s%s", pager->cluster, alarm_word(alarm),
+                   whose[0] == '\0' ? "" : "/", whose);
+    (void)snprintf(summary, sizeof summary, "%s: %s (%s)%s%s", pager->cluster, alarm_doc(alarm),
+                   pager->node, detail[0] == '\0' ? "" : ": ", detail);
+    (void)text_clean(summary); /* the receiver refuses text that isn't UTF-8 */
+    return delivery->receiver == INCIDENT_PAGERDUTY ? pagerduty_body(delivery, key, summary)
+                                                    : webhook_body(delivery, key, summary);
+}
+
+/* --- delivery --- */
+
+/* Whether the receiver has yet to accept the incident's beginning, or its end. */
+static bool is_owed(const struct delivery *delivery) {
+    const struct page *page = delivery->page;
+    enum incident_known known = page->incident.known[delivery->receiver];
+    if (address_of(&page->pager->receivers, delivery->receiver)[0] == '\0') {
+        return false;
+    }
+    return page->incident.holds ? page->edition != 0 && known != INCIDENT_TOLD
+                                : known != INCIDENT_UNTOLD;
+}
+
+static void log_answer(const struct delivery *delivery, const struct http_response *response,
+                       enum delivery_result result) {
+    const struct incident_key *key = &delivery->page->incident.key;
+    if (result == DELIVERY_DONE) {
+        LOG_EVENT(ALARM_SENT, LOG_TEXT("alarm", alarm_word(key->alarm)),
+                  LOG_TEXT("service", key->subject), LOG_TEXT("action", action_of(delivery)),
+                  LOG_TEXT("to", receiver_words[delivery->receiver]));
+        return;
+    }
+    LOG_EVENT(ALARM_NOT_SENT, LOG_TEXT("alarm", alarm_word(key->alarm)),
+              LOG_TEXT("service", key->subject), LOG_TEXT("to", receiver_words[delivery->receiver]),
+              LOG_U64("status", (uint64_t)response->status),
+              LOG_TEXT("why", response->error.code != ERROR_OK ? response->error.message
+                              : result == DELIVERY_REFUSED     ? "refused: check the key or the URL"
+                                                               : "answered with an error"),
+              LOG_U64("again_ms", delivery->delay_ms));
+}
+
+/* What was refused counts as told, and the log says so. */
+static void on_answer(void *context, const struct http_response *response) {
+    struct delivery *delivery = context;
+    struct page *page = delivery->page;
+    enum incident_known *known = &page->incident.known[delivery->receiver];
+    enum delivery_result result = delivery_judge(response);
+    delivery->sending = false;
+    page->pager->sending_count[delivery->receiver]--;
+    if (result == DELIVERY_AGAIN) {
+        bool may_have_arrived = response->error.code != ERROR_OK && response->sent;
+        *known = may_have_arrived || delivery->known_before != INCIDENT_UNTOLD ? INCIDENT_MAYBE_TOLD
+                                                                               : INCIDENT_UNTOLD;
+        delivery->delay_ms = delivery_longer_ms(delivery->delay_ms, response);
+        delivery->next_ms = now_of(page->pager) + delivery->delay_ms;
+    } else {
+        *known = !delivery->sends_beginning                ? INCIDENT_UNTOLD
+                 : delivery->sent_edition == page->edition ? INCIDENT_TOLD
+                                                           : INCIDENT_MAYBE_TOLD;
+        delivery->delay_ms = 0;
+    }
+    log_answer(delivery, response, result);
+}
+
+static void send_if_due(struct delivery *delivery, uint64_t now_ms) {
+    struct page *page = delivery->page;
+    struct pager *pager = page->pager;
+    enum incident_receiver receiver = delivery->receiver;
+    if (delivery->sending || !is_owed(delivery) || now_ms < delivery->next_ms ||
+        pager->sending_count[receiver] == SENDING_MAX) {
+        return;
+    }
+    delivery->sends_beginning = page->incident.holds;
+    delivery->sent_edition = page->edition;
+    delivery->known_before = page->incident.known[receiver];
+    delivery->sending = delivery_send(pager->http, "POST", address_of(&pager->receivers, receiver),
+                                      NULL, body_of(delivery), on_answer, delivery);
+    if (delivery->sending) {
+        page->incident.known[receiver] = INCIDENT_MAYBE_TOLD;
+        pager->sending_count[receiver]++;
+    }
+}
+
+/* The receiver gets the beginning again, and at once. */
+static void tell_again(struct delivery *delivery) {
+    enum incident_known *known = &delivery->page->incident.known[delivery->receiver];
+    *known = *known == INCIDENT_TOLD ? INCIDENT_MAYBE_TOLD : *known;
+    delivery->next_ms = 0;
+}
+
+static bool is_told(const struct page *page) {
+    for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        if (page->deliveries[r].sending || is_owed(&page->deliveries[r])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void remove_page(struct pager *pager, struct page *page) {
+    TAILQ_REMOVE(&pager->pages, page, link);
+    pager->page_count--;
+    free(page->services);
+    free(page);
+}
+
+void pager_send(struct pager *pager) {
+    uint64_t now_ms = now_of(pager);
+    struct page *next;
+    for (struct page *page = TAILQ_FIRST(&pager->pages); page != NULL; page = next) {
+        next = TAILQ_NEXT(page, link);
+        bool is_again = page->again_ms != 0 && now_ms >= page->again_ms;
+        page->again_ms = is_again ? 0 : page->again_ms;
+        for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+            if (is_again) {
+                tell_again(&page->deliveries[r]);
+            }
+            send_if_due(&page->deliveries[r], now_ms);
+        }
+        if (!page->incident.holds && is_told(page)) {
+            remove_page(pager, page);
+        }
+    }
+}
+
+/* --- incidents --- */
+
+static struct page *find_page(const struct pager *pager, const struct incident_key *key) {
+    struct page *page = TAILQ_FIRST(&pager->pages);
+    while (page != NULL && !incident_key_equal(&page->incident.key, key)) {
+        page = TAILQ_NEXT(page, link);
+    }
+    return page;
+}
+
+/* NULL: there is no room; the caller's next look tries again. */
+static struct page *find_or_add_page(struct pager *pager, const struct incident_key *key) {
+    struct page *page = find_page(pager, key);
+    if (page != NULL || pager->page_count == INCIDENT_MAX) {
+        return page;
+    }
+    page = calloc(1, sizeof *page);
+    if (page == NULL) {
+        return NULL;
+    }
+    page->pager = pager;
+    page->incident.key = *key;
+    for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        page->deliveries[r].page = page;
+        page->deliveries[r].receiver = (enum incident_receiver)r;
+    }
+    TAILQ_INSERT_TAIL(&pager->pages, page, link);
+    pager->page_count++;
+    return page;
+}
+
+void pager_begin(struct pager *pager, const struct incident_key *key, const char *detail,
+                 const char *services) {
+    struct page *page = find_or_add_page(pager, key);
+    if (page == NULL) {
+        return;
+    }
+    bool was_begun = page->edition != 0;
+    bool is_same =
+        services == NULL || (page->services != NULL && text_equal(services, page->services));
+    if (was_begun && page->incident.holds && is_same) {
+        return;
+    }
+    for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
+        tell_again(&page->deliveries[r]);
+    }
+    size_t length = strnlen(detail, sizeof page->detail - 1);
+    memcpy(page->detail, detail, length);
+    page->detail[length] = '\0';
+    (void)text_make_line(text_clean(page->detail));
+    free(page->services);
+    page->services = services == NULL ? NULL : strdup(services);
+    page->edition++;
+    page->incident.holds = true;
+    LOG_EVENT(ALARM, LOG_TEXT("alarm", alarm_word(key->alarm)), LOG_TEXT("service", key->subject),
+              LOG_TEXT("detail", page->detail));
+}
+
+void pager_inherit(struct pager *pager, const struct incident *incident) {
+    struct page *page = find_or_add_page(pager, &incident->key);
+    if (page == NULL) {
+        return;
+    }
+    page->incident.holds = page->incident.holds || page->edition == 0;
+    for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        if (page->incident.known[r] == INCIDENT_UNTOLD) {
+            page->incident.known[r] = incident->known[r];
+        }
+        if (incident->known[r] == INCIDENT_TOLD) {
+            page->again_ms = now_of(pager) + INHERITED_AGAIN_MS;
+        }
+    }
+}
+
+void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail) {
+    struct page *page = find_or_add_page(pager, key);
+    if (page != NULL) {
+        page->incident.holds = false; /* for pager_begin alone: no end is sent */
+        pager_begin(pager, key, detail, NULL);
+    }
+}
+
+void pager_end(struct pager *pager, const struct incident_key *key) {
+    struct page *page = find_page(pager, key);
+    if (page != NULL && page->incident.holds) {
+        page->incident.holds = false;
+        LOG_EVENT(ALARM_OVER, LOG_TEXT("alarm", alarm_word(key->alarm)),
+                  LOG_TEXT("service", key->subject));
+    }
+}
+
+bool pager_is_open(const struct pager *pager, const struct incident_key *key) {
+    const struct page *page = find_page(pager, key);
+    return page != NULL && page->incident.holds;
+}
+
+void pager_each(const struct pager *pager,
+                void (*visit)(void *context, const struct incident *incident), void *context) {
+    const struct page *page;
+    TAILQ_FOREACH(page, &pager->pages, link) {
+        visit(context, &page->incident);
+    }
+}
+
+bool pager_is_told(const struct pager *pager) {
+    const struct page *page;
+    TAILQ_FOREACH(page, &pager->pages, link) {
+        if (!is_told(page)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* --- the dead man's switch --- */
+
+static void on_beat(void *context, const struct http_response *response) {
+    struct pager *pager = context;
+    pager->beating = false;
+    if (response->error.code != ERROR_OK || response->status / 100 != 2) {
+        LOG_EVENT(HEARTBEAT_NOT_SENT, LOG_U64("status", (uint64_t)response->status),
+                  LOG_TEXT("why", response->error.message));
+    }
+}
+
+static void beat(struct pager *pager) {
+    uint64_t now_ms = now_of(pager);
+    if (pager->receivers.heartbeat_url[0] == '\0' || !pager->well || pager->beating ||
+        now_ms < pager->beat_ms) {
+        return;
+    }
+    const struct http_request request = {
+        .method = "GET",
+        .url = pager->receivers.heartbeat_url,
+        .timeout_ms = DELIVERY_TIMEOUT_MS,
+        .connect_timeout_ms = DELIVERY_CONNECT_MS,
+    };
+    pager->beating = true;
+    pager->beat_ms = now_ms + pager->receivers.heartbeat_ms;
+    http_client_send(pager->http, &request, on_beat, pager);
+}
+
+void pager_set_well(struct pager *pager, bool well) {
+    pager->well = well;
+}
+
+/* --- the pager's life --- */
+
+static void on_look(uv_timer_t *timer) {
+    pager_send(timer->data);
+    beat(timer->data);
+}
+
+enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
+                             const char *node, struct pager **ret_pager, struct error *error) {
+    struct pager *pager = calloc(1, sizeof *pager);
+    if (pager == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "no memory for the pager");
+    }
+    enum error_code code = http_client_create(loop, clock, NULL, &pager->http, error);
+    if (code != ERROR_OK) {
+        free(pager);
+        return code;
+    }
+    pager->clock = *clock;
+    pager->end.open_parts = DELIVERY_PARTS;
+    (void)TEXT_COPY(pager->cluster, cluster);
+    (void)TEXT_COPY(pager->node, node);
+    TAILQ_INIT(&pager->pages);
+    (void)uv_timer_init(loop, &pager->timer);
+    pager->timer.data = pager;
+    (void)uv_timer_start(&pager->timer, on_look, LOOK_EVERY_MS, LOOK_EVERY_MS);
+    *ret_pager = pager;
+    return ERROR_OK;
+}
+
+void pager_configure(struct pager *pager, const struct pager_receivers *receivers) {
+    const struct pager_receivers *old = &pager->receivers;
+    for (enum incident_receiver r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        bool is_same =
+            text_equal(address_of(old, r), address_of(receivers, r)) &&
+            (r != INCIDENT_PAGERDUTY || text_equal(old->pagerduty_key, receivers->pagerduty_key));
+        struct page *page = is_same ? NULL : TAILQ_FIRST(&pager->pages);
+        for (; page != NULL; page = TAILQ_NEXT(page, link)) {
+            tell_again(&page->deliveries[r]);
+        }
+    }
+    pager->receivers = *receivers;
+}
+
+static void free_pages(void *context) {
+    struct pager *pager = context;
+    struct page *next;
+    for (struct page *page = TAILQ_FIRST(&pager->pages); page != NULL; page = next) {
+        next = TAILQ_NEXT(page, link);
+        remove_page(pager, page);
+    }
+}
+
+void pager_close(struct pager *pager, void (*on_closed)(void *context), void *context) {
+    pager->end.finish = free_pages;
+    delivery_end_begin(&pager->end, pager, &pager->timer, pager->http, on_closed, context);
+}

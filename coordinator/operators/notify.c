@@ -1,0 +1,62 @@
+/* `notify --test`: a message to each receiver of the spec, and what each of them answers. */
+#include <string.h>
+
+#include "base/log.h"
+#include "explain/document_parts.h"
+#include "server_private.h"
+
+static void on_tried(void *context, const struct receiver_answer *answers, uint32_t count) {
+    struct api_request *request = context;
+    if (!api_request_resume(request)) {
+        return;
+    }
+    struct answer answer = {.document = json_object()};
+    json_t *rows = json_array();
+    uint32_t failed = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        json_t *row = json_object();
+        document_set(row, "receiver", document_text(answers[i].receiver));
+        document_set(row, "kind", document_text(answers[i].kind));
+        document_set(row, "result", document_text(answers[i].is_good ? "reached" : "FAILED"));
+        document_set(row, "answer", document_text(answers[i].words));
+        document_append(rows, row);
+        failed += !answers[i].is_good;
+    }
+    document_set(answer.document, "receivers", rows);
+    if (failed > 0) {
+        answer.exit_code = EXIT_CODE_REFUSED;
+        answer.error_code = "NOT_READY";
+        (void)snprintf(answer.message, sizeof answer.message,
+                       "%u of %u receivers can't be reached: mend the spec's `notify`, or the "
+                       "secret that it names",
+                       (unsigned)failed, (unsigned)count);
+    }
+    api_request_answer(request, &answer);
+    api_request_end(request);
+}
+
+void api_notify_begin(struct api_request *request, const struct api_facts *facts) {
+    const struct api_client *client = request->client;
+    const struct api_calls *calls = &request->server->calls;
+    const char *service = request->message->notify->service;
+    if (client->role < ROLE_OPERATOR) {
+        api_request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
+                         "notify needs the role %s; the certificate of %s says %s",
+                         role_text(ROLE_OPERATOR), client->actor, role_text(client->role));
+        return;
+    }
+    if (service[0] != '\0' && api_request_find_service(request, facts, service) == NONE_INDEX) {
+        return;
+    }
+    if (!api_request_may_act(request, facts, service)) {
+        return;
+    }
+    LOG_EVENT(MESSAGES_TRIED, LOG_TEXT("actor", client->actor), LOG_TEXT("service", service));
+    request->waiting = true;
+    if (calls->try_messages == NULL ||
+        !calls->try_messages(calls->context, service, on_tried, request)) {
+        request->waiting = false;
+        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_FOUND",
+                         "the spec names nobody to tell: add `notify`, as docs/messages.md shows");
+    }
+}

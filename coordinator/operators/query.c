@@ -1,0 +1,342 @@
+/* Questions: linearizable on the leader (a barrier each), or from this node's own state when the
+ * client would rather have an old answer than none. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "explain/preview.h"
+#include "base/advice.h"
+#include "base/guess.h"
+#include "base/text.h"
+#include "explain/document_parts.h"
+#include "server_private.h"
+
+bool api_request_only_asks(const Noctua__Request *message) {
+    switch (message->body_case) {
+    case NOCTUA__REQUEST__BODY_HELLO:
+    case NOCTUA__REQUEST__BODY_QUERY:
+    case NOCTUA__REQUEST__BODY_SPEC_GET:
+    case NOCTUA__REQUEST__BODY_WATCH:
+        return true;
+    case NOCTUA__REQUEST__BODY_MOVE:
+        return message->move->dry_run;
+    case NOCTUA__REQUEST__BODY_SPEC_APPLY:
+        return message->spec_apply->dry_run;
+    case NOCTUA__REQUEST__BODY_RUN:
+        return message->run->dry_run;
+    default:
+        return false;
+    }
+}
+
+void api_request_fail_unknown(struct api_request *request, const char *error_code, const char *kind,
+                              const char *wrong, const char *const *known, uint32_t count) {
+    char words[GUESS_SIZE];
+    api_request_fail(request, EXIT_CODE_USAGE, error_code, "%s",
+                     guess_sentence(kind, wrong, known, count, words));
+}
+
+uint32_t api_request_find_region(struct api_request *request, const struct api_facts *facts,
+                                 const char *name) {
+    const struct spec *spec = &facts->state->spec;
+    const char *names[REGION_MAX];
+    for (uint32_t i = 0; i < spec->region_count; i++) {
+        names[i] = spec->regions[i].name;
+        if (text_equal(names[i], name)) {
+            return i;
+        }
+    }
+    api_request_fail_unknown(request, core_error_name(CORE_NO_REGION), "region", name, names,
+                             spec->region_count);
+    return NONE_INDEX;
+}
+
+uint32_t api_request_find_service(struct api_request *request, const struct api_facts *facts,
+                                  const char *name) {
+    const struct state *state = facts->state;
+    uint32_t service = state_find_service(state, name);
+    if (service != NONE_INDEX) {
+        return service;
+    }
+    if (name[0] != '\0') {
+        const char *names[SERVICE_MAX];
+        for (uint32_t i = 0; i < state->spec.service_count; i++) {
+            names[i] = state->spec.services[i].name;
+        }
+        api_request_fail_unknown(request, "NO_SERVICE", "service", name, names,
+                                 state->spec.service_count);
+    } else if (state->spec.service_count == 1) {
+        return 0;
+    } else if (state->spec.service_count == 0) {
+        api_request_fail(request, EXIT_CODE_USAGE, "NO_SERVICE",
+                         "there is no service yet. First: %s", ADVICE(spec_apply));
+    } else {
+        api_request_fail(request, EXIT_CODE_USAGE, "NO_SERVICE",
+                         "there are %" PRIu32 " services: name one", state->spec.service_count);
+    }
+    return NONE_INDEX;
+}
+
+static void answer_document(struct api_request *request, const struct api_facts *facts, bool stale,
+                            json_t *document) {
+    struct answer answer = {
+        .document = document, .index = facts->state->applied_index, .stale = stale};
+    api_request_answer(request, &answer);
+}
+
+static void note_age(struct api_request *request, const struct api_facts *facts) {
+    char age[DURATION_TEXT_SIZE] = "";
+    uint64_t age_ms = facts_age_ms(facts);
+    bool is_known = age_ms != UINT64_MAX;
+    request->lacks_quorum = document_lacks_quorum(facts);
+    (void)document_duration(age_ms, age);
+    (void)snprintf(request->age, sizeof request->age, "%s: this is what %s %s %s%s",
+                   request->lacks_quorum ? "no quorum" : "no leader answered", facts->node,
+                   facts->is_from_disk ? "has on its disk from" : "knew",
+                   is_known ? age : "before it started", is_known ? " ago" : "");
+}
+
+static void say_age(const struct api_request *request, const struct api_facts *facts,
+                    struct answer *answer) {
+    json_t *document = answer->document;
+    bool says_itself = json_object_get(document, "concerns") != NULL &&
+                       json_object_get(document, "services") != NULL;
+    document_set(document, "stale", document_bool(true));
+    document_set(document, "age_ms", document_known(facts_age_ms(facts)));
+    if (!says_itself || facts->is_from_disk) {
+        (void)TEXT_COPY(answer->message, request->age);
+    }
+}
+
+/* For people: an answer that the leader didn't give says how old it is, and one without a quorum
+ * isn't a success. `status` says so itself. */
+static void answer_people(struct api_request *request, const struct api_facts *facts, bool stale,
+                          json_t *document) {
+    struct answer answer = {
+        .document = document, .index = facts->state->applied_index, .stale = stale};
+    if (stale) {
+        say_age(request, facts, &answer);
+    }
+    if (request->lacks_quorum) {
+        answer.exit_code = EXIT_CODE_UNREACHABLE;
+        answer.error_code = "NO_QUORUM";
+    }
+    api_request_answer(request, &answer);
+}
+
+static void answer_history(struct api_request *request, const struct api_facts *facts, bool stale) {
+    const Noctua__QueryRequest *query = request->message->query;
+    if (query->service[0] != '\0' &&
+        api_request_find_service(request, facts, query->service) == NONE_INDEX) {
+        return;
+    }
+    struct history_query wanted = {.service = query->service,
+                                   .epoch = query->epoch,
+                                   .with_events = true,
+                                   .limit = query->limit};
+    answer_people(request, facts, stale, document_history(facts, &wanted));
+}
+
+static void answer_explain(struct api_request *request, const struct api_facts *facts, bool stale) {
+    const Noctua__QueryRequest *query = request->message->query;
+    uint32_t service = api_request_find_service(request, facts, query->service);
+    if (service == NONE_INDEX) {
+        return;
+    }
+    uint64_t kept = facts->state->services[service].execution.epoch;
+    if (query->epoch != 0 && query->epoch != kept) {
+        char epoch[24];
+        (void)snprintf(epoch, sizeof epoch, "%" PRIu64, query->epoch);
+        api_request_fail(request, EXIT_CODE_USAGE, "NOT_OPEN",
+                         "only the gates of the last move are kept (epoch %" PRIu64
+                         "). Its events: %s",
+                         kept, ADVICE(history, facts->state->services[service].name, epoch));
+        return;
+    }
+    answer_people(request, facts, stale, document_explain(facts, service, NULL));
+}
+
+static void answer_ready(struct api_request *request, const struct api_facts *facts, bool stale) {
+    const Noctua__QueryRequest *query = request->message->query;
+    const struct state *state = facts->state;
+    uint32_t service = api_request_find_service(request, facts, query->service);
+    if (service == NONE_INDEX) {
+        return;
+    }
+    struct move_preview preview;
+    uint32_t to = NONE_INDEX;
+    if (query->to[0] != '\0') {
+        to = api_request_find_region(request, facts, query->to);
+        if (to == NONE_INDEX) {
+            return;
+        }
+    }
+    enum core_error error = document_ready_move(facts, service, to, &preview);
+    if (error != CORE_OK) {
+        api_request_fail(request, outcome_exit_code(error), core_error_name(error),
+                         "%s is not ready: %s", state->services[service].name,
+                         core_error_text(error));
+        return;
+    }
+    bool ready = false;
+    struct answer answer = {.document = document_ready(facts, &preview, &ready),
+                            .index = state->applied_index,
+                            .stale = stale};
+    answer.exit_code = ready ? EXIT_CODE_DONE : EXIT_CODE_REFUSED;
+    answer.error_code = ready ? "" : "NOT_READY";
+    const char *summary = json_string_value(json_object_get(answer.document, "summary"));
+    (void)TEXT_COPY(answer.message, summary == NULL ? "" : summary);
+    api_request_answer(request, &answer);
+}
+
+static void answer_service(struct api_request *request, const struct api_facts *facts, bool stale) {
+    uint32_t service = api_request_find_service(request, facts, request->message->query->service);
+    if (service != NONE_INDEX) {
+        answer_people(request, facts, stale, document_service(facts, service));
+    }
+}
+
+static void answer_runs(struct api_request *request, const struct api_facts *facts, bool stale) {
+    const Noctua__QueryRequest *query = request->message->query;
+    if (query->service[0] != '\0' &&
+        api_request_find_service(request, facts, query->service) == NONE_INDEX) {
+        return;
+    }
+    if (query->epoch != 0 && state_find_run(facts->state, query->epoch) == NULL) {
+        api_request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
+                         "no run %" PRIu64 " is kept. See %s", query->epoch, ADVICE(runs));
+        return;
+    }
+    answer_people(request, facts, stale, document_runs(facts, query->service, query->epoch));
+}
+
+static void answer_report(struct api_request *request, const struct api_facts *facts, bool stale) {
+    const char *service = request->message->query->service;
+    if (service[0] == '\0' || api_request_find_service(request, facts, service) != NONE_INDEX) {
+        answer_people(request, facts, stale, document_runbooks(facts, service));
+    }
+}
+
+static void answer_query(struct api_request *request, const struct api_facts *facts, bool stale) {
+    static const struct {
+        const char *what;
+        json_t *(*build)(const struct api_facts *);
+        void (*answer)(struct api_request *, const struct api_facts *, bool, json_t *);
+    } documents[] = {{"status", document_status, answer_people},
+                     {"nodes", document_nodes, answer_people},
+                     {"version", document_version, answer_document}};
+    static const struct {
+        const char *what;
+        void (*answer)(struct api_request *, const struct api_facts *, bool);
+    } questions[] = {{"service", answer_service}, {"explain", answer_explain},
+                     {"history", answer_history}, {"ready", answer_ready},
+                     {"runs", answer_runs},       {"report", answer_report}};
+    const char *what = request->message->query->what;
+    for (size_t i = 0; i < ARRAY_LENGTH(documents); i++) {
+        if (text_equal(what, documents[i].what)) {
+            documents[i].answer(request, facts, stale, documents[i].build(facts));
+            return;
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(questions); i++) {
+        if (text_equal(what, questions[i].what)) {
+            questions[i].answer(request, facts, stale);
+            return;
+        }
+    }
+    api_request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED",
+                     "this node can't answer '%.32s': status, service, explain, history, ready, "
+                     "nodes, version, runs or report",
+                     what);
+}
+
+/* An old spec is a success: without a quorum, saving the spec is the first step of a recovery. */
+static void answer_spec(struct api_request *request, const struct api_facts *facts, bool stale) {
+    const Noctua__SpecGetRequest *wanted = request->message->spec_get;
+    const struct spec_revision *revision = state_find_revision(facts->state, wanted->index);
+    struct answer answer = {.index = facts->state->applied_index, .stale = stale};
+    if (!wanted->history && revision == NULL && wanted->index != 0) {
+        api_request_fail(request, EXIT_CODE_USAGE, "NO_REVISION",
+                         "there is no revision %" PRIu64 " (the last %d are kept). See %s",
+                         wanted->index, SPEC_REVISION_MAX, ADVICE(spec_history));
+        return;
+    }
+    if (!wanted->history && revision == NULL && stale) { /* the group may have one */
+        api_request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION", "there is no spec yet");
+        return;
+    }
+    answer.document = wanted->history    ? document_revisions(facts)
+                      : revision == NULL ? NULL
+                                         : document_spec(revision);
+    if (stale) {
+        say_age(request, facts, &answer);
+    }
+    api_request_answer(request, &answer);
+}
+
+static void answer_now(struct api_request *request, bool stale) {
+    const struct api_calls *calls = &request->server->calls;
+    struct api_facts facts;
+    /* A watch and a command's ID go by an index that is committed. */
+    bool is_old = stale && request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
+                  request->message->body_case != NOCTUA__REQUEST__BODY_HELLO;
+    bool reads_disk = is_old && calls->shown_facts != NULL;
+    (reads_disk ? calls->shown_facts : calls->facts)(calls->context, &facts);
+    if (is_old) {
+        note_age(request, &facts);
+    }
+    switch (request->message->body_case) {
+    case NOCTUA__REQUEST__BODY_HELLO:
+        answer_document(request, &facts, stale, document_version(&facts));
+        break;
+    case NOCTUA__REQUEST__BODY_QUERY:
+        answer_query(request, &facts, stale);
+        break;
+    case NOCTUA__REQUEST__BODY_SPEC_GET:
+        answer_spec(request, &facts, stale);
+        break;
+    case NOCTUA__REQUEST__BODY_WATCH:
+        api_watch_begin(request, &facts, stale);
+        break;
+    case NOCTUA__REQUEST__BODY_MOVE:
+        api_command_preview_move(request, &facts, stale);
+        break;
+    case NOCTUA__REQUEST__BODY_RUN:
+        api_run_preview(request, &facts, stale);
+        break;
+    default:
+        api_command_check_spec(request, &facts, stale);
+        break;
+    }
+}
+
+static void on_barrier(void *context, enum error_code error) {
+    struct api_request *request = context;
+    if (!api_request_resume(request)) {
+        return;
+    }
+    if (error == ERROR_OK) {
+        answer_now(request, false);
+    } else if (request->message->allow_stale) {
+        answer_now(request, true);
+    } else {
+        api_request_fail_not_leader(request);
+    }
+    api_request_end(request);
+}
+
+void api_query_begin(struct api_request *request) {
+    struct api_facts facts;
+    const struct api_calls *calls = &request->server->calls;
+    calls->facts(calls->context, &facts);
+    if (facts.leads) {
+        request->waiting = true;
+        calls->barrier(calls->context, on_barrier, request);
+    } else if (api_pass_on(request, &facts)) {
+        return;
+    } else if (request->message->allow_stale) {
+        answer_now(request, true);
+    } else {
+        api_request_fail_not_leader(request);
+    }
+}

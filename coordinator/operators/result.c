@@ -1,0 +1,362 @@
+/* What a person is told after their command was applied, now or when they first asked. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/advice.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "yaml/control.h"
+#include "explain/document_parts.h"
+#include "explain/outage.h"
+#include "server_private.h"
+
+/* The service that a request is about; NONE_INDEX: none or all. */
+static uint32_t service_of(const Noctua__Request *message, const struct api_facts *facts) {
+    const char *name = "";
+    switch (message->body_case) {
+    case NOCTUA__REQUEST__BODY_MOVE:
+        name = message->move->service;
+        break;
+    case NOCTUA__REQUEST__BODY_OVERRIDE:
+        name = message->override->service;
+        break;
+    case NOCTUA__REQUEST__BODY_CHOICE:
+        name = message->choice->service;
+        break;
+    default:
+        return NONE_INDEX;
+    }
+    bool only_one = name[0] == '\0' && facts->state->spec.service_count == 1 &&
+                    message->body_case != NOCTUA__REQUEST__BODY_OVERRIDE;
+    return only_one ? 0 : state_find_service(facts->state, name);
+}
+
+/* The plan as it is carried out, in the form of a preview. */
+static void plan_of_execution(const struct api_facts *facts, uint32_t service,
+                              struct move_preview *ret) {
+    const struct execution *execution = &facts->state->services[service].execution;
+    memset(ret, 0, sizeof *ret);
+    ret->service = service;
+    ret->from = execution->from;
+    ret->to = execution->to;
+    ret->kind = execution->kind;
+    ret->epoch = execution->epoch;
+    ret->skipped_gates = execution->skipped_gates;
+    memcpy(ret->gates, execution->gates, sizeof ret->gates);
+    ret->plan.count = execution->step_count;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        memcpy(ret->plan.steps[i].name, execution->steps[i].name, NAME_SIZE);
+        ret->plan.steps[i].kind = execution->steps[i].kind;
+        ret->plan.steps[i].needs = execution->steps[i].needs;
+        ret->plan.steps[i].zone = execution->steps[i].zone;
+        ret->plan.steps[i].debt = execution->steps[i].debt;
+    }
+}
+
+json_t *api_result_moved(const struct api_facts *facts, uint32_t service, uint64_t index,
+                         bool repeated) {
+    struct move_preview preview;
+    plan_of_execution(facts, service, &preview);
+    json_t *document = document_plan(facts, &preview);
+    document_set(document, "index", document_number(index));
+    document_set(document, "repeated", document_bool(repeated));
+    document_set(document, "execution", document_execution(facts, service));
+    return document;
+}
+
+/* A move home leaves the records without their latch. */
+static void say_unprepared(const struct state *state, uint32_t service, struct answer *answer) {
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct execution *execution = &state->services[service].execution;
+    size_t used = strlen(answer->message);
+    if (spec_has_latch(spec) && execution_kind_moves(execution->kind) &&
+        execution->to == spec->home) {
+        (void)snprintf(answer->message + used, sizeof answer->message - used,
+                       "\nnot prepared for the next outage: %s", ADVICE(dns_prepare, spec->name));
+    }
+}
+
+static void say_moved(const struct api_facts *facts, uint32_t service, uint64_t index,
+                      bool repeated, struct answer *answer) {
+    const struct state *state = facts->state;
+    const struct execution *execution = &state->services[service].execution;
+    const char *name = state->services[service].name;
+    if (execution->decide_index != index) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "it began at entry %" PRIu64 ", and another move came after: %s", index,
+                       ADVICE(history, name));
+        return;
+    }
+    answer->document = api_result_moved(facts, service, index, repeated);
+    if (execution->kind == EXECUTION_PREPARE) {
+        bool arms = execution->steps[execution->step_count - 1].kind == STEP_DNS;
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "%s (epoch %" PRIu64 "). In a minute: %s",
+                       arms ? "the records are being armed" : "the latch's object is being written",
+                       execution->epoch, ADVICE(dns_prepare, name));
+    } else if (execution->kind == EXECUTION_STANDBY) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "epoch %" PRIu64 " lowers the copies in %s; %s stays active: %s",
+                       execution->epoch, document_region_name(state, execution->to),
+                       document_region_name(state, execution->from), ADVICE(capacity, name));
+    } else if (execution_is_open(execution)) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "epoch %" PRIu64 " to %s is under way: %s", execution->epoch,
+                       document_region_name(state, execution->to), ADVICE(watch, name));
+    } else {
+        (void)snprintf(answer->message, sizeof answer->message, "epoch %" PRIu64 " to %s: %s",
+                       execution->epoch, document_region_name(state, execution->to),
+                       execution_result_text(execution->result));
+    }
+    say_unprepared(state, service, answer);
+}
+
+static const struct override *find_override(const struct state *state, uint64_t index) {
+    for (uint32_t i = 0; i < state->override_count; i++) {
+        if (state->overrides[i].index == index) {
+            return &state->overrides[i];
+        }
+    }
+    return NULL;
+}
+
+static json_t *override_document(const struct override *held) {
+    json_t *document = json_object();
+    document_set(document, "kind", document_text(override_kind_text(held->kind)));
+    document_set(document, "service", document_text(held->service));
+    document_set(document, "region", document_text(held->region));
+    document_set(document, "until_at", document_time(held->until_ms));
+    document_set(document, "actor", document_text(held->actor));
+    document_set(document, "reason", document_text(held->reason));
+    document_set(document, "index", document_number(held->index));
+    return document;
+}
+
+/* "us-east-1 still down (31s)." of a veto in the middle of a suspicion. */
+static void say_still_down(const struct api_facts *facts, uint32_t service, char *text,
+                           size_t size) {
+    const struct state *state = facts->state;
+    text[0] = '\0';
+    if (service == NONE_INDEX || !state->services[service].suspect.open) {
+        return;
+    }
+    const struct suspect *suspect = &state->services[service].suspect;
+    char since[DURATION_TEXT_SIZE];
+    uint64_t for_ms =
+        facts->wall_ms > suspect->since_wall_ms ? facts->wall_ms - suspect->since_wall_ms : 0;
+    (void)snprintf(text, size, " %s still down (%s).", document_region_name(state, suspect->region),
+                   document_duration(for_ms, since));
+}
+
+static void say_override(const struct api_facts *facts, const Noctua__OverrideRequest *request,
+                         uint32_t service, uint64_t index, struct answer *answer) {
+    static const char *const words[] = {"vetoed", "paused", "in maintenance"};
+    const struct override *held = find_override(facts->state, index);
+    if (request->end || held == NULL) {
+        (void)snprintf(answer->message, sizeof answer->message, "%s",
+                       request->end ? "taken back" : "its time is over already");
+        return;
+    }
+    char until[CLOCK_TEXT_SIZE] = "taken back";
+    char still[128];
+    bool sent = service != NONE_INDEX &&
+                execution_is_open(&facts->state->services[service].execution) &&
+                facts->state->services[service].execution.begun_index != 0;
+    if (held->until_ms != 0) {
+        (void)document_clock_or_date(facts, held->until_ms, until);
+    }
+    say_still_down(facts, service, still, sizeof still);
+    answer->document = override_document(held);
+    (void)snprintf(answer->message, sizeof answer->message, "%s until %s by %s.%s%s",
+                   words[held->kind], until, held->actor,
+                   sent ? " The open move starts no further step." : " Nothing was sent.", still);
+}
+
+/* A cancel takes back what it can: what stands of the move by then is told. */
+static void say_cancelled(const struct service *s, struct answer *answer) {
+    const struct execution *execution = &s->execution;
+    uint32_t sent = 0;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        sent += execution->steps[i].attempts;
+    }
+    if (execution_is_open(execution)) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "cancelling epoch %" PRIu64 ": sent requests are being made ineffective. %s",
+                       execution->epoch, ADVICE(watch, s->name));
+    } else if (s->half_moved) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "epoch %" PRIu64 " of %s is cancelled between two regions: some of its "
+                       "steps took effect. %s shows how to continue",
+                       execution->epoch, s->name, ADVICE(explain, s->name));
+    } else if (execution->result == RESULT_DONE || execution->result == RESULT_RELEASED) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "epoch %" PRIu64 " of %s was done before it could be cancelled",
+                       execution->epoch, s->name);
+    } else if (execution->begun_index != 0) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "epoch %" PRIu64 " of %s is cancelled. %s", execution->epoch, s->name,
+                       sent == 0 ? "Nothing was sent." : "Nothing that was sent is in effect.");
+    } else {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "epoch %" PRIu64 " of %s is cancelled. Nothing was sent.", execution->epoch,
+                       s->name);
+    }
+}
+
+/* An approval reads as "done": so the answer names whatever still holds the move. */
+static void say_approved(const struct api_facts *facts, uint32_t service, struct answer *answer) {
+    const struct service *s = &facts->state->services[service];
+    const char *to = document_region_name(facts->state, s->suspect.approved_to);
+    struct outage outage;
+    char why[CONCERN_TEXT_SIZE] = "";
+    char command[CONCERN_TEXT_SIZE];
+    if (!outage_judge(facts, service, &outage) || !outage_say_why(facts, &outage, why)) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "approved: %s moves to %s once the outage is confirmed. %s", s->name, to,
+                       ADVICE(watch, s->name));
+        return;
+    }
+    bool moves = outage_find_way_out(facts, &outage, command);
+    (void)snprintf(answer->message, sizeof answer->message,
+                   "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name, why,
+                   moves ? "To move it now" : "The choices",
+                   moves ? command : ADVICE(explain, s->name));
+}
+
+static void say_choice(const struct api_facts *facts, const Noctua__ChoiceRequest *request,
+                       uint32_t service, struct answer *answer) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    answer->document = document_service(facts, service);
+    switch (request->kind) {
+    case NOCTUA__CHOICE_REQUEST__KIND__APPROVE:
+        say_approved(facts, service, answer);
+        break;
+    case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "rejected: this suspicion won't move %s. Nothing was sent.", s->name);
+        break;
+    case NOCTUA__CHOICE_REQUEST__KIND__CANCEL:
+        say_cancelled(s, answer);
+        break;
+    default:
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "released: the result of %.64s stays open; the next move of %s settles it "
+                       "first (%" PRIu32 " open debts)",
+                       request->step, s->name, s->debt_count);
+        break;
+    }
+}
+
+static void say_spec(const struct api_facts *facts, uint64_t index, struct answer *answer) {
+    const struct state *state = facts->state;
+    json_t *to_adopt = json_array();
+    const char *first = NULL;
+    for (uint32_t i = 0; i < state->spec.service_count; i++) {
+        if (!state->services[i].adopted) {
+            first = first == NULL ? state->services[i].name : first;
+            document_append(to_adopt, document_text(state->services[i].name));
+        }
+    }
+    answer->document = json_object();
+    document_set(answer->document, "index", document_number(index));
+    document_set(answer->document, "services", document_number(state->spec.service_count));
+    document_set(answer->document, "to_adopt", to_adopt);
+    char warning[FINDING_MESSAGE_SIZE];
+    bool warns =
+        control_warn(facts->control, facts->control_count, &state->spec, warning, sizeof warning);
+    (void)snprintf(answer->message, sizeof answer->message,
+                   "spec %" PRIu64 " applied: %" PRIu32 " services.%s%s%s%s%s%s", index,
+                   state->spec.service_count,
+                   first == NULL ? "" : " Next: ", first == NULL ? "" : ADVICE(adopt, first),
+                   warns ? "\nwarning: " : "", warns ? facts->node : "", warns ? ": " : "",
+                   warns ? warning : "");
+}
+
+static void say_done(const struct api_request *request, const struct api_facts *facts,
+                     uint64_t index, bool repeated, struct answer *answer) {
+    const Noctua__Request *message = request->message;
+    uint32_t service = service_of(message, facts);
+    switch (message->body_case) {
+    case NOCTUA__REQUEST__BODY_MOVE:
+        if (service != NONE_INDEX) {
+            say_moved(facts, service, index, repeated, answer);
+        }
+        break;
+    case NOCTUA__REQUEST__BODY_OVERRIDE:
+        say_override(facts, message->override, service, index, answer);
+        break;
+    case NOCTUA__REQUEST__BODY_CHOICE:
+        if (service != NONE_INDEX) {
+            say_choice(facts, message->choice, service, answer);
+        }
+        break;
+    case NOCTUA__REQUEST__BODY_SPEC_APPLY:
+        say_spec(facts, index, answer);
+        break;
+    case NOCTUA__REQUEST__BODY_RUN:
+    case NOCTUA__REQUEST__BODY_RUN_CHOICE:
+        api_run_say_done(message, facts, index, answer);
+        break;
+    default:
+        (void)TEXT_COPY(answer->message, "automation goes on");
+        break;
+    }
+}
+
+static void say_refused(const struct api_request *request, const struct api_facts *facts,
+                        enum core_error result, struct answer *answer) {
+    uint32_t service = service_of(request->message, facts);
+    answer->exit_code = outcome_exit_code(result);
+    answer->error_code = core_error_name(result);
+    outcome_sentence(result, service == NONE_INDEX ? "" : facts->state->services[service].name,
+                     answer->message, sizeof answer->message);
+    if (answer->exit_code == EXIT_CODE_REFUSED && service != NONE_INDEX) {
+        answer->document = document_explain(facts, service, NULL);
+    }
+}
+
+static const char *kind_word(const Noctua__Request *message) {
+    switch (message->body_case) {
+    case NOCTUA__REQUEST__BODY_MOVE:
+        return "move";
+    case NOCTUA__REQUEST__BODY_OVERRIDE:
+        return message->override->end ? "override-end" : "override";
+    case NOCTUA__REQUEST__BODY_CHOICE:
+        return "choice";
+    case NOCTUA__REQUEST__BODY_SPEC_APPLY:
+        return "spec";
+    case NOCTUA__REQUEST__BODY_RUN:
+        return "run";
+    case NOCTUA__REQUEST__BODY_RUN_CHOICE:
+        return "run-choice";
+    default:
+        return "resume-automation";
+    }
+}
+
+void api_result_answer(struct api_request *request, enum core_error result, uint64_t index,
+                       bool repeated) {
+    struct api_facts facts;
+    request->server->calls.facts(request->server->calls.context, &facts);
+    if (result == CORE_DUPLICATE) {
+        /* The same command was under way twice: the first one's answer is this one's. */
+        const struct client *client =
+            state_find_client(facts.state, request->message->client_id.data);
+        repeated = true;
+        result = client == NULL ? CORE_TOO_OLD : (enum core_error)client->result;
+        index = client == NULL ? index : client->index;
+    }
+    struct answer answer = {.index = index};
+    if (result == CORE_OK) {
+        say_done(request, &facts, index, repeated, &answer);
+    } else {
+        say_refused(request, &facts, result, &answer);
+    }
+    LOG_EVENT(API_COMMAND, LOG_TEXT("actor", request->client->actor),
+              LOG_TEXT("command", kind_word(request->message)),
+              LOG_TEXT("result", core_error_name(result)), LOG_U64("index", index),
+              LOG_BOOL("repeated", repeated));
+    api_request_answer(request, &answer);
+}

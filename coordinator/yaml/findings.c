@@ -1,0 +1,109 @@
+#include "yaml/findings.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "codec/command_codec.h"
+
+void findings_init(struct spec_findings *findings, const char *file_name) {
+    memset(findings, 0, sizeof *findings);
+    (void)snprintf(findings->file, sizeof findings->file, "%s", file_name);
+    (void)text_clean(findings->file);
+}
+
+static void add(struct spec_findings *findings, struct finding *finding, const char *format,
+                va_list arguments) {
+    (void)vsnprintf(finding->message, sizeof finding->message, format, arguments);
+    /* What it quotes was cut anywhere, and JSON takes no half character. */
+    (void)text_clean(finding->message);
+    for (uint32_t i = 0; i < findings->count; i++) {
+        const struct finding *old = &findings->items[i];
+        if (old->line == finding->line && old->column == finding->column &&
+            old->severity == finding->severity && text_equal(old->message, finding->message)) {
+            return;
+        }
+    }
+    /* Counted also when they don't fit: a file with errors must not pass for a good one. */
+    *(finding->severity == FINDING_ERROR ? &findings->error_count : &findings->warning_count) += 1;
+    if (findings->count < FINDING_MAX) {
+        findings->items[findings->count++] = *finding;
+        return;
+    }
+    findings->left_out++;
+    for (uint32_t i = FINDING_MAX; i-- > 0 && finding->severity == FINDING_ERROR;) {
+        if (findings->items[i].severity == FINDING_WARNING) {
+            findings->items[i] = *finding; /* the warning is left out */
+            return;
+        }
+    }
+}
+
+void findings_add(struct spec_findings *findings, enum finding_severity severity, uint32_t line,
+                  uint32_t column, const char *format, ...) {
+    struct finding finding = {.severity = severity, .line = line, .column = column};
+    va_list arguments;
+    va_start(arguments, format);
+    add(findings, &finding, format, arguments);
+    va_end(arguments);
+}
+
+void findings_add_repeated(struct spec_findings *findings, uint32_t line, uint32_t column,
+                           uint32_t first_line, const char *format, ...) {
+    struct finding finding = {FINDING_ERROR, line, column, first_line, ""};
+    va_list arguments;
+    va_start(arguments, format);
+    add(findings, &finding, format, arguments);
+    va_end(arguments);
+}
+
+enum error_code findings_add_no_memory(struct spec_findings *findings) {
+    findings_add(findings, FINDING_ERROR, 0, 0, "out of memory: the text was not checked");
+    return ERROR_NO_MEMORY;
+}
+
+void findings_sort(struct spec_findings *findings) {
+    /* Insertion keeps the order of ties; there are 64 at most. */
+    for (uint32_t i = 1; i < findings->count; i++) {
+        struct finding held = findings->items[i];
+        uint32_t j = i;
+        while (j > 0 && (findings->items[j - 1].line > held.line ||
+                         (findings->items[j - 1].line == held.line &&
+                          findings->items[j - 1].column > held.column))) {
+            findings->items[j] = findings->items[j - 1];
+            j--;
+        }
+        findings->items[j] = held;
+    }
+}
+
+char *finding_text(const struct finding *finding, char text[FINDING_TEXT_SIZE]) {
+    if (finding->first_line == 0) {
+        (void)text_copy(text, FINDING_TEXT_SIZE, finding->message);
+    } else {
+        (void)snprintf(text, FINDING_TEXT_SIZE, "%s: first in line %" PRIu32, finding->message,
+                       finding->first_line);
+    }
+    return text;
+}
+
+void findings_format(const struct spec_findings *findings, struct buffer *out) {
+    char text[FINDING_TEXT_SIZE];
+    for (uint32_t i = 0; i < findings->count; i++) {
+        const struct finding *finding = &findings->items[i];
+        buffer_append_text(out, findings->file);
+        if (finding->line > 0) {
+            buffer_append_format(out, ":%" PRIu32 ":%" PRIu32, finding->line, finding->column);
+        }
+        buffer_append_format(out, ": %s: %s\n",
+                             finding->severity == FINDING_ERROR ? "error" : "warning",
+                             finding_text(finding, text));
+    }
+    if (findings->left_out > 0) {
+        buffer_append_format(out, "%s: ... and %" PRIu32 " more\n", findings->file,
+                             findings->left_out);
+    }
+}

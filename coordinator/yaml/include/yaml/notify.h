@@ -1,0 +1,87 @@
+/* Whom to tell of a move, and in which words: `notify` in a spec. It is read from the committed
+ * text of the spec by whoever leads. Nothing is decided by it, so `struct spec` doesn't have it,
+ * and apply never sees it. */
+#ifndef YAML_NOTIFY_H
+#define YAML_NOTIFY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "base/error.h"
+#include "core/message.h"
+
+#define NOTIFY_TEXT_SIZE 1024
+#define NOTIFY_EMAIL_SIZE 512
+#define NOTIFY_EMAIL_MAX 16 /* addresses of one receiver */
+
+enum receiver_kind {
+    RECEIVER_SLACK,
+    RECEIVER_STATUSPAGE,
+    RECEIVER_EMAIL,
+    RECEIVER_WEBHOOK,
+    RECEIVER_KIND_COUNT
+};
+
+/* As disaster-recovery plans rank incidents; P0 is the worst. */
+enum severity { SEVERITY_P0, SEVERITY_P1, SEVERITY_P2, SEVERITY_P3, SEVERITY_COUNT };
+
+struct notify_receiver {
+    char name[NAME_SIZE];
+    enum receiver_kind kind;
+    /* By kind. Secrets are references (yaml/secret.h); a webhook's URL may stand here itself. */
+    char slack[URL_SIZE], statuspage[URL_SIZE], webhook[URL_SIZE];
+    char email[NOTIFY_EMAIL_SIZE]; /* "a@x.org, b@x.org" */
+    char page[NAME_SIZE];
+    char server[URL_SIZE];
+    char from[DNS_NAME_SIZE];
+    char login[URL_SIZE];   /* USER:PASSWORD; "": none */
+    enum severity severity; /* hears of moves of this one and worse ones */
+};
+
+struct notify_service {
+    char name[NAME_SIZE];
+    enum severity severity; /* of a failover */
+    uint64_t every_ms;
+    char texts[MESSAGE_KIND_COUNT][NOTIFY_TEXT_SIZE]; /* "": the standard one */
+};
+
+struct notify {
+    struct notify_receiver receivers[RECEIVER_MAX];
+    uint32_t receiver_count;
+    struct notify_service services[SERVICE_MAX];
+    uint32_t service_count;
+};
+
+/* From the text of a good spec. `ret` (large: on the heap) is empty on failure. ERROR_INVALID,
+ * ERROR_NO_MEMORY. */
+enum error_code notify_parse(const char *text, size_t size_bytes, struct notify *ret);
+
+const char *severity_text(enum severity severity); /* "P0" */
+const char *receiver_kind_text(enum receiver_kind kind);
+
+/* X(name, what it stands for). The closed list: no other $name may stand in a text. */
+#define NOTIFY_VARIABLES(X)                                                                        \
+    X(service, "the service")                                                                      \
+    X(region, "where it is active")                                                                \
+    X(from, "the region that it leaves")                                                           \
+    X(to, "the region that it moves to")                                                           \
+    X(severity, "P0 to P3")                                                                        \
+    X(cause, "why it moves, without a person's words")                                             \
+    X(reason, "the same as `history` has it, with the operator's words")                           \
+    X(status, "how far the move is, or how it ended")                                              \
+    X(eta, "when it should be over, by `objectives: rto`")                                         \
+    X(every, "the time between two updates")
+
+struct notify_values {
+#define X(name, doc) const char *name;
+    NOTIFY_VARIABLES(X)
+#undef X
+};
+
+/* The text of a message: the service's own or the standard one, with its variables replaced. */
+void notify_write(const struct notify_service *service, enum message_kind kind, bool planned,
+                  const struct notify_values *values, struct buffer *out);
+
+#endif

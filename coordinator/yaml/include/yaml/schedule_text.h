@@ -1,0 +1,16 @@
+/* A runbook's time as people write it: "03:00", "sun 04:00", "2nd tue 03:00"; in UTC. */
+#ifndef YAML_SCHEDULE_TEXT_H
+#define YAML_SCHEDULE_TEXT_H
+
+#include <stdbool.h>
+
+#include "core/spec.h"
+
+#define SCHEDULE_TEXT_SIZE 48
+
+/* False: it is none; *ret is undefined then. */
+bool schedule_parse(const char *text, struct spec_schedule *ret);
+/* "every 1h" too; "": the runbook has no schedule. Returns `text`. */
+const char *schedule_format(const struct spec_schedule *schedule, char text[SCHEDULE_TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,20 @@
+/* Reads `notify`, at the top of a spec and of a service, into findings and struct notify. */
+#ifndef YAML_NOTIFY_READER_H
+#define YAML_NOTIFY_READER_H
+
+#include "yaml/notify.h"
+#include "value/table.h"
+
+extern const struct value_table notify_receiver_keys, notify_service_keys;
+
+/* NULL: not given. */
+void read_receivers(const struct yaml_node *node, struct notify *notify,
+                    struct spec_findings *findings);
+/* service: its name; every service gets a row. */
+void read_service_notify(const char *service, const struct yaml_node *node, struct notify *notify,
+                         struct spec_findings *findings);
+
+/* The first name behind a `$` that is no variable of a message; NULL: there is none. */
+const char *notify_unknown_variable(const char *text, size_t *ret_length);
+
+#endif

@@ -1,0 +1,92 @@
+/* What is said of a move, when a service has no words of its own. */
+#include "yaml/notify.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "notify_reader.h"
+
+/* A failover's texts are those of the usual disaster-recovery plan. What is planned is no outage.
+ */
+static const char *const standard[MESSAGE_KIND_COUNT][2] = {
+    [MESSAGE_INITIAL] =
+        {"We are currently experiencing issues with $service. Our team is investigating and "
+         "working on a resolution. We will provide updates every $every.",
+         "Planned maintenance: $service is moving from $from to $to."},
+    [MESSAGE_PROGRESS] = {"Update: We have identified the issue as $cause. Expected resolution "
+                          "time: $eta. Current status: $status.",
+                          "Update: The maintenance of $service is still under way. Current status: "
+                          "$status."},
+    [MESSAGE_RESOLUTION] = {"Resolved: Services have been fully restored. Root cause: $cause. We "
+                            "apologize for the inconvenience.",
+                            "The maintenance of $service is complete. It is running in $region."},
+    [MESSAGE_STOPPED] = {"Update: The recovery of $service has stopped: $status. Our team is "
+                         "working on it.",
+                         "Update: The maintenance of $service has stopped: $status. Our team is "
+                         "working on it."},
+};
+
+static const struct {
+    const char *name;
+    size_t offset;
+} variables[] = {
+#define X(name, doc) {#name, offsetof(struct notify_values, name)},
+    NOTIFY_VARIABLES(X)
+#undef X
+};
+
+const char *severity_text(enum severity severity) {
+    static const char *const words[] = {"P0", "P1", "P2", "P3"};
+    return (unsigned)severity < SEVERITY_COUNT ? words[severity] : "?";
+}
+
+const char *receiver_kind_text(enum receiver_kind kind) {
+    static const char *const words[] = {"slack", "statuspage", "email", "webhook"};
+    return (unsigned)kind < RECEIVER_KIND_COUNT ? words[kind] : "?";
+}
+
+/* Place among the variables of the name behind a `$`; -1: none has it. */
+static int find_variable(const char *name, size_t length) {
+    for (size_t i = 0; i < ARRAY_LENGTH(variables); i++) {
+        if (strlen(variables[i].name) == length && memcmp(variables[i].name, name, length) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+static size_t name_length(const char *text) {
+    return strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_");
+}
+
+const char *notify_unknown_variable(const char *text, size_t *ret_length) {
+    for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
+        size_t length = name_length(at + 1);
+        if (length > 0 && find_variable(at + 1, length) < 0) {
+            *ret_length = length;
+            return at + 1;
+        }
+    }
+    return NULL;
+}
+
+void notify_write(const struct notify_service *service, enum message_kind kind, bool planned,
+                  const struct notify_values *values, struct buffer *out) {
+    const char *text =
+        service->texts[kind][0] != '\0' ? service->texts[kind] : standard[kind][planned];
+    while (*text != '\0') {
+        size_t plain = strcspn(text, "$");
+        (void)buffer_append(out, text, plain);
+        text += plain;
+        size_t length = *text == '$' ? name_length(text + 1) : 0;
+        int variable = find_variable(text + (*text == '$'), length);
+        if (variable >= 0) {
+            const char *const *value =
+                (const void *)((const char *)values + variables[variable].offset);
+            (void)buffer_append_text(out, *value);
+            text += 1 + length;
+        } else if (*text == '$') {
+            (void)buffer_append(out, text++, 1);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+#include "yaml/secret.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/file.h"
+#include "base/saved_text.h"
+#include "base/text.h"
+
+#define SECRET_FILE_MAX (64 * 1024) /* a longer one is another file */
+#define PATH_SIZE 4096
+
+static bool is_secret_name(const char *name, bool file) {
+    size_t length = strlen(name);
+    if (length == 0 || length >= SECRET_NAME_SIZE || (file && name[0] == '.')) {
+        return false;
+    }
+    for (size_t i = 0; i < length; i++) {
+        char c = name[i];
+        bool fine = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                    c == '_' || (file && (c == '-' || c == '.'));
+        if (!fine) {
+            return false;
+        }
+    }
+    return file || name[0] < '0' || name[0] > '9';
+}
+
+enum error_code secret_reference_parse(const char *text, struct secret_reference *ret,
+                                       struct error *error) {
+    bool file = text_starts_with(text, "file:");
+    bool environment = text_starts_with(text, "env:");
+    const char *name = text + (file ? strlen("file:") : environment ? strlen("env:") : 0);
+    if ((file || environment) && !is_secret_name(name, file)) {
+        return error_set(error, ERROR_INVALID,
+                         "file:NAME is a file in the secrets directory, env:NAME is a variable; "
+                         "NAME is letters, digits and _ (a file's also - and .), nothing else");
+    }
+    if (!file && !environment) {
+        return error_set(error, ERROR_INVALID,
+                         "name the secret, don't write it here: file:NAME (in the secrets "
+                         "directory) or env:NAME");
+    }
+    ret->kind = file ? SECRET_FILE : SECRET_ENVIRONMENT;
+    memset(ret->name, 0, sizeof ret->name);
+    memcpy(ret->name, name, strlen(name));
+    return ERROR_OK;
+}
+
+/* Without what surrounds it: white space, also that of web pages, and what can't be seen. */
+static const char *trim(const char *text, size_t *length) {
+    size_t begin = *length, end = *length;
+    for (size_t at = 0, step; at < *length; at += step) {
+        step = text[at] == '\n' ? 1 : text_blank_length(text + at, *length - at);
+        if (step == 0) {
+            step = text_utf8_length(text + at, *length - at);
+            begin = begin == *length ? at : begin;
+            end = at + step;
+        }
+    }
+    *length = end - begin;
+    return text + begin;
+}
+
+/* Copies the text without the blanks around it. `name` is the file or the variable. */
+static enum error_code take_line(const char *name, const char *text, size_t length, char *to,
+                                 size_t to_size, struct error *error) {
+    text = trim(text, &length);
+    if (length == 0) {
+        return error_set(error, ERROR_INVALID, "%s is empty", name);
+    }
+    if (memchr(text, '\n', length) != NULL) {
+        return error_set(error, ERROR_INVALID, "%s has several lines: a secret is one line", name);
+    }
+    if (length >= to_size) {
+        return error_set(error, ERROR_LIMIT, "%s is too long: %zu bytes, at most %zu", name, length,
+                         to_size - 1);
+    }
+    memcpy(to, text, length);
+    to[length] = '\0';
+    return ERROR_OK;
+}
+
+static enum error_code read_variable(const char *name, char *to, size_t to_size,
+                                     struct error *error) {
+    const char *value = getenv(name);
+    char *text = value == NULL ? NULL : strdup(value);
+    struct text_flaw flaw;
+    if (text == NULL) {
+        return value == NULL
+                   ? error_set(error, ERROR_NOT_FOUND, "%s is not in the environment", name)
+                   : error_set(error, ERROR_NO_MEMORY, "no memory to read %s", name);
+    }
+    size_t whole = strlen(text);
+    size_t length = whole;
+    enum error_code code = saved_text_clean(text, &length, &flaw)
+                               ? take_line(name, text, length, to, to_size, error)
+                               : error_set(error, ERROR_INVALID, "%s: %s", name, flaw.words);
+    file_forget(text, whole);
+    return code;
+}
+
+enum error_code secret_read(const char *text, const char *directory, char *to, size_t to_size,
+                            struct error *error) {
+    struct secret_reference reference = {.kind = SECRET_FILE};
+    char path[PATH_SIZE];
+    to[0] = '\0';
+    enum error_code code = secret_reference_parse(text, &reference, error);
+    if (code != ERROR_OK) {
+        return code;
+    }
+    if (reference.kind == SECRET_ENVIRONMENT) {
+        return read_variable(reference.name, to, to_size, error);
+    }
+    if (snprintf(path, sizeof path, "%s/%s", directory, reference.name) >= (int)sizeof path) {
+        return error_set(error, ERROR_LIMIT, "%s: too long a path", reference.name);
+    }
+    char *content = NULL;
+    size_t size_bytes = 0;
+    code = file_read_text(path, SECRET_FILE_MAX, &content, &size_bytes, error);
+    if (code == ERROR_OK) {
+        code = take_line(path, content, size_bytes, to, to_size, error);
+        file_forget(content, size_bytes);
+    }
+    return code;
+}

@@ -1,0 +1,387 @@
+/* The checks of a service. */
+#include "reader.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define INTERVAL_MIN_MS 200
+#define INTERVAL_MAX_MS (10 * 60 * 1000)
+#define TIMEOUT_MIN_MS 50
+#define TIMEOUT_MAX_MS (30 * 1000)
+#define NOTICE_WARNING_MS 60000
+#define STATUS_LOW 100
+#define STATUS_HIGH 599
+#define URL_DOC "a URL with $region in it, or a mapping region: URL; http, https or tcp"
+
+static const char *const standby_words[] = {"up", "skip", NULL};
+
+#define AT(member) VALUE_AT(struct spec_check, member)
+
+static const struct value_row check_rows[] = {
+    {"url", VALUE_OTHER, .doc = URL_DOC ". Required, except with `cloudwatch`",
+     .schema = "{\"type\": [\"string\", \"object\"]}"},
+    {"prometheus", VALUE_OTHER,
+     .doc = "asks the Prometheus at `url` instead of the service: [sources](sources.md)",
+     .table = &spec_prometheus_keys},
+    {"cloudwatch", VALUE_OTHER, .doc = "fails while an alarm is in ALARM: [sources](sources.md)",
+     .table = &spec_cloudwatch_keys},
+    {"expect", VALUE_OTHER, .doc = "accepted status: one, a range, or a list; default: 200-399",
+     .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
+    {"match", VALUE_TEXT, AT(match),
+     .doc = "text that the response body must contain; the probe asks for an uncompressed body"},
+    {"headers", VALUE_OTHER,
+     .doc = "`NAME: VALUE`, sent with each request, as in `{Host: shop.example.com}`; a secret by "
+            "its `file:NAME` or `env:NAME`",
+     .schema = "{\"type\": \"object\", \"additionalProperties\": " SCHEMA_TEXT "}"},
+    {"interval", VALUE_DURATION, AT(interval_ms), .low = INTERVAL_MIN_MS, .high = INTERVAL_MAX_MS,
+     .standard = "2s", .doc = "time from the start of one probe to the start of the next"},
+    {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = TIMEOUT_MAX_MS,
+     .standard = "1s", .doc = "time limit of one probe"},
+    {"fall", VALUE_NUMBER, AT(fall), .low = 1, .high = CHECK_RUN_MAX, .standard = "3",
+     .doc = "down after this many failures in a row"},
+    {"rise", VALUE_NUMBER, AT(rise), .low = 1, .high = CHECK_RUN_MAX, .standard = "2",
+     .doc = "up after this many successes in a row"},
+    {"errors", VALUE_OTHER,
+     .doc = "as in `20% in 2m`: this share of failed probes moves the service to a region that is "
+            "clearly better; without the key, 20% in 2m only pages",
+     .schema = "{\"type\": \"string\"}"},
+    {"critical", VALUE_BOOL, AT(critical), .standard = "true",
+     .doc = "when the check fails, the region is down (`true`) or only degraded (`false`)"},
+    {"standby", VALUE_WORD, AT(standby), .words = standby_words, .standard = "up",
+     .doc = "`up`: standby regions must pass the check, too; `skip`: only the active region is "
+            "probed, and a cold standby while a move raises it"},
+    {"keep_alive", VALUE_BOOL, AT(keep_alive), .standard = "true",
+     .doc = "use one connection for many probes; a node still connects anew every 30 s, and after "
+            "each failure"},
+    {"insecure", VALUE_BOOL, AT(insecure), .standard = "false",
+     .doc = "don't verify the server's certificate"},
+    {"ca", VALUE_FILE, AT(ca_file), .doc = "certificates to trust instead of the system's"},
+    {"cert", VALUE_FILE, AT(cert_file), .doc = "client certificate"},
+    {"key", VALUE_FILE, AT(key_file), .doc = "the key of `cert`, without a passphrase"},
+    {"server_name", VALUE_TEXT, AT(server_name),
+     .doc = "the server's name in TLS (SNI), if it isn't the URL's host"},
+};
+const struct value_table spec_check_keys = {check_rows, ARRAY_LENGTH(check_rows), "a check"};
+
+struct url_reader {
+    const struct service_reader *s;
+    struct spec_check *check;
+    const struct yaml_node *node; /* of the check */
+    bool has_type;
+    bool has_wrong; /* told already */
+};
+
+static bool find_type(const char *scheme, enum check_type *ret) {
+    static const char *const schemes[] = {"http", "https", "tcp"};
+    for (uint32_t i = 0; i < ARRAY_LENGTH(schemes); i++) {
+        if (text_equal(scheme, schemes[i])) {
+            *ret = (enum check_type)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One URL, expanded, for one region. */
+static void take_url(struct url_reader *u, uint32_t region, const struct yaml_node *node,
+                     const char *text) {
+    struct spec_findings *findings = u->s->reader->findings;
+    struct url url;
+    enum check_type type;
+    const char *wrong = url_parse(text, &url);
+    if (wrong != NULL) {
+        find_error(findings, node, "url: %.120s %s", text, wrong);
+    } else if (text_equal(url.scheme, "mongodb") || text_equal(url.scheme, "mongodb+srv")) {
+        find_error(findings, node, "url: to watch a replica set, write `mongo:` beside `checks`");
+    } else if (!find_type(url.scheme, &type)) {
+        find_error(findings, node, "url: '%s' can't be probed; there are http, https and tcp",
+                   url.scheme);
+    } else if (spec_check_is_source(u->check) &&
+               (type == CHECK_TCP || strpbrk(text, "?#") != NULL ||
+                strstr(text, "/api/v1") != NULL)) {
+        find_error(findings, node,
+                   "url: write the address of Prometheus, as in http://prometheus:9090; Noctua "
+                   "adds /api/v1/query");
+    } else if (type == CHECK_TCP && url.port == 0) {
+        find_error(findings, node, "url: tcp needs a port, as in tcp://%.80s:6379", url.host);
+    } else if (type == CHECK_TCP && url.has_path) {
+        find_error(findings, node, "url: tcp has no path");
+    } else if (u->has_type && type != u->check->type) {
+        find_error(findings, node, "url: a check needs the same scheme in all regions");
+    } else {
+        u->check->type = type;
+        u->has_type = true;
+        (void)TEXT_COPY(u->check->url[region], text);
+        return;
+    }
+    u->has_wrong = true;
+}
+
+static void on_region_url(void *context, uint32_t region, const struct yaml_node *node) {
+    struct url_reader *u = context;
+    const struct spec_reader *reader = u->s->reader;
+    const char *text = reader_text(reader, node, "url");
+    if (text == NULL || !reader_check_variables(reader, node, text, "url")) {
+        u->has_wrong = true;
+        return;
+    }
+    char url[URL_SIZE];
+    if (!reader_expand(text, reader->spec->regions[region].name, u->s->service->name, url,
+                       sizeof url)) {
+        find_error(reader->findings, node, "url: over %d characters", URL_SIZE - 1);
+        u->has_wrong = true;
+        return;
+    }
+    take_url(u, region, node, url);
+}
+
+static void read_template(struct url_reader *u, const struct yaml_node *node) {
+    const struct spec_reader *reader = u->s->reader;
+    uint32_t used = 0;
+    for (uint32_t region = 0; region < reader->spec->region_count && !u->has_wrong; region++) {
+        if (reader_may_serve(u->s, region)) {
+            on_region_url(u, region, node);
+            used++;
+        }
+    }
+    if (used > 1 && !u->has_wrong && strstr(node->text, "$region") == NULL &&
+        strstr(u->check->source.query, "$region") == NULL) {
+        find_warning(reader->findings, node,
+                     "url: it is the same for every region, so it can't tell them apart; use "
+                     "$region, or a mapping region: URL");
+    }
+}
+
+static void read_url(struct url_reader *u, const struct yaml_node *node) {
+    if (node->kind == YAML_MAPPING) {
+        reader_by_region(u->s, node, "url", on_region_url, u);
+    } else if (reader_text(u->s->reader, node, "url") != NULL) {
+        read_template(u, node);
+    } else {
+        u->has_wrong = true;
+    }
+}
+
+static bool parse_range(const char *text, struct status_range *ret) {
+    char low[8];
+    const char *dash = strchr(text, '-');
+    size_t length = dash == NULL ? strlen(text) : (size_t)(dash - text);
+    uint64_t from;
+    uint64_t to;
+    if (length == 0 || length >= sizeof low) {
+        return false;
+    }
+    memcpy(low, text, length);
+    low[length] = '\0';
+    if (!text_to_u64(low, STATUS_LOW, STATUS_HIGH, &from)) {
+        return false;
+    }
+    to = from;
+    if (dash != NULL && !text_to_u64(dash + 1, from, STATUS_HIGH, &to)) {
+        return false;
+    }
+    *ret = (struct status_range){(uint16_t)from, (uint16_t)to};
+    return true;
+}
+
+static void add_range(const struct service_reader *s, const struct yaml_node *node,
+                      struct status_range expect[STATUS_RANGE_MAX], uint32_t *count) {
+    struct status_range range;
+    struct spec_findings *findings = s->reader->findings;
+    if (node->kind != YAML_SCALAR || !parse_range(node->text, &range)) {
+        find_error(findings, node,
+                   "expect: a status or a range from %d to %d, as in 200-399, or a list of them: "
+                   "[200, 204]",
+                   STATUS_LOW, STATUS_HIGH);
+    } else if (*count == STATUS_RANGE_MAX) {
+        find_error(findings, node, "expect: more than %d ranges", STATUS_RANGE_MAX);
+    } else {
+        expect[(*count)++] = range;
+    }
+}
+
+void read_expect(const struct service_reader *s, const struct yaml_node *node,
+                 struct status_range expect[STATUS_RANGE_MAX], uint32_t *count) {
+    if (node == NULL) {
+        expect[0] = (struct status_range){200, 399};
+        *count = 1;
+    } else if (node->kind == YAML_SEQUENCE && node->first != NULL) {
+        uint32_t tried = 0;
+        for (const struct yaml_node *item = node->first; item != NULL && tried <= STATUS_RANGE_MAX;
+             item = item->next, tried++) {
+            add_range(s, item, expect, count);
+        }
+    } else {
+        add_range(s, node, expect, count);
+    }
+}
+
+/* Keys that mean something for other schemes only. */
+static void check_scheme_keys(const struct service_reader *s, const struct spec_check *check,
+                              const struct yaml_node *node) {
+    static const char *const http_keys[] = {"expect", "match", "headers"};
+    static const char *const https_keys[] = {"insecure", "ca", "cert", "key", "server_name"};
+    for (size_t i = 0; i < ARRAY_LENGTH(http_keys); i++) {
+        const struct yaml_node *key = yaml_find(node, http_keys[i]);
+        if (key != NULL && check->type == CHECK_TCP) {
+            find_error_at_key(s->reader->findings, key, "%s: a tcp check sends no request",
+                              http_keys[i]);
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(https_keys); i++) {
+        const struct yaml_node *key = yaml_find(node, https_keys[i]);
+        if (key != NULL && check->type != CHECK_HTTPS) {
+            find_error_at_key(s->reader->findings, key, "%s: only for https", https_keys[i]);
+        }
+    }
+}
+
+static void check_times(const struct spec_check *check, const struct yaml_node *node,
+                        struct spec_findings *findings) {
+    char a[TEXT_DURATION_SIZE];
+    char b[TEXT_DURATION_SIZE];
+    const struct yaml_node *interval = yaml_find(node, "interval");
+    const struct yaml_node *timeout = yaml_find(node, "timeout");
+    const struct yaml_node *fall = yaml_find(node, "fall");
+    timeout = timeout != NULL ? timeout : interval;
+    if (check->timeout_ms >= check->interval_ms) {
+        find_error(findings, timeout, "timeout %s must be shorter than interval %s",
+                   text_from_duration_ms(check->timeout_ms, a),
+                   text_from_duration_ms(check->interval_ms, b));
+    }
+    if (!check->critical) {
+        return;
+    }
+    uint64_t notice_ms = (uint64_t)check->fall * check->interval_ms;
+    if (notice_ms > NOTICE_WARNING_MS) {
+        find_warning(findings, fall != NULL ? fall : interval,
+                     "fall x interval is %s: a failure is noticed only after that time",
+                     text_from_duration_ms(notice_ms, a));
+    }
+    uint64_t probe_ms = (uint64_t)check->interval_ms + check->timeout_ms;
+    if (check->interval_ms <= CRITICAL_INTERVAL_MAX_MS && probe_ms > INTERVAL_AND_TIMEOUT_MS) {
+        find_warning(findings, timeout,
+                     "interval and timeout are %s together: above %s, a move out of a region that "
+                     "never answers may take some seconds longer",
+                     text_from_duration_ms(probe_ms, a),
+                     text_from_duration_ms(INTERVAL_AND_TIMEOUT_MS, b));
+    }
+}
+
+static void check_values(const struct service_reader *s, const struct spec_check *check,
+                         const struct yaml_node *node) {
+    struct spec_findings *findings = s->reader->findings;
+    size_t match_length = strlen(check->match);
+    check_times(check, node, findings);
+    if (match_length > 0 && check->match[match_length - 1] == '\n') {
+        find_warning(findings, yaml_find(node, "match"),
+                     "match: it ends with a line end, which the answer must have there, too; "
+                     "delete the \\n if it isn't meant");
+    }
+    if (check->insecure) {
+        find_warning(findings, yaml_find(node, "insecure"),
+                     "insecure: the server's certificate isn't verified, so anybody in between can "
+                     "answer for the server");
+    }
+    if ((check->cert_file[0] == '\0') != (check->key_file[0] == '\0')) {
+        bool has_key = check->key_file[0] != '\0';
+        find_error_at_key(findings, yaml_find(node, has_key ? "key" : "cert"),
+                          "%s needs %s beside it", has_key ? "key" : "cert",
+                          has_key ? "cert" : "key");
+    }
+}
+
+/* Of a check that has a URL. */
+static void read_request(const struct service_reader *s, struct spec_check *check,
+                         const struct yaml_node *node) {
+    struct url_reader u = {.s = s, .check = check, .node = node};
+    const struct yaml_node *url = node->kind == YAML_MAPPING ? yaml_find(node, "url") : NULL;
+    if (url == NULL) {
+        find_error_at_key(s->reader->findings, node, "a check needs 'url': " URL_DOC);
+        return;
+    }
+    if (yaml_find(node, "prometheus") != NULL) {
+        read_prometheus(s, check, node);
+    }
+    read_url(&u, url);
+    if (!u.has_type) {
+        return; /* what the other keys mean depends on it */
+    }
+    const struct yaml_node *expect = yaml_find(node, "expect");
+    if (check->type != CHECK_TCP || expect != NULL) {
+        read_expect(s, expect, check->expect, &check->expect_count);
+    }
+    read_headers(s, check, yaml_find(node, "headers"));
+    check_scheme_keys(s, check, node);
+}
+
+static void read_check(const struct service_reader *s, const struct yaml_node *node) {
+    struct spec_findings *findings = s->reader->findings;
+    uint32_t place = s->service->check_count;
+    if (place == CHECK_MAX) {
+        find_error_at_key(findings, node, "more than %d checks", CHECK_MAX);
+        return;
+    }
+    s->service->check_count++;
+    struct spec_check *check = &s->service->checks[place];
+    s->places->checks[place] = node;
+    if (!text_is_name(node->key->text, NAME_SIZE - 1) || !TEXT_COPY(check->name, node->key->text)) {
+        find_error_at_key(findings, node, "'%.64s' is not a check's name: a-z, 0-9, inside - _ .",
+                          node->key->text);
+    }
+    if (s->service->mongo.used && text_equal(check->name, MONGO_CHECK_NAME)) {
+        find_error_at_key(findings, node, "'%s' is the name of the replica set's own check",
+                          check->name);
+    }
+    uint32_t errors_before = findings->error_count;
+    if (!value_table_read(&spec_check_keys, node, node, check, findings)) {
+        check->critical = true; /* for all we know */
+        return;
+    }
+    if (node->kind == YAML_MAPPING && yaml_find(node, "cloudwatch") != NULL) {
+        read_cloudwatch(s, check, node);
+    } else {
+        read_request(s, check, node);
+    }
+    if (findings->error_count == errors_before) {
+        check_values(s, check, node);
+        read_errors(s, check, yaml_find(node, "errors"));
+    }
+}
+
+void read_checks(const struct service_reader *s, const struct yaml_node *node) {
+    struct spec_findings *findings = s->reader->findings;
+    bool has_set = s->service->mongo.used;
+    if (node == NULL && !has_set) {
+        find_error_at_key(findings, s->places->node,
+                          "a service needs `checks`: at least one that is critical, or `mongo`");
+        return;
+    }
+    if (node == NULL) {
+        return;
+    }
+    if (node->kind != YAML_MAPPING || node->first == NULL) {
+        find_error_at_key(findings, node, "checks: at least one is needed, as NAME: {url: ...}");
+        return;
+    }
+    bool critical = has_set;
+    bool vouches = has_set;
+    for (const struct yaml_node *check = node->first; check != NULL; check = check->next) {
+        read_check(s, check);
+    }
+    for (uint32_t i = 0; i < s->service->check_count; i++) {
+        critical = critical || s->service->checks[i].critical;
+        vouches = vouches || spec_check_vouches(&s->service->checks[i]);
+    }
+    if (!critical) {
+        find_error_at_key(findings, node,
+                          "checks: no check is critical, so no region could count as down");
+    } else if (!vouches) {
+        find_error_at_key(
+            findings, node,
+            "checks: a dead region has no metrics, so Prometheus and CloudWatch can't "
+            "tell that it died; add a critical check of the service's own URL");
+    }
+}

@@ -1,0 +1,322 @@
+/* The runbooks of a service: lists of steps (docs/runbooks.md). */
+#include "reader.h"
+
+#include <string.h>
+
+#include "base/shell_words.h"
+#include "yaml/schedule_text.h"
+#include "core/schedule.h"
+
+#define TIMEOUT_MIN_MS 1000
+
+#define AT(member) VALUE_AT(struct spec_run_step, member)
+
+static const char *const failure_words[] = {"ask", "stop", "continue", NULL};
+
+/* What a step does comes first, in the order of enum run_step_kind. */
+static const struct value_row step_rows[] = {
+    {"approve", VALUE_OTHER, .doc = "asks a person this question, and waits for the answer",
+     .schema = SCHEMA_TEXT},
+    {"wait", VALUE_OTHER, .doc = "waits for this time: `10m`", .schema = "{\"type\": \"string\"}"},
+    {"http", VALUE_OTHER, .doc = "asks for this URL until the answer is right",
+     .schema = "{\"type\": \"string\"}"},
+    {"scale", VALUE_OTHER,
+     .doc = "raises this one of the service's `capacity` in its active region; never lowers it",
+     .schema = SCHEMA_NAME},
+    {"restart", VALUE_OTHER,
+     .doc = "starts every copy of this one of the service's `capacity` again, a few at a time",
+     .schema = SCHEMA_NAME},
+    {"run", VALUE_OTHER,
+     .doc = "runs a program of the node's directory `programs`, once: its name and arguments",
+     .schema = "{\"type\": \"string\"}"},
+    {"notify", VALUE_OTHER,
+     .doc = "sends the service's message `initial`, `progress` or `resolution`, or this text, to "
+            "all of `notify`",
+     .schema = SCHEMA_TEXT},
+    {"failover", VALUE_OTHER,
+     .doc = "moves the service to this region as `noctuactl failover` does; done when the move has "
+            "ended",
+     .schema = SCHEMA_NAME},
+    {"switchover", VALUE_OTHER, .doc = "likewise, as `noctuactl switchover` does",
+     .schema = SCHEMA_NAME},
+    {"to", VALUE_NUMBER, AT(copies), .low = 1, .high = COPIES_MAX,
+     .doc = "`scale`: at least so many copies"},
+    {"for", VALUE_DURATION, AT(for_ms), .low = 0, .high = DAY_MS, .standard = "0s",
+     .doc = "`http`: for how long the answers must be right"},
+    {"expect", VALUE_OTHER, .doc = "`http`: accepted status, as of a check; default: 200-399",
+     .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
+    {"match", VALUE_TEXT, AT(match), .doc = "`http`: text that the answer's body must contain"},
+    {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = DAY_MS,
+     .standard = "10m", .doc = "`http`, `scale`, `restart`, `run`: after that the step has failed"},
+    {"on_failure", VALUE_WORD, AT(on_failure), .words = failure_words, .standard = "ask",
+     .doc = "`ask`: a person decides whether to retry, skip or abort; `stop`: the run ends; "
+            "`continue`: the next step starts. A runbook with a schedule has `stop` as its "
+            "default"},
+};
+const struct value_table spec_run_step_keys = {step_rows, ARRAY_LENGTH(step_rows),
+                                               "a runbook's step"};
+
+#define OF(member) VALUE_AT(struct spec_runbook, member)
+
+static const char *const purpose_words[] = {"run", "backup", "drill", NULL};
+static const char *const moves_words[] = {"allow", "hold", NULL};
+
+static const struct value_row runbook_rows[] = {
+    {"steps", VALUE_OTHER, .required = true, .doc = "what it does, in this order",
+     .table = &spec_run_step_keys, .or_list = true},
+    {"every", VALUE_DURATION, OF(schedule.every_ms), .low = 60000, .high = 31 * DAY_MS,
+     .doc = "starts it so often: `1h` at each full hour UTC"},
+    {"at", VALUE_OTHER,
+     .doc = "starts it at this time, UTC: `03:00` each day, `sun 04:00` each week, `2nd tue 03:00` "
+            "each month",
+     .schema = "{\"type\": \"string\"}"},
+    {"expect", VALUE_DURATION, OF(expect_ms), .low = 1000, .high = 31 * DAY_MS,
+     .doc = "how long a run may last: after that people are paged"},
+    {"moves", VALUE_WORD, OF(moves), .words = moves_words, .standard = "allow",
+     .doc = "`hold`: no move begins during a run, for at most twice `expect`"},
+    {"counts_as", VALUE_WORD, OF(counts_as), .words = purpose_words, .standard = "run",
+     .doc = "for `noctuactl report`. A `backup` runs also while the service is paused, and people "
+            "are paged when two in a row are missing"},
+};
+const struct value_table spec_runbook_keys = {runbook_rows, ARRAY_LENGTH(runbook_rows),
+                                              "a runbook"};
+
+/* The one thing that the step does; NULL, with a finding: none, or several. */
+static const struct yaml_node *find_work(const struct service_reader *s,
+                                         const struct yaml_node *node, enum run_step_kind *ret) {
+    const struct yaml_node *found = NULL;
+    for (unsigned kind = 0; kind < RUN_STEP_KIND_COUNT; kind++) {
+        const struct yaml_node *work = yaml_find(node, step_rows[kind].key);
+        if (work != NULL && found != NULL) {
+            find_error_at_key(s->reader->findings, work,
+                              "this step has %s already; begin the next step with a dash",
+                              found->key->text);
+            return NULL;
+        }
+        if (work != NULL) {
+            found = work;
+            *ret = (enum run_step_kind)kind;
+        }
+    }
+    if (found == NULL) {
+        find_error(s->reader->findings, node,
+                   "this step does nothing: it needs approve, wait, http, scale, restart, run, "
+                   "notify, failover or switchover");
+    }
+    return found;
+}
+
+static void check_url(const struct service_reader *s, const struct yaml_node *node,
+                      const char *text) {
+    struct url url;
+    const char *wrong = url_parse(text, &url);
+    if (wrong != NULL) {
+        find_error(s->reader->findings, node, "http: %.120s %s", text, wrong);
+    } else if (!text_equal(url.scheme, "http") && !text_equal(url.scheme, "https")) {
+        find_error(s->reader->findings, node, "http: '%s' can't be asked; there are http and https",
+                   url.scheme);
+    }
+}
+
+static void check_capacity(const struct service_reader *s, const struct yaml_node *node,
+                           const char *text) {
+    if (spec_find_capacity(s->service, text) == NONE_INDEX) {
+        find_error(s->reader->findings, node, "%s: '%.64s' has no `capacity` named '%.64s'",
+                   node->key->text, s->service->name, text);
+    }
+}
+
+static void check_program(const struct service_reader *s, const struct yaml_node *node,
+                          const char *text) {
+    char copy[URL_SIZE];
+    char *words[URL_SIZE / 2];
+    size_t count = 0;
+    (void)TEXT_COPY(copy, text);
+    if (!shell_words_split(copy, words, ARRAY_LENGTH(words), &count) || count == 0) {
+        find_error(s->reader->findings, node, "run: a quote is open, or there is no program");
+    } else if (strchr(words[0], '/') != NULL || words[0][0] == '.') {
+        find_error(s->reader->findings, node,
+                   "run: '%.64s' is no name of a file in the node's directory `programs`",
+                   words[0]);
+    }
+}
+
+static void check_region(const struct service_reader *s, const struct yaml_node *node,
+                         const char *text) {
+    const struct spec *spec = s->reader->spec;
+    uint32_t service = (uint32_t)(s->service - spec->services);
+    if (!spec_may_serve(spec, service, spec_find_region(spec, text))) {
+        find_error(s->reader->findings, node, "%s: '%.64s' is not a region where %.64s may run",
+                   node->key->text, text, s->service->name);
+    }
+}
+
+/* What stands behind the step's first word. */
+static void read_work(const struct service_reader *s, const struct yaml_node *node,
+                      struct spec_run_step *step) {
+    const char *key = node->key->text;
+    const char *text = reader_text(s->reader, node, key);
+    if (text == NULL || !reader_is_plain(s->reader, node, text, key)) {
+        return;
+    }
+    if (step->kind == RUN_WAIT) {
+        const struct value_row row = {"wait", VALUE_DURATION, AT(for_ms), .low = 1, .high = DAY_MS};
+        char message[VALUE_MESSAGE_SIZE];
+        const char *wrong = value_parse(&row, text, step, message);
+        if (wrong != NULL) {
+            find_error(s->reader->findings, node, "wait: %s", wrong);
+        }
+        return;
+    }
+    if (!TEXT_COPY(step->text, text)) {
+        find_error(s->reader->findings, node, "%s: over %d characters", key, URL_SIZE - 1);
+    } else if (step->kind == RUN_HTTP) {
+        check_url(s, node, text);
+    } else if (step->kind == RUN_PROGRAM) {
+        check_program(s, node, text);
+    } else if (run_step_moves(step->kind)) {
+        check_region(s, node, text);
+    } else if (step->kind != RUN_APPROVE && step->kind != RUN_NOTIFY) {
+        check_capacity(s, node, text);
+    }
+}
+
+/* Keys that say something of other steps only would be a mistake that nobody notices. */
+static void check_keys(const struct service_reader *s, const struct yaml_node *node,
+                       enum run_step_kind kind) {
+    enum { ACTIONS = 1u << RUN_HTTP | 1u << RUN_SCALE | 1u << RUN_RESTART | 1u << RUN_PROGRAM };
+    enum { MOVES = 1u << RUN_FAILOVER | 1u << RUN_SWITCHOVER };
+    static const struct {
+        const char *key;
+        uint32_t kinds; /* bits */
+    } rules[] = {
+        {"to", 1u << RUN_SCALE},   {"for", 1u << RUN_HTTP}, {"expect", 1u << RUN_HTTP},
+        {"match", 1u << RUN_HTTP}, {"timeout", ACTIONS},    {"on_failure", ACTIONS | MOVES},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(rules); i++) {
+        const struct yaml_node *key = yaml_find(node, rules[i].key);
+        if (key != NULL && (rules[i].kinds >> kind & 1) == 0) {
+            find_error_at_key(s->reader->findings, key, "%s says nothing of a step that is %s",
+                              rules[i].key, step_rows[kind].key);
+        }
+    }
+    if (kind == RUN_SCALE && yaml_find(node, "to") == NULL) {
+        find_error(s->reader->findings, node, "scale needs `to`: how many copies at least");
+    }
+}
+
+static void read_step(const struct service_reader *s, const struct yaml_node *node,
+                      struct spec_runbook *runbook) {
+    struct spec_findings *findings = s->reader->findings;
+    if (runbook->step_count == RUN_STEP_MAX) {
+        find_error(findings, node, "more than %d steps in one runbook", RUN_STEP_MAX);
+        return;
+    }
+    if (node->kind != YAML_MAPPING) {
+        find_error(findings, node, "a step is a key and its value, as in `- restart: app`");
+        return;
+    }
+    struct spec_run_step *step = &runbook->steps[runbook->step_count++];
+    uint32_t errors_before = findings->error_count;
+    if (!value_table_read(&spec_run_step_keys, node, node, step, findings) ||
+        findings->error_count != errors_before) {
+        return;
+    }
+    const struct yaml_node *work = find_work(s, node, &step->kind);
+    if (work == NULL) {
+        return;
+    }
+    read_work(s, work, step);
+    check_keys(s, node, step->kind);
+    if (step->kind == RUN_HTTP) {
+        read_expect(s, yaml_find(node, "expect"), step->expect, &step->expect_count);
+    }
+    if (step->kind == RUN_HTTP && step->for_ms >= step->timeout_ms) {
+        find_error(findings, node, "for must be shorter than timeout");
+    }
+    if (run_step_moves(step->kind) && runbook->moves == MOVES_HOLD) {
+        find_error_at_key(findings, work, "%s: this runbook holds all moves, by `moves: hold`",
+                          work->key->text);
+    }
+    if (runbook->schedule.kind != SCHEDULE_NONE && yaml_find(node, "on_failure") == NULL) {
+        step->on_failure = FAILURE_STOP; /* nobody waits for it */
+    }
+}
+
+static void read_schedule(const struct service_reader *s, const struct yaml_node *node,
+                          struct spec_runbook *runbook) {
+    struct spec_findings *findings = s->reader->findings;
+    const struct yaml_node *at = yaml_find(node, "at");
+    const char *text = at == NULL ? NULL : reader_text(s->reader, at, "at");
+    if (runbook->schedule.every_ms != 0) {
+        runbook->schedule.kind = SCHEDULE_EVERY;
+    }
+    if (text == NULL) {
+        return;
+    }
+    if (runbook->schedule.every_ms != 0) {
+        find_error_at_key(findings, at, "a runbook has either every or at");
+    } else if (!schedule_parse(text, &runbook->schedule)) {
+        find_error(findings, at,
+                   "at: '%.64s' is no time: write \"03:00\", sun 04:00 or 2nd tue 03:00 (UTC)",
+                   text);
+    }
+}
+
+/* A runbook that says more than its steps. */
+static bool read_runbook_keys(const struct service_reader *s, const struct yaml_node *node,
+                              struct spec_runbook *runbook) {
+    struct spec_findings *findings = s->reader->findings;
+    uint32_t errors_before = findings->error_count;
+    if (!value_table_read(&spec_runbook_keys, node, node, runbook, findings)) {
+        return false;
+    }
+    read_schedule(s, node, runbook);
+    if (runbook->moves == MOVES_HOLD && runbook->expect_ms == 0) {
+        find_error_at_key(findings, yaml_find(node, "moves"),
+                          "moves: hold needs `expect`: it holds for twice as long at most");
+    }
+    return findings->error_count == errors_before;
+}
+
+static void read_runbook(const struct service_reader *s, const struct yaml_node *node) {
+    struct spec_service *service = s->service;
+    struct spec_findings *findings = s->reader->findings;
+    if (service->runbook_count == RUNBOOK_MAX) {
+        find_error_at_key(findings, node, "more than %d runbooks in one service", RUNBOOK_MAX);
+        return;
+    }
+    struct spec_runbook *runbook = &service->runbooks[service->runbook_count++];
+    if (!text_is_name(node->key->text, NAME_SIZE - 1) ||
+        !TEXT_COPY(runbook->name, node->key->text)) {
+        find_error_at_key(findings, node,
+                          "'%.64s' is not a runbook's name: a-z, 0-9 and inside - _ .",
+                          node->key->text);
+    }
+    const struct yaml_node *steps = node;
+    if (node->kind == YAML_MAPPING) {
+        steps = yaml_find(node, "steps");
+        if (!read_runbook_keys(s, node, runbook)) {
+            return;
+        }
+    }
+    if (steps->kind != YAML_SEQUENCE || steps->first == NULL) {
+        find_error_at_key(findings, steps, "'%.64s' needs a list of steps, as in `- restart: app`",
+                          node->key->text);
+        return;
+    }
+    for (const struct yaml_node *step = steps->first; step != NULL; step = step->next) {
+        read_step(s, step, runbook);
+    }
+}
+
+void read_runbooks(const struct service_reader *s, const struct yaml_node *node) {
+    bool is_none = node != NULL && node->kind == YAML_SCALAR && text_equal(node->text, "none");
+    if (node == NULL || yaml_is_null(node) || is_none ||
+        !reader_is_mapping(s->reader, node, "runbooks")) {
+        return;
+    }
+    for (const struct yaml_node *runbook = node->first; runbook != NULL; runbook = runbook->next) {
+        read_runbook(s, runbook);
+    }
+}

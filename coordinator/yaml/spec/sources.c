@@ -1,0 +1,245 @@
+/* `prometheus:` and `cloudwatch:` of a check. */
+#include "yaml/sources.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "yaml/control.h"
+#include "section.h"
+
+/* Sources have new data about once a minute, and may be slow to answer. */
+#define SOURCE_INTERVAL_MS 4000
+#define SOURCE_TIMEOUT_MS 2000
+
+#define SCHEMA_THRESHOLD "{\"type\": [\"number\", \"string\"]}"
+
+static const struct value_row prometheus_rows[] = {
+    {"query", VALUE_OTHER, .required = true,
+     .doc = "PromQL that gives numbers; `$region` and `$service` may stand in it",
+     .schema = SCHEMA_TEXT},
+    {"above", VALUE_OTHER, .doc = "the check fails when a value is above this number",
+     .schema = SCHEMA_THRESHOLD},
+    {"below", VALUE_OTHER, .doc = "the check fails when a value is below this number",
+     .schema = SCHEMA_THRESHOLD},
+};
+const struct value_table spec_prometheus_keys = {prometheus_rows, ARRAY_LENGTH(prometheus_rows),
+                                                 "a Prometheus check"};
+
+static const struct value_row cloudwatch_rows[] = {
+    {"alarm", VALUE_OTHER, .required = true,
+     .doc = "the alarm's name in each region, or a mapping region: name; an ARN names an alarm in "
+            "another region",
+     .schema = "{\"type\": [\"string\", \"object\"]}"},
+    AWS_ROLE_ROWS,
+};
+const struct value_table spec_cloudwatch_keys = {cloudwatch_rows, ARRAY_LENGTH(cloudwatch_rows),
+                                                 "a CloudWatch check"};
+
+bool source_expand_query(const struct check_source *source, const char *region,
+                         char ret_query[QUERY_SIZE]) {
+    return reader_expand(source->query, region, "", ret_query, QUERY_SIZE);
+}
+
+/* arn:PARTITION:cloudwatch:REGION:ACCOUNT:alarm:NAME; the name may have colons. */
+bool source_parse_alarm(const char *text, const char *region, struct source_alarm *ret) {
+    char arn[URL_SIZE];
+    const char *parts[6];
+    if (!text_starts_with(text, "arn:")) {
+        return TEXT_COPY(ret->region, region) && TEXT_COPY(ret->name, text);
+    }
+    char *name = TEXT_COPY(arn, text) ? arn : NULL;
+    for (size_t i = 0; i < ARRAY_LENGTH(parts); i++) {
+        parts[i] = strsep(&name, ":");
+    }
+    return name != NULL && name[0] != '\0' && text_equal(parts[2], "cloudwatch") &&
+           text_equal(parts[5], "alarm") && TEXT_COPY(ret->region, parts[3]) &&
+           TEXT_COPY(ret->name, name);
+}
+
+static void refuse_keys(const struct service_reader *s, const struct yaml_node *node,
+                        const char *const *keys, const char *source) {
+    for (; *keys != NULL; keys++) {
+        const struct yaml_node *key = yaml_find(node, *keys);
+        if (key != NULL) {
+            find_error_at_key(s->reader->findings, key, "%s: not in a check with `%s`", *keys,
+                              source);
+        }
+    }
+}
+
+static void set_pace(struct spec_check *check, const struct yaml_node *node) {
+    if (yaml_find(node, "interval") == NULL && yaml_find(node, "timeout") == NULL) {
+        check->interval_ms = SOURCE_INTERVAL_MS;
+        check->timeout_ms = SOURCE_TIMEOUT_MS;
+    }
+}
+
+/* --- Prometheus --- */
+
+static void read_query(const struct service_reader *s, const struct yaml_node *node,
+                       struct check_source *source) {
+    const struct spec *spec = s->reader->spec;
+    char query[QUERY_SIZE];
+    const char *text = node == NULL ? NULL : reader_text(s->reader, node, "query");
+    if (text == NULL || !reader_check_variables(s->reader, node, text, "query")) {
+        return;
+    }
+    bool fits =
+        reader_expand(text, "$region", s->service->name, source->query, sizeof source->query);
+    for (uint32_t r = 0; fits && r < spec->region_count; r++) {
+        fits = !reader_may_serve(s, r) || source_expand_query(source, spec->regions[r].name, query);
+    }
+    if (!fits) {
+        memset(source->query, 0, sizeof source->query);
+        find_error(s->reader->findings, node,
+                   "query: over %d characters; make it a recording rule, and query that",
+                   QUERY_SIZE - 1);
+    }
+}
+
+/* NAN: it is not given, or wrong. */
+static double read_threshold(const struct service_reader *s, const struct yaml_node *node,
+                             char to[THRESHOLD_SIZE]) {
+    char *end = NULL;
+    const char *text = node == NULL ? NULL : reader_text(s->reader, node, node->key->text);
+    if (text == NULL) {
+        return NAN;
+    }
+    double number = strtod(text, &end);
+    if (text[strspn(text, "0123456789+-.eE")] != '\0' || *end != '\0' || !isfinite(number) ||
+        !text_copy(to, THRESHOLD_SIZE, text)) {
+        find_error(s->reader->findings, node,
+                   "%s: a number in the query's unit is wanted here; a share of 20%% is 0.2",
+                   node->key->text);
+        return NAN;
+    }
+    return number;
+}
+
+void read_prometheus(const struct service_reader *s, struct spec_check *check,
+                     const struct yaml_node *node) {
+    static const char *const refused[] = {"expect", "match", "errors", NULL};
+    struct spec_findings *findings = s->reader->findings;
+    const struct yaml_node *section = yaml_find(node, "prometheus");
+    refuse_keys(s, node, refused, "prometheus");
+    set_pace(check, node);
+    if (!value_table_read(&spec_prometheus_keys, section, section, NULL, findings) ||
+        section->kind != YAML_MAPPING) {
+        return;
+    }
+    const struct yaml_node *above = yaml_find(section, "above");
+    const struct yaml_node *below = yaml_find(section, "below");
+    read_query(s, yaml_find(section, "query"), &check->source);
+    double most = read_threshold(s, above, check->source.above);
+    double least = read_threshold(s, below, check->source.below);
+    if (above == NULL && below == NULL) {
+        find_error_at_key(findings, section,
+                          "prometheus: say which values fail, with `above` or `below`");
+    } else if (least > most) {
+        find_error(findings, below, "below: it is greater than `above`, so every value would fail");
+    }
+}
+
+/* --- CloudWatch --- */
+
+struct alarm_reader {
+    const struct service_reader *s;
+    struct spec_check *check;
+    bool has_wrong; /* told already */
+};
+
+/* NULL, or what is wrong. */
+static const char *take_alarm(const struct alarm_reader *a, uint32_t region, const char *text) {
+    const char *region_name = a->s->reader->spec->regions[region].name;
+    char expanded[URL_SIZE];
+    struct source_alarm alarm;
+    if (!reader_expand(text, region_name, a->s->service->name, expanded, sizeof expanded) ||
+        !text_is_line(expanded)) {
+        return "one line of at most 255 characters is wanted here";
+    }
+    if (!source_parse_alarm(expanded, region_name, &alarm)) {
+        return "not an alarm's ARN, as in arn:aws:cloudwatch:us-east-1:111122223333:alarm:NAME";
+    }
+    if (!control_is_aws_region(alarm.region)) {
+        return "its region is not one of AWS; write the ARN of the alarm";
+    }
+    (void)TEXT_COPY(a->check->url[region], expanded);
+    return NULL;
+}
+
+static void on_region_alarm(void *context, uint32_t region, const struct yaml_node *node) {
+    struct alarm_reader *a = context;
+    const struct spec_reader *reader = a->s->reader;
+    const char *text = reader_text(reader, node, "alarm");
+    if (text == NULL || !reader_check_variables(reader, node, text, "alarm")) {
+        a->has_wrong = true;
+        return;
+    }
+    const char *wrong = take_alarm(a, region, text);
+    if (wrong != NULL) {
+        find_error(reader->findings, node, "alarm of %s: %s", reader->spec->regions[region].name,
+                   wrong);
+        a->has_wrong = true;
+    }
+}
+
+static void read_alarm(const struct service_reader *s, struct spec_check *check,
+                       const struct yaml_node *node) {
+    struct alarm_reader a = {s, check, false};
+    uint32_t used = 0;
+    if (node->kind == YAML_MAPPING) {
+        reader_by_region(s, node, "alarm", on_region_alarm, &a);
+        return;
+    }
+    for (uint32_t r = 0; r < s->reader->spec->region_count && !a.has_wrong; r++) {
+        if (reader_may_serve(s, r)) {
+            on_region_alarm(&a, r, node);
+            used++;
+        }
+    }
+    if (used > 1 && !a.has_wrong && text_starts_with(node->text, "arn:") &&
+        strstr(node->text, "$region") == NULL) {
+        find_warning(s->reader->findings, node,
+                     "alarm: it is the same for every region, so it can't tell them apart; use "
+                     "$region, or a mapping region: alarm");
+    }
+}
+
+static void read_role(const struct service_reader *s, const struct yaml_node *section,
+                      struct check_source *source) {
+    const struct yaml_node *role = yaml_find(section, "role");
+    const struct yaml_node *id = yaml_find(section, "external_id");
+    const char *text = role == NULL ? NULL : reader_text(s->reader, role, "role");
+    if (text != NULL && reader_is_plain(s->reader, role, text, "role") &&
+        (!aws_is_role(text) || !TEXT_COPY(source->role, text))) {
+        find_error(s->reader->findings, role,
+                   "role: not a role's ARN, as in arn:aws:iam::111122223333:role/noctua-alarms");
+    }
+    text = id == NULL ? NULL : reader_text(s->reader, id, "external_id");
+    if (text != NULL && (!aws_is_external_id(text) || !TEXT_COPY(source->external_id, text))) {
+        find_error(s->reader->findings, id,
+                   "external_id: 2 to 127 letters, digits and _ + = , . @ : / - are wanted here");
+    }
+    settings_need(s, section, "external_id", "role");
+}
+
+void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
+                     const struct yaml_node *node) {
+    static const char *const refused[] = {"url",     "prometheus",  "expect",   "match", "errors",
+                                          "headers", "keep_alive",  "insecure", "ca",    "cert",
+                                          "key",     "server_name", NULL};
+    const struct yaml_node *section = yaml_find(node, "cloudwatch");
+    check->type = CHECK_CLOUDWATCH;
+    refuse_keys(s, node, refused, "cloudwatch");
+    set_pace(check, node);
+    if (!value_table_read(&spec_cloudwatch_keys, section, section, NULL, s->reader->findings) ||
+        section->kind != YAML_MAPPING) {
+        return;
+    }
+    const struct yaml_node *alarm = yaml_find(section, "alarm");
+    if (alarm != NULL) {
+        read_alarm(s, check, alarm);
+    }
+    read_role(s, section, &check->source);
+}

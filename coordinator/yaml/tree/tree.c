@@ -1,0 +1,329 @@
+#include "yaml/tree.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <yaml.h>
+
+#include "base/arena.h"
+#include "base/file.h"
+#include "base/saved_text.h"
+#include "base/text.h"
+#include "lookalike.h"
+#include "syntax.h"
+
+/* Each node and its text come from at least one byte of input; quoted forms and our structs make
+ * more of it. */
+#define TREE_MEMORY_MAX (16 * 1024 * 1024)
+
+struct builder {
+    yaml_parser_t parser;
+    struct arena *arena;
+    struct spec_findings *findings;
+    struct yaml_node *stack[YAML_DEPTH_MAX]; /* open mappings and sequences */
+    struct yaml_node *last[YAML_DEPTH_MAX];  /* last child of each */
+    struct yaml_node *key[YAML_DEPTH_MAX];   /* of a mapping: waits for its value */
+    bool duplicate[YAML_DEPTH_MAX];          /* the key stands twice: its value is dropped */
+    uint32_t depth;
+    uint32_t node_count;
+    struct yaml_node *root;
+    uint32_t document_line;
+    struct yaml_place place; /* of the last key or value */
+    bool is_ascii;
+    bool failed;
+    bool out_of_memory; /* then no finding says why */
+};
+
+static void fail_at(struct builder *b, const yaml_mark_t *mark, const char *message) {
+    findings_add(b->findings, FINDING_ERROR, (uint32_t)mark->line + 1, (uint32_t)mark->column + 1,
+                 "%s", message);
+    b->failed = true;
+}
+
+static struct yaml_node *new_node(struct builder *b, const yaml_event_t *event,
+                                  enum yaml_kind kind) {
+    struct yaml_node *node =
+        b->node_count < YAML_NODE_MAX ? arena_alloc(b->arena, sizeof *node) : NULL;
+    if (node == NULL && b->arena->out_of_memory) {
+        b->failed = true;
+        return NULL;
+    }
+    if (node == NULL) {
+        fail_at(b, &event->start_mark, "too many values");
+        return NULL;
+    }
+    b->node_count++;
+    node->kind = kind;
+    node->line = (uint32_t)event->start_mark.line + 1;
+    node->column = (uint32_t)event->start_mark.column + 1;
+    return node;
+}
+
+/* Tools write `---` at the end as well as at the start: a document with nothing in it counts for
+ * nothing. */
+static void place_document(struct builder *b, struct yaml_node *node) {
+    if (b->root == NULL || yaml_is_null(b->root)) {
+        b->root = node;
+    } else if (!yaml_is_null(node)) {
+        findings_add(b->findings, FINDING_ERROR, b->document_line, 1,
+                     "a second document: one file is one document");
+        b->failed = true;
+    }
+}
+
+/* The place of a node: the root, the next of a sequence, or a mapping's key and then its value. */
+static void place_node(struct builder *b, struct yaml_node *node) {
+    if (b->depth == 0) {
+        place_document(b, node);
+        return;
+    }
+    uint32_t top = b->depth - 1;
+    struct yaml_node *parent = b->stack[top];
+    if (parent->kind == YAML_MAPPING) {
+        bool drop = b->duplicate[top];
+        node->key = b->key[top];
+        b->key[top] = NULL;
+        b->duplicate[top] = false;
+        if (drop) {
+            return;
+        }
+    }
+    if (b->last[top] == NULL) {
+        parent->first = node;
+    } else {
+        b->last[top]->next = node;
+    }
+    b->last[top] = node;
+    parent->count++;
+}
+
+static bool waits_for_key(const struct builder *b) {
+    return b->depth > 0 && b->stack[b->depth - 1]->kind == YAML_MAPPING &&
+           b->key[b->depth - 1] == NULL;
+}
+
+struct yaml_node *yaml_find_entry(const struct yaml_node *mapping, const char *key) {
+    for (struct yaml_node *node = mapping->first; node != NULL; node = node->next) {
+        if (node->key != NULL && text_equal(node->key->text, key)) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+static void take_key(struct builder *b, struct yaml_node *key) {
+    uint32_t top = b->depth - 1;
+    if (b->stack[top]->count >= YAML_KEY_MAX) {
+        findings_add(b->findings, FINDING_ERROR, key->line, key->column, "too many keys");
+        b->failed = true;
+        return;
+    }
+    const struct yaml_node *first = yaml_find_entry(b->stack[top], key->text);
+    b->key[top] = key;
+    b->duplicate[top] = first != NULL;
+    if (first != NULL) {
+        findings_add_repeated(b->findings, key->line, key->column, first->key->line,
+                              "key '%.64s' is here twice", key->text);
+    }
+}
+
+static void on_scalar(struct builder *b, const yaml_event_t *event) {
+    const char *text = (const char *)event->data.scalar.value;
+    size_t length = event->data.scalar.length;
+    yaml_scalar_style_t style = event->data.scalar.style;
+    if (!text_is_utf8(text, length)) {
+        fail_at(b, &event->start_mark, "a control character in a value");
+        return;
+    }
+    if (!b->is_ascii) {
+        yaml_warn_of_lookalike(&b->place, event, b->findings);
+    }
+    /* The last line's end of a block (`|`, `>`) ends the block, not the value. PyYAML and yq write
+     * such a block as '...' with empty lines. Only "\n" is meant. */
+    while (style != YAML_DOUBLE_QUOTED_SCALAR_STYLE && length > 0 && text[length - 1] == '\n') {
+        length--;
+    }
+    struct yaml_node *node = new_node(b, event, YAML_SCALAR);
+    char *copy = node == NULL ? NULL : arena_alloc(b->arena, length + 1);
+    if (copy == NULL) {
+        b->failed = true;
+        return;
+    }
+    memcpy(copy, text, length);
+    node->text = copy;
+    node->quoted = style != YAML_PLAIN_SCALAR_STYLE;
+    if (waits_for_key(b)) {
+        take_key(b, node);
+    } else {
+        place_node(b, node);
+    }
+}
+
+static void on_begin(struct builder *b, const yaml_event_t *event, enum yaml_kind kind) {
+    if (waits_for_key(b)) {
+        fail_at(b, &event->start_mark,
+                "a key must be plain text; if {{ }} belongs to a template, render it first");
+        return;
+    }
+    if (b->depth == YAML_DEPTH_MAX) {
+        fail_at(b, &event->start_mark, "nested too deeply");
+        return;
+    }
+    struct yaml_node *node = new_node(b, event, kind);
+    if (node == NULL) {
+        return;
+    }
+    place_node(b, node);
+    b->stack[b->depth] = node;
+    b->last[b->depth] = NULL;
+    b->key[b->depth] = NULL;
+    b->duplicate[b->depth] = false;
+    b->depth++;
+}
+
+static void refuse_decoration(struct builder *b, const yaml_event_t *event, const void *anchor,
+                              const void *tag) {
+    if (anchor != NULL) {
+        fail_at(b, &event->start_mark, "anchors (&name) are not allowed: write it out");
+    } else if (tag != NULL) {
+        fail_at(b, &event->start_mark, "tags (!name) are not allowed: write the plain value");
+    }
+}
+
+static void on_event(struct builder *b, const yaml_event_t *event) {
+    switch (event->type) {
+    case YAML_DOCUMENT_START_EVENT:
+        b->document_line = (uint32_t)event->start_mark.line + 1;
+        break;
+    case YAML_SCALAR_EVENT:
+        refuse_decoration(b, event, event->data.scalar.anchor, event->data.scalar.tag);
+        if (!b->failed) {
+            on_scalar(b, event);
+        }
+        break;
+    case YAML_SEQUENCE_START_EVENT:
+        refuse_decoration(b, event, event->data.sequence_start.anchor,
+                          event->data.sequence_start.tag);
+        if (!b->failed) {
+            on_begin(b, event, YAML_SEQUENCE);
+        }
+        break;
+    case YAML_MAPPING_START_EVENT:
+        refuse_decoration(b, event, event->data.mapping_start.anchor,
+                          event->data.mapping_start.tag);
+        if (!b->failed) {
+            on_begin(b, event, YAML_MAPPING);
+        }
+        break;
+    case YAML_SEQUENCE_END_EVENT:
+    case YAML_MAPPING_END_EVENT:
+        b->depth--;
+        break;
+    case YAML_ALIAS_EVENT:
+        fail_at(b, &event->start_mark, "aliases (*name) are not allowed: write it out");
+        break;
+    default:
+        break;
+    }
+}
+
+static void build(struct builder *b, const char *text, size_t size_bytes) {
+    b->place = (struct yaml_place){text, text + size_bytes, 0, 1, 1};
+    b->is_ascii = true;
+    for (size_t i = 0; i < size_bytes && b->is_ascii; i++) {
+        b->is_ascii = (unsigned char)text[i] < 0x80;
+    }
+    if (!b->is_ascii) {
+        yaml_warn_of_separator(b->place, b->findings);
+    }
+    yaml_parser_set_encoding(&b->parser, YAML_UTF8_ENCODING);
+    yaml_parser_set_input_string(&b->parser, (const unsigned char *)text, size_bytes);
+    for (bool end = false; !end && !b->failed;) {
+        yaml_event_t event;
+        if (yaml_parser_parse(&b->parser, &event) == 0) {
+            b->failed = true;
+            b->out_of_memory = b->parser.error == YAML_MEMORY_ERROR;
+            if (!b->out_of_memory) {
+                yaml_tell_syntax_error(&b->parser, text, size_bytes, b->findings);
+            }
+            return;
+        }
+        end = event.type == YAML_STREAM_END_EVENT;
+        on_event(b, &event);
+        yaml_event_delete(&event);
+    }
+}
+
+static enum error_code read_clean(const char *text, size_t size_bytes, struct yaml_tree *ret,
+                                  struct spec_findings *findings) {
+    struct arena *arena = malloc(sizeof *arena);
+    if (arena == NULL) {
+        return findings_add_no_memory(findings);
+    }
+    arena_init(arena, TREE_MEMORY_MAX);
+    struct builder b = {.arena = arena, .findings = findings};
+    if (yaml_parser_initialize(&b.parser) == 0) {
+        free(arena);
+        return findings_add_no_memory(findings);
+    }
+    build(&b, text, size_bytes);
+    yaml_parser_delete(&b.parser);
+    ret->memory = arena;
+    if (b.failed) {
+        bool out_of_memory = b.out_of_memory || arena->out_of_memory;
+        yaml_tree_finish(ret);
+        return out_of_memory ? findings_add_no_memory(findings) : ERROR_INVALID;
+    }
+    ret->root = b.root;
+    return ERROR_OK;
+}
+
+enum error_code yaml_tree_read(const char *text, size_t size_bytes, size_t limit_bytes,
+                               struct yaml_tree *ret, struct spec_findings *findings) {
+    *ret = (struct yaml_tree){0};
+    if (size_bytes > limit_bytes) {
+        findings_add(findings, FINDING_ERROR, 0, 0, "%zu bytes: at most %zu are read", size_bytes,
+                     limit_bytes);
+        return ERROR_INVALID;
+    }
+    char *clean = malloc(size_bytes + 1);
+    if (clean == NULL) {
+        return findings_add_no_memory(findings);
+    }
+    if (size_bytes > 0) { /* an empty protobuf field has NULL for its text */
+        memcpy(clean, text, size_bytes);
+    }
+    struct text_flaw flaw;
+    enum error_code code = ERROR_INVALID;
+    size_t clean_bytes = size_bytes;
+    if (saved_text_clean(clean, &clean_bytes, &flaw)) {
+        code = read_clean(clean, clean_bytes, ret, findings);
+    } else {
+        findings_add(findings, FINDING_ERROR, flaw.line, flaw.column, "%s", flaw.words);
+    }
+    file_forget(clean, size_bytes); /* a kubeconfig holds secrets */
+    return code;
+}
+
+void yaml_tree_finish(struct yaml_tree *tree) {
+    if (tree->memory != NULL) {
+        arena_forget(tree->memory);
+        free(tree->memory);
+    }
+    *tree = (struct yaml_tree){0};
+}
+
+struct yaml_node *yaml_find(const struct yaml_node *mapping, const char *key) {
+    struct yaml_node *node = yaml_find_entry(mapping, key);
+    return node == NULL || yaml_says_null(node) ? NULL : node;
+}
+
+bool yaml_is_null(const struct yaml_node *node) {
+    return node->kind == YAML_SCALAR && !node->quoted &&
+           (node->text[0] == '\0' || text_equal(node->text, "~") || text_equal(node->text, "null"));
+}
+
+bool yaml_says_null(const struct yaml_node *node) {
+    return yaml_is_null(node) && node->text[0] != '\0';
+}

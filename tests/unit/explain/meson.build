@@ -1,0 +1,40 @@
+explain_test_deps = [explain_dep, codec_dep, core_dep, base_dep, cmocka_dep, jansson_dep]
+explain_test_include = [include_directories('.', '../core'), explain_private_include]
+explain_scene = static_library(
+  'test_explain_scene',
+  'scene.c',
+  'set_scene.c',
+  'shown.c',
+  include_directories: explain_test_include,
+  link_with: core_group,
+  dependencies: explain_test_deps,
+)
+
+foreach name : [
+  'concerns',
+  'explain',
+  'heir',
+  'history',
+  'lost',
+  'outage',
+  'quorum',
+  'reach',
+  'ready',
+  'rehearsal',
+  'sets',
+  'status',
+  'warnings',
+]
+  test(
+    'explain-' + name,
+    executable(
+      'test-explain-' + name,
+      'test_' + name + '.c',
+      include_directories: [explain_test_include, operators_private_include],
+      link_with: explain_scene,
+      dependencies: [explain_test_deps, operators_dep],
+    ),
+    suite: 'unit',
+    timeout: 120,
+  )
+endforeach

@@ -1,0 +1,452 @@
+/* The rehearsal, as `ready` and `status` show it: the active region is taken out of the facts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "explain/rehearsal.h"
+#include "base/text.h"
+#include "shown.h"
+
+static struct copies_facts copies[REGION_MAX];
+
+static void target_is_right(const void *context, const char *service, const char *zone,
+                            struct target_facts *ret) {
+    (void)context;
+    (void)service;
+    (void)zone;
+    *ret = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
+}
+
+static bool read_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
+                        struct copies_facts *ret) {
+    (void)context;
+    (void)service;
+    (void)capacity;
+    *ret = copies[region];
+    return ret->known;
+}
+
+static void leaders_facts(struct api_facts *ret) {
+    scene_facts(&group, LEADER_PLACE, ret);
+    ret->target = target_is_right;
+    ret->copies = read_copies;
+}
+
+/* Asks `ready`, and keeps its document. */
+static bool is_ready(void) {
+    static struct move_preview preview;
+    struct api_facts facts;
+    bool ready = false;
+    leaders_facts(&facts);
+    assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
+    keep(document_ready(&facts, &preview, &ready));
+    assert_int_equal(document_is_ready(&facts, 0, NULL, 0), ready);
+    return ready;
+}
+
+static const char *field(const json_t *row, const char *key) {
+    const char *text = json_string_value(json_object_get(row, key));
+    return text == NULL ? "" : text;
+}
+
+static void expect_row(const char *what, const char *result, const char *value) {
+    size_t i;
+    json_t *row;
+    json_array_foreach(at("rows"), i, row) {
+        if (text_equal(field(row, "what"), what)) {
+            assert_string_equal(field(row, "value"), value);
+            assert_string_equal(field(row, "result"), result);
+            return;
+        }
+    }
+    fail_msg("no row %s", what);
+}
+
+static void expect_no_doubt(void) {
+    size_t i;
+    json_t *row;
+    assert_true(is_ready());
+    json_array_foreach(at("rows"), i, row) {
+        if (!text_equal(field(row, "result"), "pass")) {
+            fail_msg("%s: %s", field(row, "what"), field(row, "value"));
+        }
+    }
+}
+
+/* Every node gives the same answer. */
+static void expect_if_active_died(const char *text) {
+    for (uint32_t n = 0; n < group.state->node_count; n++) {
+        show(document_status, n);
+        expect_text("services.0.if_active_died", text);
+    }
+}
+
+static void give_certificates(uint32_t days) {
+    for (uint32_t n = 0; n < group.state->node_count; n++) {
+        group.reports[n]->certificate_days = days;
+    }
+}
+
+static int set_up_well(void **state) {
+    (void)set_up(state);
+    give_certificates(60);
+    return 0;
+}
+
+static void add_good_set(void) {
+    add_set(&group);
+    (void)TEXT_COPY(spec_of_set()->write_check, "nocturnal.noctua");
+}
+
+static void reopen(const struct spec *spec, const char *const *regions) {
+    group_close(&group);
+    group_open_with(&group, spec, regions);
+    group_adopt_all(&group);
+    give_certificates(60);
+}
+
+static const char *const three_regions[] = {"us-east-1", "us-west-2", "eu-west-1", NULL};
+
+static void test_a_good_group_gets_no_warning(void **state) {
+    (void)state;
+    expect_no_doubt();
+    add_good_set();
+    expect_no_doubt();
+    expect_text("summary", "nocturnal could be moved to us-west-2 now.");
+    expect_row("mongo_majority", "pass", "3");
+    expect_if_active_died("moves in ~35s");
+}
+
+static void test_the_plan_is_that_of_the_disaster(void **state) {
+    static struct rehearsal rehearsal;
+    struct api_facts facts;
+    (void)state;
+    add_good_set();
+    leaders_facts(&facts);
+    rehearse(&facts, 0, NONE_INDEX, &rehearsal);
+    assert_null(rehearsal_obstacle(&rehearsal));
+    assert_int_equal(rehearsal.leaders, WITHOUT_EAST);
+    assert_int_equal(rehearsal.to, WEST);
+    /* Today's primary would hand over after `prefer`; a dead one hands nothing over. */
+    assert_int_equal(rehearsal.plan.steps[0].kind, STEP_PROMOTE);
+}
+
+static void test_the_dying_vote_does_not_count(void **state) {
+    (void)state;
+    assert_int_equal(group_opinion(&group, EU, WEST, OPINION_DOWN), CORE_OK);
+    (void)TEXT_COPY(group.reports[EU]->opinions[0][WEST].worst_check, "api");
+    (void)TEXT_COPY(group.reports[EU]->opinions[0][WEST].worst_code, "status");
+    assert_false(is_ready());
+    expect_row("target_healthy", "FAIL",
+               "votes 1 without us-east-1; n3 sees us-west-2 down (check api: status)");
+    expect_text("summary", "nocturnal could not be moved to us-west-2 if us-east-1 died now.");
+    expect_if_active_died("blocked: target_healthy");
+}
+
+static void test_the_dying_node_is_not_needed(void **state) {
+    (void)state;
+    assert_int_equal(group_opinion(&group, EAST, WEST, OPINION_DOWN), CORE_OK);
+    expect_no_doubt();
+}
+
+static void test_a_survivor_that_cannot_judge(void **state) {
+    (void)state;
+    assert_int_equal(group_opinion(&group, EU, EAST, OPINION_UNKNOWN), CORE_OK);
+    assert_false(is_ready());
+    expect_row("observers", "FAIL", "too few without us-east-1; n3 can't judge us-east-1");
+    expect_text(
+        "summary",
+        "nocturnal could not be moved to us-west-2 now by itself; a person still can move it.");
+}
+
+static void test_the_survivors_choose_the_target(void **state) {
+    struct spec *spec = spec_example();
+    uint32_t third = spec_add_region(spec, "us-east-2");
+    (void)state;
+    reopen(spec, three_regions);
+    free(spec);
+    assert_int_equal(group_opinion(&group, EU, WEST, OPINION_DOWN), CORE_OK);
+    expect_no_doubt();
+    expect_text("to", group.state->spec.regions[third].name);
+}
+
+static void test_too_few_survivors(void **state) {
+    (void)state;
+    (void)group_run(&group, BIT(EAST) | BIT(WEST), all_up, 7, 1000, NULL);
+    assert_false(is_ready());
+    expect_row("quorum", "FAIL", "1 without us-east-1");
+    show(document_status, EAST);
+    expect_text("services.0.if_active_died", "blocked: quorum");
+}
+
+static void test_every_node_stands_in_the_active_region(void **state) {
+    struct spec *spec = spec_example();
+    (void)state;
+    reopen(spec, (const char *const[]){"us-east-1", "us-east-1", "us-east-1", NULL});
+    free(spec);
+    assert_false(is_ready());
+    expect_row("quorum", "FAIL", "0 without us-east-1");
+}
+
+static void test_a_voter_that_is_dead_already(void **state) {
+    (void)state;
+    add_good_set();
+    gone(X1);
+    tell();
+    assert_false(is_ready());
+    expect_row("mongo_majority", "FAIL",
+               "2 without us-east-1; no survivor gets an answer from x1:27017");
+    expect_if_active_died("blocked: mongo_majority");
+}
+
+static void test_a_voter_that_only_the_dying_node_reaches(void **state) {
+    (void)state;
+    add_good_set();
+    mongo_lose(&group.reports[WEST]->mongo[0], X1, 25000);
+    expect_no_doubt();
+    mongo_lose(&group.reports[EU]->mongo[0], X1, 25000);
+    assert_false(is_ready());
+    expect_row("mongo_majority", "FAIL",
+               "2 without us-east-1; no survivor gets an answer from x1:27017");
+}
+
+static void test_a_primary_that_only_the_dying_node_reaches(void **state) {
+    (void)state;
+    add_good_set();
+    mongo_lose(&group.reports[WEST]->mongo[0], E1, 600000);
+    mongo_lose(&group.reports[EU]->mongo[0], E1, 600000);
+    assert_true(is_ready());
+}
+
+static void test_members_that_are_cut_apart(void **state) {
+    (void)state;
+    add_good_set();
+    set.members[E2].unheard = BIT(W1);
+    set.members[W1].unheard = BIT(E2);
+    tell();
+    expect_no_doubt(); /* that link dies with the region anyway */
+    set.members[W1].unheard = BIT(X1);
+    tell();
+    assert_true(is_ready()); /* w2 can be elected */
+    expect_row("mongo links", "warning", "w1:27017 doesn't reach x1:27017");
+    set.members[W2].unheard = BIT(X1);
+    set.members[X1].unheard = BIT(W1) | BIT(W2);
+    tell();
+    assert_false(is_ready());
+    expect_row("mongo_majority", "FAIL",
+               "2 without us-east-1; the member to promote doesn't reach x1:27017");
+    expect_row("mongo links", "warning", "w1:27017 and x1:27017 don't reach each other");
+    expect_if_active_died("blocked: mongo_majority");
+}
+
+static void lose_link(uint32_t node, uint32_t other) {
+    struct report *report = group.reports[node];
+    report->tells_reach = true;
+    report->lost_links[report->lost_link_count++] =
+        (struct lost_link){group.state->nodes[other].id, 60000};
+}
+
+static void cut_link(uint32_t a, uint32_t b) {
+    lose_link(a, b);
+    lose_link(b, a);
+}
+
+static const char *obstacle(void) {
+    static struct rehearsal rehearsal;
+    struct api_facts facts;
+    leaders_facts(&facts);
+    rehearse(&facts, 0, NONE_INDEX, &rehearsal);
+    const char *word = rehearsal_obstacle(&rehearsal);
+    return word == NULL ? "none" : word;
+}
+
+static void test_survivors_that_are_cut_apart(void **state) {
+    (void)state;
+    cut_link(EAST, EU);
+    assert_string_equal(obstacle(), "none");
+    cut_link(WEST, EU);
+    assert_false(is_ready());
+    expect_row("quorum", "FAIL", "1 without us-east-1; n2 and n3 don't reach each other");
+}
+
+/* Of five nodes three survive, and only the one in the middle hears both others. */
+static void test_the_survivor_in_the_middle_leads(void **state) {
+    static struct rehearsal rehearsal;
+    struct spec *spec = spec_example();
+    struct api_facts facts;
+    (void)state;
+    reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-east-1",
+                                       "us-west-2", NULL});
+    free(spec);
+    cut_link(WEST, EU);
+    leaders_facts(&facts);
+    rehearse(&facts, 0, NONE_INDEX, &rehearsal);
+    assert_int_equal(rehearsal.leaders, BIT(4));
+    assert_null(rehearsal_obstacle(&rehearsal));
+}
+
+static void lose_zone(uint32_t node) {
+    struct report *report = group.reports[node];
+    report->tells_reach = true;
+    report->routes[report->route_count++] =
+        (struct report_route){.id = 1, .kind = ROUTE_ZONE, .services = 1, .region = NONE_INDEX};
+}
+
+static void test_one_survivor_must_reach_the_zone(void **state) {
+    (void)state;
+    lose_zone(WEST);
+    assert_string_equal(obstacle(), "none");
+    lose_zone(EU);
+    assert_string_equal(obstacle(), "reach");
+}
+
+/* Two voters at home and one in the standby: the operator has chosen to approve such a move. */
+static void test_a_layout_only_warns(void **state) {
+    (void)state;
+    add_good_set();
+    set.members[W2].votes = false;
+    set.members[X1].votes = false;
+    tell();
+    assert_true(is_ready());
+    expect_row("mongo_majority", "warning", "1 without us-east-1");
+    expect_if_active_died("blocked: mongo_majority");
+    gone(E1);
+    gone(E2);
+    tell();
+    assert_false(is_ready());
+    expect_row("mongo_majority", "FAIL", "1");
+}
+
+static void test_a_voter_without_a_region(void **state) {
+    (void)state;
+    add_good_set();
+    set.members[E2].region = NONE_INDEX;
+    tell();
+    expect_no_doubt(); /* wherever it stands, three others survive */
+    gone(X1);
+    tell();
+    assert_true(is_ready());
+    expect_row("mongo tags", "warning",
+               "the move needs e2:27017, which may stand in us-east-1: its tag `region` names no "
+               "region of the spec");
+}
+
+static void test_services_compete_for_room(void **state) {
+    struct spec *spec = spec_example();
+    (void)state;
+    (void)spec_add_service(spec, "shop");
+    (void)TEXT_COPY(spec->services[1].records[0].name, "shop.nocturnal.com");
+    spec->regions[WEST].max_active = 2;
+    reopen(spec, three_regions);
+    expect_no_doubt();
+    spec->regions[WEST].max_active = 1;
+    reopen(spec, three_regions);
+    assert_true(is_ready());
+    expect_row("room", "warning",
+               "2 services would leave us-east-1, and the targets have room for 1 (`max_active`)");
+    (void)spec_add_region(spec, "us-east-2");
+    reopen(spec, three_regions);
+    expect_no_doubt();
+    free(spec);
+}
+
+static void test_a_peak_that_was_never_read(void **state) {
+    struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
+    (void)state;
+    copies[EAST] = (struct copies_facts){.words = "Forbidden"};
+    copies[WEST] = (struct copies_facts){.known = true, .asked = 2, .ready = 2, .words = ""};
+    assert_true(is_ready());
+    expect_row(
+        "peak app", "warning",
+        "the peak in us-east-1 was never recorded, so a move would ask for only 1: Forbidden");
+    app->replicas = 12;
+    expect_no_doubt();
+    app->replicas = 0;
+    group_service(&group)->peaks[0] = 13;
+    assert_true(is_ready());
+    expect_row("peak app", "warning",
+               "the peak of 13 may be out of date, as us-east-1 can't be read: Forbidden");
+    copies[EAST] = (struct copies_facts){.known = true, .asked = 12, .ready = 12, .words = ""};
+    expect_no_doubt(); /* that a move will raise copies is no warning */
+}
+
+static void test_the_last_week_of_a_certificate(void **state) {
+    (void)state;
+    group.reports[EU]->certificate_days = 3;
+    assert_true(is_ready());
+    expect_row("certificates", "warning", "3 days left, n3");
+    expect_text("summary", "nocturnal could be moved to us-west-2 now.");
+}
+
+static void test_a_survivor_with_a_full_disk(void **state) {
+    (void)state;
+    group.reports[EAST]->disk_is_full = true;
+    expect_no_doubt();
+    group.reports[EU]->disk_is_full = true;
+    assert_true(is_ready());
+    expect_row("disk", "warning",
+               "the disk of n3 is full, and the node may stop during the move: make room in its "
+               "data directory");
+}
+
+static void test_control_hosts_that_die_with_the_region(void **state) {
+    (void)state;
+    group.reports[EAST]->abstains_without = BIT(EAST);
+    group.reports[EU]->abstains_without = BIT(WEST);
+    expect_no_doubt();
+    group.reports[EU]->abstains_without = BIT(EAST);
+    assert_true(is_ready());
+    expect_row("control", "warning",
+               "n3 would not vote: most of its `control` hosts are in us-east-1. Name hosts in "
+               "regions where no service runs");
+}
+
+/* The west has two nodes, and its vote needs both. */
+static void test_a_joining_node_has_an_opinion_and_no_vote(void **state) {
+    static struct rehearsal rehearsal;
+    struct spec *spec = spec_example();
+    struct api_facts facts;
+    (void)state;
+    reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-west-2", NULL});
+    free(spec);
+    leaders_facts(&facts);
+    facts.links[3].joining = true;
+    rehearse(&facts, 0, NONE_INDEX, &rehearsal);
+    assert_int_equal(rehearsal.leaders, WITHOUT_EAST);
+    assert_null(rehearsal_obstacle(&rehearsal));
+}
+
+#define WELL(test) cmocka_unit_test_setup_teardown(test, set_up_well, tear_down)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        WELL(test_a_good_group_gets_no_warning),
+        WELL(test_the_plan_is_that_of_the_disaster),
+        WELL(test_the_dying_vote_does_not_count),
+        WELL(test_the_dying_node_is_not_needed),
+        WELL(test_a_survivor_that_cannot_judge),
+        WELL(test_the_survivors_choose_the_target),
+        WELL(test_too_few_survivors),
+        WELL(test_every_node_stands_in_the_active_region),
+        WELL(test_a_voter_that_is_dead_already),
+        WELL(test_a_voter_that_only_the_dying_node_reaches),
+        WELL(test_a_primary_that_only_the_dying_node_reaches),
+        WELL(test_members_that_are_cut_apart),
+        WELL(test_survivors_that_are_cut_apart),
+        WELL(test_the_survivor_in_the_middle_leads),
+        WELL(test_one_survivor_must_reach_the_zone),
+        WELL(test_a_layout_only_warns),
+        WELL(test_a_voter_without_a_region),
+        WELL(test_services_compete_for_room),
+        WELL(test_a_peak_that_was_never_read),
+        WELL(test_a_survivor_with_a_full_disk),
+        WELL(test_control_hosts_that_die_with_the_region),
+        WELL(test_a_joining_node_has_an_opinion_and_no_vote),
+        WELL(test_the_last_week_of_a_certificate),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

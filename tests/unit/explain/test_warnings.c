@@ -1,0 +1,149 @@
+/* What `status` and `ready` say of failing writes, silent sources and certificates that end. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/text.h"
+#include "explain/concerns.h"
+#include "shown.h"
+
+#define DAY_MS (UINT64_C(24) * 3600 * 1000)
+
+/* --- writes --- */
+
+static void keep_concern(void *context, const struct concern *concern) {
+    *(struct concern *)context = *concern;
+}
+
+/* Its alarm is NONE when nothing would be paged. */
+static struct concern paged(void) {
+    struct api_facts facts;
+    struct concern concern = {.alarm = ALARM_NONE};
+    scene_facts(&group, LEADER_PLACE, &facts);
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_WRITES_FAIL), keep_concern, &concern);
+    return concern;
+}
+
+static void fail_writes(const char *trouble, uint32_t age_ms) {
+    (void)TEXT_COPY(spec_of_set()->write_check, "n.c");
+    (void)TEXT_COPY(set.write_trouble, trouble);
+    set.write_age_ms = age_ms;
+    tell();
+}
+
+static void test_failing_writes_page(void **state) {
+    (void)state;
+    fail_writes("timeout", 20000);
+    assert_string_equal(paged().text,
+                        "the primary e1:27017 answers, but write_check fails (timeout). Stop that "
+                        "mongod, so that the set elects another, or move the service");
+    assert_string_equal(paged().command, "noctuactl switchover nocturnal --to us-west-2");
+    assert_true(20000 + paged().page_after_ms < 60000);
+    show_service(document_service, LEADER_PLACE);
+    assert_true(json_is_true(at("mongo.writes_fail")));
+    set.members[W1].priority_milli = set.members[W2].priority_milli = 0; /* it would be refused */
+    tell();
+    assert_string_equal(paged().command, "noctuactl status nocturnal");
+    fail_writes("auth", MONGO_AGE_NEVER);
+    assert_non_null(strstr(paged().text, "Let Noctua's user write to n.c"));
+    fail_writes("wtimeout", 20000);
+    assert_non_null(strstr(paged().text, "look at the secondaries"));
+    set_mode(MODE_OBSERVE);
+    assert_int_equal(paged().alarm, ALARM_NONE);
+}
+
+static void test_what_is_no_failure_of_writes(void **state) {
+    (void)state;
+    fail_writes("timeout", 9000); /* a follower has written */
+    assert_int_equal(paged().alarm, ALARM_NONE);
+    show_service(document_service, LEADER_PLACE);
+    assert_true(json_is_false(at("mongo.writes_fail")));
+    fail_writes("no_primary", 20000); /* just elected */
+    assert_int_equal(paged().alarm, ALARM_NONE);
+    (void)TEXT_COPY(group.reports[0]->mongo[0].write_trouble, "timeout"); /* one node */
+    assert_int_equal(paged().alarm, ALARM_NONE);
+    (void)TEXT_COPY(group.reports[2]->mongo[0].write_trouble, "timeout");
+    assert_int_equal(paged().alarm, ALARM_WRITES_FAIL);
+    gone(E1); /* an election */
+    fail_writes("timeout", 20000);
+    assert_int_equal(paged().alarm, ALARM_NONE);
+}
+
+static void test_writes_may_fail_in_a_move(void **state) {
+    (void)state;
+    assert_true(group_run(&group, WITHOUT_EAST, east_down, 90, 1000, is_moving));
+    fail_writes("not_primary", 20000);
+    assert_int_equal(paged().alarm, ALARM_NONE);
+}
+
+/* --- ready --- */
+
+/* The one warning of that name; "": there is none. */
+static const char *warning(const char *what) {
+    struct api_facts facts;
+    struct move_preview *preview = calloc(1, sizeof *preview);
+    const char *value = "";
+    bool ready;
+    assert_non_null(preview);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    assert_int_equal(document_ready_move(&facts, 0, WEST, preview), CORE_OK);
+    keep(document_ready(&facts, preview, &ready));
+    free(preview);
+    for (size_t i = 0; i < json_array_size(at("rows")); i++) {
+        const json_t *row = json_array_get(at("rows"), i);
+        if (text_equal(json_string_value(json_object_get(row, "what")), what)) {
+            assert_string_equal(json_string_value(json_object_get(row, "result")), "warning");
+            assert_string_equal(value, "");
+            value = json_string_value(json_object_get(row, "value"));
+        }
+    }
+    return value;
+}
+
+static struct report_checks *checks_of(uint32_t node, uint32_t region) {
+    return &group.reports[node]->opinions[0][region].checks;
+}
+
+static void test_ready_warns_of_silent_sources(void **state) {
+    struct spec_service *service = &group.state->spec.services[0];
+    uint32_t place = service->check_count++;
+    (void)state;
+    service->checks[place] = (struct spec_check){.name = "5xx", .type = CHECK_CLOUDWATCH};
+    checks_of(0, WEST)->silences[place] = SILENCE_NO_DATA; /* an idle standby */
+    assert_string_equal(warning("sources"), "");
+    checks_of(0, EAST)->silences[place] = checks_of(2, EAST)->silences[place] = SILENCE_NO_DATA;
+    assert_string_equal(
+        warning("sources"),
+        "check 5xx of us-east-1 is left out on n1, n3: the alarm has insufficient data");
+    checks_of(0, EAST)->silences[place] = checks_of(2, EAST)->silences[place] = 0;
+    checks_of(1, WEST)->silences[place] = SILENCE_NO_ANSWER;
+    assert_string_equal(warning("sources"),
+                        "check 5xx of us-west-2 is left out on n2: CloudWatch doesn't answer");
+}
+
+static void test_ready_warns_of_certificates(void **state) {
+    (void)state;
+    assert_string_equal(warning("check certificate"), "");
+    checks_of(0, WEST)->certificate_end_wall_ms = group.wall_ms + 3 * DAY_MS;
+    assert_non_null(strstr(warning("check certificate"),
+                           "of us-west-2: a certificate of the server expires in 3d"));
+    *checks_of(2, WEST) = (struct report_checks){.certificate_end_wall_ms = group.wall_ms - 1,
+                                                 .certificate_is_own = true};
+    assert_non_null(
+        strstr(warning("check certificate"), "the client certificate on n3 has expired"));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        SHOWN_WITH_SET(test_failing_writes_page),
+        SHOWN_WITH_SET(test_what_is_no_failure_of_writes),
+        SHOWN_WITH_SET(test_writes_may_fail_in_a_move),
+        SHOWN(test_ready_warns_of_silent_sources),
+        SHOWN(test_ready_warns_of_certificates),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

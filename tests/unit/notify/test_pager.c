@@ -1,0 +1,96 @@
+/* What a receiver of pages gets. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+#include <jansson.h>
+
+#include "base/text.h"
+#include "notify/pager.h"
+#include "stub_server.h"
+
+#define ROCKET "\xf0\x9f\x9a\x80"
+
+struct received {
+    unsigned count, wanted;
+    bool all, closed;
+};
+
+/* The text: `shift` letters, then whole rockets to its end. */
+static void check_rockets(const char *text) {
+    const char *at = strstr(text, ROCKET);
+    assert_non_null(at);
+    assert_int_equal(strlen(at) % strlen(ROCKET), 0);
+    for (; *at != '\0'; at += strlen(ROCKET)) {
+        assert_true(text_starts_with(at, ROCKET));
+    }
+}
+
+static bool answer(void *context, const struct stub_request *request, struct buffer *reply) {
+    struct received *received = context;
+    json_t *body = json_loads(request->body, 0, NULL);
+    const json_t *payload = json_object_get(body, "payload");
+    const json_t *from = payload != NULL ? payload : body;
+    const char *summary = json_string_value(json_object_get(from, "summary"));
+    assert_non_null(summary);
+    check_rockets(summary);
+    if (payload != NULL) {
+        const json_t *details = json_object_get(payload, "custom_details");
+        check_rockets(json_string_value(json_object_get(details, "detail")));
+    }
+    json_decref(body);
+    received->count++;
+    received->all = received->count == received->wanted;
+    stub_reply(reply, 202, "{}");
+    return true;
+}
+
+static void on_closed(void *context) {
+    *(bool *)context = true;
+}
+
+/* A page whose text ends in half a character is no JSON that anybody reads: it would be lost, and
+ * count as told. */
+static void a_long_detail_is_cut_between_characters(void **state) {
+    static const enum alarm alarms[] = {ALARM_NO_QUORUM, ALARM_SUSPECT, ALARM_BLOCKED,
+                                        ALARM_MOVING};
+    (void)state;
+    uv_loop_t loop;
+    struct stub_server server;
+    struct received received = {.wanted = 2 * ARRAY_LENGTH(alarms)};
+    struct pager *pager = NULL;
+    struct pager_receivers receivers = {.pagerduty_key = "key"};
+    assert_int_equal(uv_loop_init(&loop), 0);
+    stub_server_start(&server, &loop, answer, &received);
+    (void)TEXT_COPY(receivers.pagerduty_url, server.url);
+    (void)TEXT_COPY(receivers.webhook_url, server.url);
+    assert_int_equal(pager_create(&loop, &clock_system, "test", "n1", &pager, NULL), ERROR_OK);
+    pager_configure(pager, &receivers);
+    for (size_t i = 0; i < ARRAY_LENGTH(alarms); i++) {
+        char detail[4096] = "";
+        size_t used = i; /* the cut is at each byte of a character once */
+        memset(detail, 'a', used);
+        while (used + sizeof ROCKET < sizeof detail) {
+            memcpy(detail + used, ROCKET, sizeof ROCKET);
+            used += strlen(ROCKET);
+        }
+        pager_begin(pager, &(struct incident_key){alarms[i], ""}, detail, NULL);
+    }
+    run_until(&loop, &received.all);
+    pager_close(pager, on_closed, &received.closed);
+    run_until(&loop, &received.closed);
+    stub_server_stop(&server);
+    assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_long_detail_is_cut_between_characters),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,35 @@
+operators_test_deps = [explain_test_deps, operators_dep, net_dep, pki_dep, proto_dep]
+# A server whose group is played, and its clients.
+operators_played = static_library(
+  'test_operators_played',
+  'played.c',
+  'api_client.c',
+  include_directories: explain_test_include,
+  dependencies: operators_test_deps,
+)
+# noctuactl without its line to the group, which the test is.
+typed_client = static_library(
+  'test_typed_client',
+  'typed.c',
+  include_directories: client_include,
+  dependencies: client_command_deps,
+)
+
+foreach name : ['choices', 'declared', 'server', 'server_commands', 'server_pass']
+  test(
+    'operators-' + name,
+    executable(
+      'test-operators-' + name,
+      'test_' + name + '.c',
+      include_directories: explain_test_include,
+      link_with: [
+        operators_played,
+        explain_scene,
+        name == 'choices' ? [typed_client, client_commands, client_render] : [],
+      ],
+      dependencies: operators_test_deps,
+    ),
+    suite: 'unit',
+    timeout: 180,
+  )
+endforeach

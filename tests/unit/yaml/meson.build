@@ -1,0 +1,27 @@
+yaml_test_deps = [codec_test_deps, yaml_dep]
+yaml_scene = static_library('test_yaml_scene', 'spec_scene.c', dependencies: yaml_test_deps)
+
+foreach name : [
+  'config',
+  'secret',
+  'spec',
+  'spec_aws',
+  'spec_findings',
+  'spec_kubernetes',
+  'spec_mongo',
+  'spec_sources',
+  'yaml',
+]
+  test(
+    'yaml-' + name,
+    executable(
+      'test-yaml-' + name,
+      'test_' + name + '.c',
+      include_directories: [driver_private_include, yaml_private_include, include_directories('../codec')],
+      link_with: [yaml_scene, codec_scene],
+      dependencies: yaml_test_deps,
+    ),
+    suite: 'unit',
+    timeout: 120,
+  )
+endforeach

@@ -1,0 +1,127 @@
+/* `prometheus` and `cloudwatch` of a check: what is kept of them, and what is refused. */
+#include "yaml/sources.h"
+#include "spec_scene.h"
+
+#define PROMETHEUS(section) "{url: 'http://p:9090', prometheus: " section "}"
+#define ARN "arn:aws:cloudwatch:eu-west-1:111122223333:alarm:"
+
+/* The check becomes the service's first. */
+static const struct spec_check *parse_check(const char *check, enum error_code code) {
+    char lines[2 * QUERY_SIZE];
+    (void)snprintf(lines, sizeof lines, "    checks:\n      source: %s\n", check);
+    char *text = change(&(struct row){.from = "    checks:\n", .to = lines});
+    enum error_code parsed = parse(text);
+    free(text);
+    if (parsed != code) {
+        print_findings();
+        fail_msg("%s", check);
+    }
+    return &spec->services[0].checks[0];
+}
+
+static void expect_finding(const char *words) {
+    struct buffer told;
+    buffer_init(&told, 0);
+    findings_format(&findings, &told);
+    if (findings.count != 1 || strstr(told.data, words) == NULL) {
+        print_findings();
+        fail_msg("wanted: %s", words);
+    }
+    buffer_finish(&told);
+}
+
+static void a_query_is_made_for_each_region(void **state) {
+    char query[QUERY_SIZE];
+    (void)state;
+    const struct spec_check *check = parse_check(
+        PROMETHEUS("{query: 'e{s=\"$service\",r=\"$region\",c=~\"5..$\"}', above: 0.2}"), ERROR_OK);
+    assert_int_equal(findings.count, 0);
+    assert_true(spec_check_is_source(check) && source_expand_query(&check->source, "west", query));
+    assert_string_equal(query, "e{s=\"nocturnal\",r=\"west\",c=~\"5..$\"}");
+    assert_string_equal(check->source.above, "0.2");
+    assert_int_equal(check->interval_ms, 4000);
+    check = parse_check("{url: 'http://$region', prometheus: {query: \"a\\n/ b\", below: -1e3}, "
+                        "interval: 3s}",
+                        ERROR_OK);
+    assert_string_equal(check->source.query, "a\n/ b");
+    assert_int_equal(check->interval_ms, 3000);
+}
+
+static void an_alarm_is_named_or_has_an_arn(void **state) {
+    struct source_alarm alarm;
+    (void)state;
+    const struct spec_check *check = parse_check(
+        "{cloudwatch: {alarm: {us-east-1: $service 5xx, us-west-2: '" ARN "a:$region'}}}",
+        ERROR_OK);
+    assert_int_equal(findings.count, 0);
+    assert_true(source_parse_alarm(check->url[0], "us-east-1", &alarm));
+    assert_string_equal(alarm.region, "us-east-1");
+    assert_string_equal(alarm.name, "nocturnal 5xx");
+    assert_true(source_parse_alarm(check->url[1], "us-west-2", &alarm));
+    assert_string_equal(alarm.region, "eu-west-1");
+    assert_string_equal(alarm.name, "a:us-west-2");
+    assert_string_equal(check->url[2], "");
+}
+
+static void one_answer_for_all_regions_is_a_warning(void **state) {
+    (void)state;
+    (void)parse_check(PROMETHEUS("{query: up, below: 1}"), ERROR_OK);
+    expect_finding("the same for every region");
+    (void)parse_check("{cloudwatch: {alarm: '" ARN "a'}}", ERROR_OK);
+    expect_finding("the same for every region");
+}
+
+static void mistakes_are_told(void **state) {
+    static const char *const rows[][2] = {
+        {PROMETHEUS("{query: a$region}"), "say which values fail"},
+        {PROMETHEUS("{query: a$region, above: 20%}"), "a share of 20% is 0.2"},
+        {PROMETHEUS("{query: a$region, above: 1e999}"), "a number"},
+        {PROMETHEUS("{query: a$region, above: 1, below: 2}"), "every value would fail"},
+        {"{url: 'http://$region', prometheus: {above: 1}}", "needs 'query'"},
+        {"{url: 'http://$region', prometheus: {query: $regoin, above: 1}}", "isn't a variable"},
+        {"{prometheus: {query: a, above: 1}}", "a check needs 'url'"},
+        {"{url: 'http://$region/api/v1/query', prometheus: {query: a, above: 1}}", "Noctua adds"},
+        {"{url: 'tcp://$region:1', prometheus: {query: a, above: 1}}", "address of Prometheus"},
+        {"{url: 'http://$region', match: a, prometheus: {query: a, above: 1}}", "match: not in"},
+        {"{url: 'http://$region', cloudwatch: {alarm: a}}", "url: not in a check with `cloudw"},
+        {"{cloudwatch: {}}", "needs 'alarm'"},
+        {"{cloudwatch: {alarm: {us-east-1: a}}}", "nothing for us-west-2"},
+        {"{cloudwatch: {alarm: 'arn:aws:sns:us-east-1:1:a'}}", "not an alarm's ARN"},
+        {"{cloudwatch: {alarm: 'arn:aws:cloudwatch:moon:1:alarm:a'}}", "not one of AWS"},
+        {"{cloudwatch: {alarm: a, role: b}}", "not a role's ARN"},
+        {"{cloudwatch: {alarm: a, external_id: xy}}", "only with `role`"},
+    };
+    char check[QUERY_SIZE + 128];
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        (void)parse_check(rows[i][0], ERROR_INVALID);
+        expect_finding(rows[i][1]);
+    }
+    /* It fits as it is written, and not with a region's name. */
+    (void)snprintf(check, sizeof check,
+                   "{url: 'http://$region', prometheus: {query: a%0*d$region, above: 1}}",
+                   QUERY_SIZE - 9, 0);
+    (void)parse_check(check, ERROR_INVALID);
+    expect_finding("over 1023 characters");
+}
+
+static void sources_alone_are_refused(void **state) {
+    (void)state;
+    char *text = change(&(struct row){.from = "      api:\n        url",
+                                      .to = "      alarm: {cloudwatch: {alarm: a}}\n      api:\n   "
+                                            "     critical: false\n        url"});
+    assert_int_equal(parse(text), ERROR_INVALID);
+    free(text);
+    expect_finding("a dead region has no metrics");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_query_is_made_for_each_region),
+        cmocka_unit_test(an_alarm_is_named_or_has_an_arn),
+        cmocka_unit_test(one_answer_for_all_regions_is_a_warning),
+        cmocka_unit_test(mistakes_are_told),
+        cmocka_unit_test(sources_alone_are_refused),
+    };
+    return cmocka_run_group_tests_name("spec_sources", tests, make_spec, free_spec);
+}
