@@ -39,6 +39,7 @@ driver_dep = declare_dependency(
     'route53/route53_state.c',
     'route53/route53_value.c',
     'route53/route53_wire.c',
+    'route53/route53_zone.c',
     include_directories: include_directories('include', 'aws'),
     dependencies: [base_dep, core_dep, yaml_dep, net_dep, mongo_dep, aws_dep, expat_dep, jansson_dep, openssl_dep],
   ),

@@ -12,6 +12,7 @@
 #include "driver/latch.h"
 #include "driver/mongo.h"
 #include "driver/route53.h"
+#include "driver/route53_zone.h"
 #include "target.h"
 
 /* Route 53 allows an account ten requests a second, and moves need them more. */
@@ -187,8 +188,8 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
     const struct driver_target *target = &inspector->target;
     struct error error = {ERROR_OK, ""};
     char diff[REASON_SIZE - 32] = "";
-    enum error_code code = target_compare(state, s, zone, state->services[s].active, target,
-                                          reading, diff, sizeof diff, &error);
+    enum error_code code = route53_zone_compare(state, s, zone, state->services[s].active, target,
+                                                reading, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {
         now->result = INSPECTION_FOREIGN;
         now->remedy = code == ERROR_OK ? "repair" : "edit";
@@ -197,7 +198,7 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
                        code == ERROR_OK ? diff : error.message);
         return;
     }
-    if (!target_can_move(state, s, zone, target, reading, &error)) {
+    if (!route53_zone_can_move(state, s, zone, target, reading, &error)) {
         now->result = INSPECTION_IMMOVABLE;
         (void)snprintf(now->words, sizeof now->words, "%s", error.message);
     }
@@ -262,15 +263,17 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
         (void)snprintf(now->words, sizeof now->words, "%s", reading->against);
         return;
     }
-    target_describe_ttl(state, s, place, &inspector->target, reading, now->ttl, sizeof now->ttl);
-    target_describe_sets(state, s, place, &inspector->target, reading, now->sets, sizeof now->sets);
+    route53_zone_describe_ttl(state, s, place, &inspector->target, reading, now->ttl,
+                              sizeof now->ttl);
+    route53_zone_describe_sets(state, s, place, &inspector->target, reading, now->sets,
+                               sizeof now->sets);
     char check_id[ROUTE53_CHECK_ID_SIZE];
     route53_find_check(&reading->state, check_id);
     (void)TEXT_COPY(now->check_id, check_id);
     now->are_pairs = route53_are_pairs(&reading->state);
-    now->is_armed = target_is_armed(state, s, place, &inspector->target, reading);
+    now->is_armed = route53_zone_is_armed(state, s, place, &inspector->target, reading);
     uint32_t elsewhere =
-        target_points_to(state, s, place, &inspector->target, &reading->state, &records);
+        route53_zone_points_to(state, s, place, &inspector->target, &reading->state, &records);
     if (elsewhere != NONE_INDEX) {
         (void)TEXT_COPY(now->points_to, state->spec.regions[elsewhere].name);
         if (now->is_newer) {

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
+#include "driver/route53_zone.h"
 #include "target.h"
 #include "task.h"
 #include "test_point.h"
@@ -84,8 +85,8 @@ static bool adoption_is_true(struct task *task, uint32_t service,
     if (stays) {
         return true;
     }
-    if (target_compare(state, service, zone, execution->to, target, reading, diff, sizeof diff,
-                       error) != ERROR_OK) {
+    if (route53_zone_compare(state, service, zone, execution->to, target, reading, diff,
+                             sizeof diff, error) != ERROR_OK) {
         return false;
     }
     if (diff[0] != '\0') {
@@ -93,7 +94,7 @@ static bool adoption_is_true(struct task *task, uint32_t service,
                         state->spec.regions[execution->to].name, diff);
         return false;
     }
-    return target_can_move(state, service, zone, target, reading, error);
+    return route53_zone_can_move(state, service, zone, target, reading, error);
 }
 
 /* What stands against an intent, given what was read; fills in the command's fields otherwise. */
@@ -149,8 +150,8 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
         return error_set(error, ERROR_CONFLICT, "%.200s", reading->against);
     }
     enum error_code code = execution->kind == EXECUTION_PREPARE
-                               ? target_armed(state, service, step->zone, target, reading, &desired,
-                                              diff, sizeof diff, error)
+                               ? route53_zone_armed(state, service, step->zone, target, reading,
+                                                    &desired, diff, sizeof diff, error)
                                : target_desired(state, service, step->zone, execution->to, target,
                                                 reading, &desired, diff, sizeof diff, error);
     if (code == ERROR_OK && step->kind == STEP_FORCE) {

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "target.h"
 #include "driver/route53.h"
+#include "driver/route53_zone.h"
 
 #define OTHERS_EVERY_MS 600000 /* nodes that don't lead: one of them will when it matters */
 #define GAP_MS 2000 /* between services: Route 53 takes few questions, and moves need them more */
@@ -245,7 +246,7 @@ static void on_zone(void *context, const struct error *error,
     }
     look->found.are_pairs[look->zone] = route53_are_pairs(&reading->state);
     look->found.are_armed[look->zone] =
-        target_is_armed(state_of(look->watch), service, look->zone, &look->target, reading);
+        route53_zone_is_armed(state_of(look->watch), service, look->zone, &look->target, reading);
     look->states[look->zone] = reading->state;
     look->zone++;
     look_on(look);
