@@ -101,10 +101,11 @@ void peers_close(struct peers *peers, void (*closed)(void *context), void *conte
     if (peers->listener != NULL) {
         tls_listener_close(peers->listener, on_part_closed, peers);
     }
-    resolver_close(peers->resolver, on_part_closed, peers);
     for (size_t i = 0; i < peers->link_count; i++) {
+        link_end_lookup(&peers->links[i]);
         uv_close((uv_handle_t *)&peers->links[i].timer, on_link_timer_closed);
     }
+    resolver_destroy(peers->resolver, on_part_closed, peers);
     connection_end_all(peers);
     uv_idle_start(&peers->deferred, on_deferred);
 }
@@ -213,10 +214,12 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
     if (peers == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the links between nodes");
     }
-    code = resolver_create(loop, &peers->resolver, error);
-    if (code != ERROR_OK) {
+    /* A thread for each link: a name that hangs delays no other link. */
+    peers->resolver =
+        resolver_create(loop, clock, &(struct resolver_options){.thread_count = PEERS_MAX});
+    if (peers->resolver == NULL) {
         free(peers);
-        return code;
+        return error_set(error, ERROR_NO_MEMORY, "no memory for the resolver");
     }
     peers->open_parts++;
     peers->loop = loop;
@@ -327,7 +330,6 @@ enum error_code peers_set_address(struct peers *peers, uint64_t peer, const char
     }
     TEXT_COPY(link->host, host);
     link->port = port;
-    link->address_version++;
     link->address_count = 0;
     link->next_address = 0;
     return ERROR_OK;

@@ -4,127 +4,436 @@
 #include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
 
-enum { HOST_SIZE = 256, SERVICE_SIZE = 8, THREAD_STACK_BYTES = 256 * 1024 };
+enum { THREAD_STACK_BYTES = 1024 * 1024, HOST_BUCKETS = 1024 };
 
-struct lookup {
-    struct mailbox *mailbox;
-    struct lookup *next;
-    char host[HOST_SIZE];
-    char service[SERVICE_SIZE];
-    resolver_callback callback;
-    void *context;
-    struct resolver_answer answer;
+/* Belongs to the pool from queueing to completion. The host behind it is touched by the loop only.
+ */
+struct resolver_job {
+    struct resolver_job *next, *previous;
+    struct resolver_host *host;
+    char name[RESOLVER_NAME_SIZE];
+    bool running;
+    uint64_t seen_running_ms; /* when a tick first saw it so; 0: not yet */
+    int status;
+    struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
+    size_t address_count;
 };
 
-/* Where threads leave their answers. It outlives the resolver until the last thread is through. */
-struct mailbox {
-    pthread_mutex_t lock;
-    unsigned references;
-    struct resolver *resolver; /* NULL: closed */
-    struct lookup *answered;
+struct job_list {
+    struct resolver_job *first, *last;
+};
+
+/* What threads and loop share. A stuck thread may outlive the resolver: whoever leaves last frees
+ * the pool. */
+struct pool {
+    pthread_mutex_t mutex;
+    pthread_cond_t wake;
+    struct job_list queued, running, done;
+    uint32_t queued_count, thread_count, idle_count, wanted_count;
+    bool closing;
+    uv_async_t *async; /* of the resolver: not touched once closing */
+    resolver_function resolve;
+    void *resolve_context;
 };
 
 struct resolver {
-    uv_async_t wake;
-    struct mailbox *mailbox;
-    void (*closed)(void *context);
-    void *closed_context;
+    uv_async_t async;
+    const struct clock *clock;
+    struct pool *pool;
+    struct resolver_host *buckets[HOST_BUCKETS];
+    void (*on_closed)(void *context);
+    void *context;
+    uint32_t thread_count; /* without substitutes */
 };
 
-static void mailbox_unref(struct mailbox *mailbox) {
-    pthread_mutex_lock(&mailbox->lock);
-    bool last = --mailbox->references == 0;
-    pthread_mutex_unlock(&mailbox->lock);
-    if (last) {
-        pthread_mutex_destroy(&mailbox->lock);
-        free(mailbox);
-    }
+static void list_push(struct job_list *list, struct resolver_job *job) {
+    job->next = NULL;
+    job->previous = list->last;
+    *(list->last == NULL ? &list->first : &list->last->next) = job;
+    list->last = job;
 }
 
-static void resolve(struct lookup *lookup) {
-    struct resolver_answer *answer = &lookup->answer;
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct addrinfo *list = NULL;
-    int rv = getaddrinfo(lookup->host, lookup->service, &hints, &list);
-    if (rv != 0) {
-        error_set(&answer->error, ERROR_UNAVAILABLE, "name %s: %s", lookup->host, gai_strerror(rv));
-        return;
+static void list_remove(struct job_list *list, struct resolver_job *job) {
+    *(job->previous == NULL ? &list->first : &job->previous->next) = job->next;
+    *(job->next == NULL ? &list->last : &job->next->previous) = job->previous;
+    job->next = NULL;
+    job->previous = NULL;
+}
+
+static void list_free(struct job_list *list) {
+    struct resolver_job *job = list->first;
+    while (job != NULL) {
+        struct resolver_job *next = job->next;
+        free(job);
+        job = next;
     }
-    for (struct addrinfo *at = list; at != NULL && answer->count < RESOLVER_ADDRESSES_MAX;
-         at = at->ai_next) {
-        if ((at->ai_family == AF_INET || at->ai_family == AF_INET6) &&
-            at->ai_addrlen <= sizeof answer->addresses[0]) {
-            memcpy(&answer->addresses[answer->count++], at->ai_addr, at->ai_addrlen);
+    *list = (struct job_list){0};
+}
+
+static int system_resolve(void *context, const char *host, struct sockaddr_storage *addresses,
+                          size_t max, size_t *ret_count) {
+    (void)context;
+    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *list = NULL;
+    int rc = getaddrinfo(host, NULL, &hints, &list);
+    if (rc != 0) {
+        return rc;
+    }
+    size_t count = 0;
+    for (const struct addrinfo *it = list; it != NULL && count < max; it = it->ai_next) {
+        bool usable = it->ai_family == AF_INET || it->ai_family == AF_INET6;
+        if (usable && it->ai_addrlen <= sizeof addresses[count]) {
+            memset(&addresses[count], 0, sizeof addresses[count]);
+            memcpy(&addresses[count], it->ai_addr, it->ai_addrlen);
+            count++;
         }
     }
     freeaddrinfo(list);
-    if (answer->count == 0) {
-        error_set(&answer->error, ERROR_UNAVAILABLE, "name %s has no address", lookup->host);
+    *ret_count = count;
+    return 0;
+}
+
+static void pool_free(struct pool *pool) {
+    list_free(&pool->queued);
+    list_free(&pool->done);
+    assert(pool->running.first == NULL);
+    pthread_cond_destroy(&pool->wake);
+    pthread_mutex_destroy(&pool->mutex);
+    free(pool);
+}
+
+/* With the mutex held on entry and exit. */
+static void run_job(struct pool *pool, struct resolver_job *job) {
+    list_remove(&pool->queued, job);
+    pool->queued_count--;
+    list_push(&pool->running, job);
+    job->running = true;
+    pthread_mutex_unlock(&pool->mutex);
+    size_t count = 0;
+    int status = pool->resolve(pool->resolve_context, job->name, job->addresses,
+                               RESOLVER_ADDRESSES_MAX, &count);
+    assert(count <= RESOLVER_ADDRESSES_MAX);
+    pthread_mutex_lock(&pool->mutex);
+    list_remove(&pool->running, job);
+    job->status = status == 0 && count == 0 ? EAI_NONAME : status;
+    job->address_count = job->status == 0 ? count : 0;
+    list_push(&pool->done, job);
+    if (!pool->closing) {
+        int rc = uv_async_send(pool->async);
+        assert(rc == 0);
+        (void)rc;
     }
 }
 
-static void *run_lookup(void *argument) {
-    struct lookup *lookup = argument;
-    struct mailbox *mailbox = lookup->mailbox;
-    resolve(lookup);
-    pthread_mutex_lock(&mailbox->lock);
-    if (mailbox->resolver != NULL) {
-        lookup->next = mailbox->answered;
-        mailbox->answered = lookup;
-        /* Under the lock: the handle can't be closed meanwhile. */
-        (void)uv_async_send(&mailbox->resolver->wake);
-        lookup = NULL;
+static void *run_thread(void *argument) {
+    struct pool *pool = argument;
+    pthread_mutex_lock(&pool->mutex);
+    while (!pool->closing && pool->thread_count <= pool->wanted_count) {
+        if (pool->queued.first != NULL) {
+            run_job(pool, pool->queued.first);
+            continue;
+        }
+        pool->idle_count++;
+        pthread_cond_wait(&pool->wake, &pool->mutex);
+        pool->idle_count--;
     }
-    pthread_mutex_unlock(&mailbox->lock);
-    free(lookup);
-    mailbox_unref(mailbox);
+    pool->thread_count--;
+    bool last = pool->closing && pool->thread_count == 0;
+    pthread_mutex_unlock(&pool->mutex);
+    if (last) {
+        pool_free(pool);
+    }
     return NULL;
 }
 
-static void on_wake(uv_async_t *handle) {
-    struct resolver *resolver = handle->data;
-    struct mailbox *mailbox = resolver->mailbox;
-    pthread_mutex_lock(&mailbox->lock);
-    struct lookup *list = mailbox->answered;
-    mailbox->answered = NULL;
-    pthread_mutex_unlock(&mailbox->lock);
-    while (list != NULL) {
-        struct lookup *lookup = list;
-        list = lookup->next;
-        /* A callback may close the resolver; the handle then still lives until its close callback,
-         * and the rest of this list is dropped. */
-        if (mailbox->resolver != NULL) {
-            lookup->callback(&lookup->answer, lookup->context);
+/* With the mutex held. The thread takes no signals: they belong to the main thread. */
+static bool start_thread(struct pool *pool) {
+    pthread_attr_t attributes;
+    pthread_t thread;
+    sigset_t all;
+    sigset_t before;
+    if (pthread_attr_init(&attributes) != 0) {
+        return false;
+    }
+    (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+    (void)pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    int rc = pthread_create(&thread, &attributes, run_thread, pool);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_attr_destroy(&attributes);
+    pool->thread_count += rc == 0;
+    return rc == 0;
+}
+
+/* A job comes off the loop's hands: result kept, waiters told. They may release the host. */
+static void complete(struct resolver *resolver, struct resolver_job *job) {
+    struct resolver_host *host = job->host;
+    host->job = NULL;
+    host->status = job->status;
+    host->completed_ms = clock_boottime_ms(resolver->clock);
+    if (job->status == 0) {
+        memcpy(host->addresses, job->addresses, sizeof host->addresses);
+        host->address_count = job->address_count;
+    }
+    free(job);
+    host->reference_count++;
+    struct resolver_wait *waits = host->waits;
+    host->waits = NULL;
+    /* Those who begin to wait again from their callback go to a new list; a callback may cancel
+     * others of this one, so its head must stay reachable. */
+    struct resolver_wait head = {.next = waits};
+    if (waits != NULL) {
+        waits->previous = &head;
+    }
+    while (head.next != NULL) {
+        struct resolver_wait *wait = head.next;
+        head.next = wait->next;
+        if (wait->next != NULL) {
+            wait->next->previous = &head;
         }
-        free(lookup);
+        wait->next = NULL;
+        wait->previous = NULL;
+        wait->host = NULL;
+        wait->on_done(wait);
+    }
+    resolver_host_release(host);
+}
+
+static void on_async(uv_async_t *async) {
+    struct resolver *resolver = async->data;
+    struct pool *pool = resolver->pool;
+    pthread_mutex_lock(&pool->mutex);
+    struct resolver_job *job = pool->done.first;
+    pool->done = (struct job_list){0};
+    pthread_mutex_unlock(&pool->mutex);
+    while (job != NULL) {
+        struct resolver_job *next = job->next;
+        complete(resolver, job);
+        job = next;
     }
 }
 
-enum error_code resolver_create(uv_loop_t *loop, struct resolver **ret_resolver,
-                                struct error *error) {
+struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
+                                 const struct resolver_options *options) {
     struct resolver *resolver = calloc(1, sizeof *resolver);
-    struct mailbox *mailbox = calloc(1, sizeof *mailbox);
-    if (resolver == NULL || mailbox == NULL || uv_async_init(loop, &resolver->wake, on_wake) != 0) {
+    struct pool *pool = calloc(1, sizeof *pool);
+    if (resolver == NULL || pool == NULL || uv_async_init(loop, &resolver->async, on_async) != 0) {
         free(resolver);
-        free(mailbox);
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the resolver");
+        free(pool);
+        return NULL;
     }
-    int rv = pthread_mutex_init(&mailbox->lock, NULL);
-    assert(rv == 0);
-    (void)rv;
-    mailbox->references = 1;
-    mailbox->resolver = resolver;
-    resolver->mailbox = mailbox;
-    resolver->wake.data = resolver;
-    *ret_resolver = resolver;
-    return ERROR_OK;
+    pthread_mutex_init(&pool->mutex, NULL);
+    pthread_cond_init(&pool->wake, NULL);
+    pool->wanted_count = options->thread_count;
+    pool->async = &resolver->async;
+    pool->resolve = options->resolve == NULL ? system_resolve : options->resolve;
+    pool->resolve_context = options->resolve_context;
+    resolver->async.data = resolver;
+    resolver->clock = clock;
+    resolver->thread_count = options->thread_count;
+    resolver->pool = pool;
+    return resolver;
+}
+
+static void on_async_closed(uv_handle_t *handle) {
+    struct resolver *resolver = handle->data;
+    void (*on_closed)(void *) = resolver->on_closed;
+    void *context = resolver->context;
+    free(resolver);
+    on_closed(context);
+}
+
+/* Hosts that only a lookup under way kept alive. Its thread doesn't touch them. */
+static void free_hosts(struct resolver *resolver) {
+    for (size_t i = 0; i < HOST_BUCKETS; i++) {
+        while (resolver->buckets[i] != NULL) {
+            struct resolver_host *host = resolver->buckets[i];
+            assert(host->reference_count == 0);
+            resolver->buckets[i] = host->next;
+            free(host);
+        }
+    }
+}
+
+void resolver_destroy(struct resolver *resolver, void (*on_closed)(void *context), void *context) {
+    struct pool *pool = resolver->pool;
+    resolver->on_closed = on_closed;
+    resolver->context = context;
+    free_hosts(resolver);
+    pthread_mutex_lock(&pool->mutex);
+    pool->closing = true;
+    pthread_cond_broadcast(&pool->wake);
+    bool alone = pool->thread_count == 0;
+    pthread_mutex_unlock(&pool->mutex);
+    if (alone) {
+        pool_free(pool);
+    }
+    uv_close((uv_handle_t *)&resolver->async, on_async_closed);
+}
+
+static struct resolver_host **find_bucket(struct resolver *resolver, const char *name) {
+    uint32_t hash = 2166136261u; /* FNV-1a, 32 bits */
+    for (const char *p = name; *p != '\0'; p++) {
+        hash = (hash ^ (unsigned char)*p) * 16777619u;
+    }
+    return &resolver->buckets[hash % HOST_BUCKETS];
+}
+
+struct resolver_host *resolver_acquire(struct resolver *resolver, const char *name) {
+    struct resolver_host **bucket = find_bucket(resolver, name);
+    for (struct resolver_host *host = *bucket; host != NULL; host = host->next) {
+        if (text_equal(host->name, name)) {
+            host->reference_count++;
+            return host;
+        }
+    }
+    struct resolver_host *host = calloc(1, sizeof *host);
+    if (host == NULL) {
+        return NULL;
+    }
+    bool fits = TEXT_COPY(host->name, name);
+    assert(fits);
+    (void)fits;
+    host->resolver = resolver;
+    host->reference_count = 1;
+    host->next = *bucket;
+    *bucket = host;
+    return host;
+}
+
+void resolver_host_release(struct resolver_host *host) {
+    assert(host->reference_count > 0);
+    host->reference_count--;
+    if (host->reference_count > 0 || host->job != NULL) {
+        return; /* a lookup under way comes back to it, and frees it then */
+    }
+    assert(host->waits == NULL);
+    struct resolver_host **at = find_bucket(host->resolver, host->name);
+    while (*at != host) {
+        at = &(*at)->next;
+    }
+    *at = host->next;
+    free(host);
+}
+
+bool resolver_host_is_fresh(const struct resolver_host *host, uint64_t now_ms, uint64_t ttl_ms) {
+    return host->completed_ms != 0 && host->status == 0 && now_ms >= host->completed_ms &&
+           now_ms - host->completed_ms <= ttl_ms;
+}
+
+static bool start_lookup(struct resolver_host *host) {
+    struct pool *pool = host->resolver->pool;
+    struct resolver_job *job = calloc(1, sizeof *job);
+    if (job == NULL) {
+        return false;
+    }
+    memcpy(job->name, host->name, sizeof job->name);
+    job->host = host;
+    pthread_mutex_lock(&pool->mutex);
+    if (pool->idle_count <= pool->queued_count && pool->thread_count < pool->wanted_count) {
+        (void)start_thread(pool);
+    }
+    bool served = pool->thread_count > 0;
+    if (served) {
+        list_push(&pool->queued, job);
+        pool->queued_count++;
+        pthread_cond_signal(&pool->wake);
+    }
+    pthread_mutex_unlock(&pool->mutex);
+    if (!served) {
+        free(job);
+        return false;
+    }
+    host->job = job;
+    return true;
+}
+
+bool resolver_wait(struct resolver_host *host, struct resolver_wait *wait) {
+    assert(wait->host == NULL);
+    if (host->job == NULL && !start_lookup(host)) {
+        return false;
+    }
+    wait->host = host;
+    wait->previous = NULL;
+    wait->next = host->waits;
+    if (wait->next != NULL) {
+        wait->next->previous = wait;
+    }
+    host->waits = wait;
+    return true;
+}
+
+/* Nobody waits for a lookup that no thread has begun: the queue is for those who do. */
+static void drop_queued(struct resolver_host *host) {
+    struct pool *pool = host->resolver->pool;
+    struct resolver_job *job = host->job;
+    pthread_mutex_lock(&pool->mutex);
+    bool queued = !job->running;
+    if (queued) {
+        list_remove(&pool->queued, job);
+        pool->queued_count--;
+    }
+    pthread_mutex_unlock(&pool->mutex);
+    if (queued) {
+        free(job);
+        host->job = NULL;
+    }
+}
+
+void resolver_wait_cancel(struct resolver_wait *wait) {
+    struct resolver_host *host = wait->host;
+    if (host == NULL) {
+        return;
+    }
+    if (wait->previous != NULL) {
+        wait->previous->next = wait->next;
+    } else {
+        host->waits = wait->next;
+    }
+    if (wait->next != NULL) {
+        wait->next->previous = wait->previous;
+    }
+    wait->next = NULL;
+    wait->previous = NULL;
+    wait->host = NULL;
+    if (host->waits == NULL && host->job != NULL) {
+        drop_queued(host);
+    }
+}
+
+void resolver_tick(struct resolver *resolver, uint64_t now_ms) {
+    struct pool *pool = resolver->pool;
+    uint32_t stuck = 0;
+    pthread_mutex_lock(&pool->mutex);
+    for (struct resolver_job *job = pool->running.first; job != NULL; job = job->next) {
+        if (job->seen_running_ms == 0) {
+            job->seen_running_ms = now_ms;
+        }
+        stuck += now_ms - job->seen_running_ms >= RESOLVER_STUCK_MS;
+    }
+    uint32_t wanted = resolver->thread_count + stuck;
+    pool->wanted_count = wanted < RESOLVER_THREAD_MAX ? wanted : RESOLVER_THREAD_MAX;
+    uint32_t missing =
+        pool->queued_count > pool->idle_count ? pool->queued_count - pool->idle_count : 0;
+    while (missing > 0 && pool->thread_count < pool->wanted_count && start_thread(pool)) {
+        missing--;
+    }
+    pthread_mutex_unlock(&pool->mutex);
+}
+
+void resolver_stats(struct resolver *resolver, uint32_t *ret_thread_count,
+                    uint32_t *ret_queue_count) {
+    struct pool *pool = resolver->pool;
+    pthread_mutex_lock(&pool->mutex);
+    *ret_thread_count = pool->thread_count;
+    *ret_queue_count = pool->queued_count;
+    pthread_mutex_unlock(&pool->mutex);
 }
 
 bool resolver_parse_numeric(const char *host, uint16_t port, struct sockaddr_storage *ret_address) {
@@ -140,72 +449,10 @@ bool resolver_parse_numeric(const char *host, uint16_t port, struct sockaddr_sto
     return true;
 }
 
-static int start_thread(struct lookup *lookup) {
-    pthread_attr_t attributes;
-    pthread_t thread;
-    sigset_t all;
-    sigset_t before;
-    int rv = pthread_attr_init(&attributes);
-    if (rv != 0) {
-        return rv;
+void resolver_set_port(struct sockaddr_storage *address, uint16_t port) {
+    if (address->ss_family == AF_INET6) {
+        ((struct sockaddr_in6 *)address)->sin6_port = htons(port);
+    } else {
+        ((struct sockaddr_in *)address)->sin_port = htons(port);
     }
-    (void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-    (void)pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
-    /* Signals are for the loop's thread. */
-    sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    rv = pthread_create(&thread, &attributes, run_lookup, lookup);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    (void)pthread_attr_destroy(&attributes);
-    return rv;
-}
-
-enum error_code resolver_lookup(struct resolver *resolver, const char *host, uint16_t port,
-                                resolver_callback callback, void *context, struct error *error) {
-    struct lookup *lookup = calloc(1, sizeof *lookup);
-    if (lookup == NULL || !TEXT_COPY(lookup->host, host)) {
-        free(lookup);
-        return error_set(error, ERROR_LIMIT, "name of a host is too long");
-    }
-    (void)snprintf(lookup->service, sizeof lookup->service, "%u", port);
-    lookup->mailbox = resolver->mailbox;
-    lookup->callback = callback;
-    lookup->context = context;
-    pthread_mutex_lock(&resolver->mailbox->lock);
-    resolver->mailbox->references++;
-    pthread_mutex_unlock(&resolver->mailbox->lock);
-    int rv = start_thread(lookup);
-    if (rv != 0) {
-        mailbox_unref(resolver->mailbox);
-        free(lookup);
-        return error_set(error, ERROR_UNAVAILABLE, "no thread to resolve %s: %s", host,
-                         strerror(rv));
-    }
-    return ERROR_OK;
-}
-
-static void on_handle_closed(uv_handle_t *handle) {
-    struct resolver *resolver = handle->data;
-    void (*closed)(void *) = resolver->closed;
-    void *context = resolver->closed_context;
-    mailbox_unref(resolver->mailbox);
-    free(resolver);
-    closed(context);
-}
-
-void resolver_close(struct resolver *resolver, void (*closed)(void *context), void *context) {
-    struct mailbox *mailbox = resolver->mailbox;
-    pthread_mutex_lock(&mailbox->lock);
-    mailbox->resolver = NULL;
-    struct lookup *list = mailbox->answered;
-    mailbox->answered = NULL;
-    pthread_mutex_unlock(&mailbox->lock);
-    while (list != NULL) {
-        struct lookup *next = list->next;
-        free(list);
-        list = next;
-    }
-    resolver->closed = closed;
-    resolver->closed_context = context;
-    uv_close((uv_handle_t *)&resolver->wake, on_handle_closed);
 }

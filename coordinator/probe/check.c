@@ -44,7 +44,7 @@ struct probe_check *probe_check_create(struct probe_engine *engine,
         return check;
     }
     if (!endpoint->is_literal) {
-        check->host = probe_resolver_acquire(engine->resolver, endpoint->host);
+        check->host = resolver_acquire(engine->resolver, endpoint->host);
         if (check->host == NULL) {
             goto failed;
         }
@@ -63,7 +63,7 @@ failed:
 static void release(struct probe_check *check) {
     probe_http_close(check);
     if (check->host != NULL) {
-        probe_host_release(check->host);
+        resolver_host_release(check->host);
         check->host = NULL;
     }
 }
@@ -82,7 +82,7 @@ static void stop(struct probe_check *check) {
     } else if (check->phase == PROBE_RUNNING) {
         probe_http_stop(check);
     }
-    probe_wait_cancel(&check->wait);
+    resolver_wait_cancel(&check->wait);
 }
 
 static void leave_flight(struct probe_check *check) {
@@ -147,7 +147,7 @@ static void take_addresses(struct probe_check *check) {
     check->address_count = check->host->address_count;
 }
 
-static void on_resolved(struct probe_wait *wait) {
+static void on_resolved(struct resolver_wait *wait) {
     struct probe_check *check =
         (struct probe_check *)((char *)wait - offsetof(struct probe_check, wait));
     assert(check->phase == PROBE_RESOLVING);
@@ -181,12 +181,12 @@ static void begin(struct probe_check *check, uint64_t now_ms) {
         check->addresses[0] = check->endpoint.literal;
         check->address_count = 1;
         go_on(check);
-    } else if (probe_host_is_fresh(check->host, now_ms, check->target.interval_ms)) {
+    } else if (resolver_host_is_fresh(check->host, now_ms, check->target.interval_ms)) {
         take_addresses(check);
         go_on(check);
     } else {
         check->wait.on_done = on_resolved;
-        if (!probe_host_wait(check->host, &check->wait)) {
+        if (!resolver_wait(check->host, &check->wait)) {
             probe_check_finish(check, PROBE_INTERNAL, 0);
         }
     }

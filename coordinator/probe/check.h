@@ -7,8 +7,8 @@
 #include <curl/curl.h>
 
 #include "base/buffer.h"
+#include "net/resolver.h"
 #include "probe/engine.h"
-#include "resolver.h"
 #include "target.h"
 
 struct probe_shard;
@@ -31,7 +31,7 @@ struct probe_engine {
     struct probe_group *groups; /* sorted by service, region */
     size_t group_count;
     struct probe_shard *shards;
-    struct probe_resolver *resolver;
+    struct resolver *resolver;
     uv_timer_t watch;
     uint64_t last_seen_ms; /* CLOCK_BOOTTIME when we last knew the loop to run */
     uint32_t open_handles; /* what closing waits for */
@@ -88,9 +88,9 @@ struct probe_check {
     bool last_look;
     uint64_t start_ms, start_index; /* of the probe in flight */
     uint64_t start_loop_ms;         /* the same by the loop's clock */
-    struct probe_host *host;        /* NULL: an IP address */
-    struct probe_wait wait;
-    struct probe_address addresses[PROBE_ADDRESS_MAX]; /* of the probe in flight */
+    struct resolver_host *host;     /* NULL: an IP address */
+    struct resolver_wait wait;
+    struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX]; /* of the probe in flight */
     size_t address_count;
     struct probe_http http;
     struct probe_connect *connects; /* tcp: attempts in flight */

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "http.h"
 
-enum { WATCH_INTERVAL_MS = 100 };
+enum { WATCH_INTERVAL_MS = 100, LOOKUPS_AT_ONCE = 4 };
 
 void probe_engine_hold(struct probe_engine *engine) {
     engine->open_handles++;
@@ -58,7 +58,7 @@ uint64_t probe_engine_watch(struct probe_engine *engine) {
 
 static void on_watch(uv_timer_t *timer) {
     struct probe_engine *engine = timer->data;
-    probe_resolver_tick(engine->resolver, probe_engine_watch(engine));
+    resolver_tick(engine->resolver, probe_engine_watch(engine));
 }
 
 enum error_code probe_engine_create(uv_loop_t *loop, const struct clock *clock,
@@ -84,7 +84,10 @@ enum error_code probe_engine_create(uv_loop_t *loop, const struct clock *clock,
     if (engine->options.stall_ms == 0) {
         engine->options.stall_ms = PROBE_STALL_MS;
     }
-    engine->resolver = probe_resolver_create(loop, clock, &engine->options);
+    struct resolver_options names = {.resolve = options->resolve,
+                                     .resolve_context = options->resolve_context,
+                                     .thread_count = LOOKUPS_AT_ONCE};
+    engine->resolver = resolver_create(loop, clock, &names);
     if (engine->resolver == NULL) {
         free(engine);
         curl_global_cleanup();
@@ -215,8 +218,8 @@ void probe_engine_stats(const struct probe_engine *engine, struct probe_engine_s
     for (size_t i = 0; i < engine->check_count; i++) {
         ret_stats->unusable_count += engine->checks[i]->endpoint.is_unusable;
     }
-    probe_resolver_stats(engine->resolver, &ret_stats->resolver_thread_count,
-                         &ret_stats->resolver_queue_count);
+    resolver_stats(engine->resolver, &ret_stats->resolver_thread_count,
+                   &ret_stats->resolver_queue_count);
 }
 
 static void on_watch_closed(uv_handle_t *handle) {
@@ -247,5 +250,5 @@ void probe_engine_destroy(struct probe_engine *engine, void (*on_closed)(void *c
     engine->check_count = 0;
     engine->group_count = 0;
     uv_close((uv_handle_t *)&engine->watch, on_watch_closed);
-    probe_resolver_destroy(engine->resolver, on_resolver_closed, engine);
+    resolver_destroy(engine->resolver, on_resolver_closed, engine);
 }

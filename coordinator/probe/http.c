@@ -21,7 +21,7 @@ enum {
     BUFFER_BYTES = 4096,  /* libcurl's, one a probe: answers are short */
     PIN_SIZE = 64,
     SECRET_MAX = 4096,
-    RESOLVE_SIZE = PIN_SIZE + 16 + PROBE_ADDRESS_MAX * (INET6_ADDRSTRLEN + 3),
+    RESOLVE_SIZE = PIN_SIZE + 16 + RESOLVER_ADDRESSES_MAX * (INET6_ADDRSTRLEN + 3),
 };
 
 /* CURLOPT_WRITEFUNCTION. Without a text to match, or a query, the body is only counted. */
@@ -175,22 +175,22 @@ void probe_http_close(struct probe_check *check) {
     *http = (struct probe_http){0};
 }
 
-static bool append_address(struct buffer *text, const struct probe_address *address) {
+static bool append_address(struct buffer *text, const struct sockaddr_storage *address) {
     char digits[INET6_ADDRSTRLEN];
-    if (address->socket_address.ss_family == AF_INET6) {
-        const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)&address->socket_address;
+    if (address->ss_family == AF_INET6) {
+        const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)address;
         return uv_ip6_name(v6, digits, sizeof digits) == 0 &&
                buffer_append_format(text, "[%s]", digits);
     }
-    const struct sockaddr_in *v4 = (const struct sockaddr_in *)&address->socket_address;
+    const struct sockaddr_in *v4 = (const struct sockaddr_in *)address;
     return uv_ip4_name(v4, digits, sizeof digits) == 0 && buffer_append_text(text, digits);
 }
 
 /* Names a set of addresses, whatever their order: equal sets, equal names. */
-static uint64_t hash_addresses(const struct probe_address *addresses, size_t count) {
+static uint64_t hash_addresses(const struct sockaddr_storage *addresses, size_t count) {
     uint64_t sum = 0;
     for (size_t i = 0; i < count; i++) {
-        const struct sockaddr_storage *it = &addresses[i].socket_address;
+        const struct sockaddr_storage *it = &addresses[i];
         bool v6 = it->ss_family == AF_INET6;
         const void *bytes = v6 ? (const void *)&((const struct sockaddr_in6 *)it)->sin6_addr
                                : (const void *)&((const struct sockaddr_in *)it)->sin_addr;

@@ -14,7 +14,6 @@ probe_dep = declare_dependency(
     'mongo_region.c',
     'mongo_round.c',
     'prometheus.c',
-    'resolver.c',
     'result.c',
     'set.c',
     'shard.c',
@@ -22,8 +21,8 @@ probe_dep = declare_dependency(
     'target.c',
     'tcp.c',
     include_directories: include_directories('include'),
-    dependencies: [base_dep, core_dep, yaml_dep, net_dep, mongo_dep, uv_dep, curl_dep, jansson_dep, thread_dep],
+    dependencies: [base_dep, core_dep, yaml_dep, net_dep, http_dep, mongo_dep, uv_dep, curl_dep, jansson_dep, thread_dep],
   ),
   include_directories: include_directories('include'),
-  dependencies: [base_dep, core_dep, mongo_dep, uv_dep],
+  dependencies: [base_dep, core_dep, net_dep, mongo_dep, uv_dep],
 )

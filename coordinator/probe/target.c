@@ -115,12 +115,10 @@ static bool set_host(struct probe_endpoint *endpoint, const char *host) {
         memcpy(endpoint->host, host + 1, length - 2);
         endpoint->host[length - 2] = '\0';
         endpoint->is_literal = true;
-        return uv_ip6_addr(endpoint->host, 0,
-                           (struct sockaddr_in6 *)&endpoint->literal.socket_address) == 0;
+        return uv_ip6_addr(endpoint->host, 0, (struct sockaddr_in6 *)&endpoint->literal) == 0;
     }
     memcpy(endpoint->host, host, length + 1);
-    endpoint->is_literal =
-        uv_ip4_addr(host, 0, (struct sockaddr_in *)&endpoint->literal.socket_address) == 0;
+    endpoint->is_literal = uv_ip4_addr(host, 0, (struct sockaddr_in *)&endpoint->literal) == 0;
     return true;
 }
 

@@ -4,14 +4,14 @@
 
 #include "probe/engine.h"
 
-#define PROBE_HOST_SIZE 256
+#define PROBE_HOST_SIZE RESOLVER_NAME_SIZE
 
 struct probe_endpoint {
     bool is_unusable;           /* nothing else is set: the target is kept, never probed, unknown */
     char host[PROBE_HOST_SIZE]; /* to be resolved; a trailing dot is kept */
     uint16_t port;
     bool is_literal; /* host is an IP address: `literal` */
-    struct probe_address literal;
+    struct sockaddr_storage literal;
     char url[PROBE_URL_SIZE + PROBE_HOST_SIZE]; /* HTTP: for libcurl; its host is the server name */
     char host_header[PROBE_HOST_SIZE + 16];     /* HTTP: "Host: ..." where it differs; or "" */
 };

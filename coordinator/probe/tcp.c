@@ -84,7 +84,7 @@ static void on_connected(uv_connect_t *request, int status) {
     }
 }
 
-static void attempt(struct probe_check *check, const struct probe_address *address) {
+static void attempt(struct probe_check *check, const struct sockaddr_storage *address) {
     struct probe_connect *connect = calloc(1, sizeof *connect);
     if (connect == NULL) {
         return;
@@ -103,12 +103,8 @@ static void attempt(struct probe_check *check, const struct probe_address *addre
     }
     check->connects = connect;
     probe_engine_hold(check->engine);
-    struct sockaddr_storage to = address->socket_address;
-    if (to.ss_family == AF_INET6) {
-        ((struct sockaddr_in6 *)&to)->sin6_port = htons(check->endpoint.port);
-    } else {
-        ((struct sockaddr_in *)&to)->sin_port = htons(check->endpoint.port);
-    }
+    struct sockaddr_storage to = *address;
+    resolver_set_port(&to, check->endpoint.port);
     int rc = uv_tcp_connect(&connect->request, &connect->tcp, (const struct sockaddr *)&to,
                             on_connected);
     if (rc != 0) {

@@ -176,8 +176,8 @@ static void wait_for_release(void) {
     names.inside_count--;
 }
 
-static void put_address(const char *text, struct probe_address *addresses, size_t *count) {
-    struct sockaddr_storage *to = &addresses[(*count)++].socket_address;
+static void put_address(const char *text, struct sockaddr_storage *addresses, size_t *count) {
+    struct sockaddr_storage *to = &addresses[(*count)++];
     memset(to, 0, sizeof *to);
     if (strchr(text, ':') != NULL) {
         (void)uv_ip6_addr(text, 0, (struct sockaddr_in6 *)to);
@@ -186,7 +186,7 @@ static void put_address(const char *text, struct probe_address *addresses, size_
     }
 }
 
-int names_resolve(void *context, const char *host, struct probe_address *addresses, size_t max,
+int names_resolve(void *context, const char *host, struct sockaddr_storage *addresses, size_t max,
                   size_t *ret_count) {
     (void)context;
     (void)max;

@@ -1,36 +1,86 @@
-/* Names to addresses without stopping the loop, and without libuv's pool, which Raft's disk needs:
- * each lookup has a thread of its own for as long as getaddrinfo(3) takes (up to half a minute when
- * name servers are dead). A thread can't be cancelled; closing leaves it alone, and what it finds
- * is dropped. So the owner must keep to few lookups at once. */
+/* Turns names into addresses without stopping the loop. getaddrinfo(3) runs on the resolver's own
+ * threads: it blocks for up to half a minute when name servers are dead, and Raft's disk needs
+ * libuv's pool.
+ *
+ * A host has one lookup at a time, which all its waiters share. A waiter cancels at its own
+ * deadline. The lookup can't be cancelled, so its thread may be stuck; the host keeps a late answer
+ * for the next waiter. Stuck threads get substitutes up to RESOLVER_THREAD_MAX; beyond that the
+ * queue stands still. */
 #ifndef NET_RESOLVER_H
 #define NET_RESOLVER_H
 
 #include <netinet/in.h>
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <uv.h>
 
-#include "base/error.h"
+#include "base/clock.h"
 
-enum { RESOLVER_ADDRESSES_MAX = 8 };
+#define RESOLVER_NAME_SIZE 256
+#define RESOLVER_ADDRESSES_MAX 8 /* of a name; more are ignored */
+#define RESOLVER_THREAD_MAX 16
+#define RESOLVER_STUCK_MS 2000
 
 struct resolver;
+struct resolver_job;
 
-struct resolver_answer {
-    struct error error; /* code ERROR_OK: at least one address */
-    size_t count;
-    struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
+/* Runs on a thread of the resolver and may block, also past the resolver's end. Fills at most `max`
+ * addresses, with port 0. Returns 0 or an EAI_ code. */
+typedef int (*resolver_function)(void *context, const char *host,
+                                 struct sockaddr_storage *addresses, size_t max, size_t *ret_count);
+
+struct resolver_options {
+    resolver_function resolve; /* NULL: getaddrinfo(3) */
+    void *resolve_context;
+    uint32_t thread_count; /* lookups at once; a thread starts when a lookup needs it */
 };
 
-typedef void (*resolver_callback)(const struct resolver_answer *answer, void *context);
+struct resolver_wait {
+    void (*on_done)(struct resolver_wait *wait); /* the host has the result; may wait again */
+    struct resolver_host *host;                  /* NULL: not waiting */
+    struct resolver_wait *next, *previous;
+};
 
-enum error_code resolver_create(uv_loop_t *loop, struct resolver **ret_resolver,
-                                struct error *error);
-/* A numeric address with port. False: it is a name. */
+struct resolver_host {
+    struct resolver *resolver;
+    struct resolver_host *next;
+    uint32_t reference_count;
+    char name[RESOLVER_NAME_SIZE];
+    int status;            /* of the last lookup: 0 or an EAI_ code */
+    uint64_t completed_ms; /* CLOCK_BOOTTIME; 0: never */
+    struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX]; /* with port 0 */
+    size_t address_count;
+    struct resolver_wait *waits;
+    struct resolver_job *job; /* NULL: no lookup under way */
+};
+
+/* NULL: out of memory. */
+struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
+                                 const struct resolver_options *options);
+/* Frees the resolver, then calls on_closed from the loop. Release all hosts first, and don't call
+ * this from on_done. A stuck thread ends later, by itself. */
+void resolver_destroy(struct resolver *resolver, void (*on_closed)(void *context), void *context);
+
+/* A reference to the host of that name. NULL: out of memory. */
+struct resolver_host *resolver_acquire(struct resolver *resolver, const char *name);
+void resolver_host_release(struct resolver_host *host);
+
+/* The last lookup succeeded, at most ttl_ms ago. */
+bool resolver_host_is_fresh(const struct resolver_host *host, uint64_t now_ms, uint64_t ttl_ms);
+/* Starts a lookup, or joins the one under way. on_done fires once, later, from the loop, unless the
+ * wait is cancelled. False: out of memory or threads, and nobody waits. */
+bool resolver_wait(struct resolver_host *host, struct resolver_wait *wait);
+void resolver_wait_cancel(struct resolver_wait *wait); /* fine when it doesn't wait */
+
+/* Starts substitutes for stuck threads. An owner that may have more lookups at once than
+ * thread_count calls this several times a second. */
+void resolver_tick(struct resolver *resolver, uint64_t now_ms);
+void resolver_stats(struct resolver *resolver, uint32_t *ret_thread_count,
+                    uint32_t *ret_queue_count);
+
+/* A numeric address with port. False: `host` is a name. */
 bool resolver_parse_numeric(const char *host, uint16_t port, struct sockaddr_storage *ret_address);
-/* Calls back once, from the loop, unless the resolver is closed before. */
-enum error_code resolver_lookup(struct resolver *resolver, const char *host, uint16_t port,
-                                resolver_callback callback, void *context, struct error *error);
-/* No callback of a lookup comes any more. Then calls `closed` and is freed. */
-void resolver_close(struct resolver *resolver, void (*closed)(void *context), void *context);
+void resolver_set_port(struct sockaddr_storage *address, uint16_t port);
 
 #endif

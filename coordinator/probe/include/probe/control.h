@@ -27,8 +27,7 @@ struct probe_control_options {
     void (*on_change)(void *context, bool reaches);
     void *context;
     uint32_t interval_ms, timeout_ms; /* 0: as above */
-    int (*resolve)(void *context, const char *host, struct probe_address *addresses, size_t max,
-                   size_t *ret_count); /* as in probe_engine_options */
+    resolver_function resolve;        /* NULL: getaddrinfo(3) */
     void *resolve_context;
 };
 

@@ -25,6 +25,7 @@
 #include "base/entropy.h"
 #include "base/error.h"
 #include "core/limits.h"
+#include "net/resolver.h"
 #include "probe/debounce.h"
 #include "probe/result.h"
 
@@ -41,7 +42,6 @@
 #define PROBE_BODY_MAX (64 * 1024) /* read and searched of an answer's body */
 #define PROBE_HEADERS_SIZE 1024
 #define PROBE_HEADER_MAX (64 * 1024) /* of an answer's headers, together */
-#define PROBE_ADDRESS_MAX 8          /* used of a name */
 #define PROBE_SHARD_TARGETS 50       /* default of targets_per_shard */
 #define PROBE_STALL_MS 1000          /* default of stall_ms */
 
@@ -92,10 +92,6 @@ struct probe_check_view {
     bool in_flight;
 };
 
-struct probe_address {
-    struct sockaddr_storage socket_address; /* port 0 */
-};
-
 struct probe_engine_options {
     /* The log index that is applied now; asked when each probe starts. */
     uint64_t (*applied_index)(void *context);
@@ -108,11 +104,7 @@ struct probe_engine_options {
     uint32_t targets_per_shard; /* 0: PROBE_SHARD_TARGETS */
     uint32_t stall_ms;          /* 0: PROBE_STALL_MS */
     const char *secrets;        /* the directory, for `headers`; NULL: none */
-    /* Runs on a thread of the resolver, may block: fills at most `max` addresses, returns 0 or an
-     * EAI_ code. It must stay callable until it has returned, also past the engine's end. NULL:
-     * getaddrinfo(3). */
-    int (*resolve)(void *context, const char *host, struct probe_address *addresses, size_t max,
-                   size_t *ret_count);
+    resolver_function resolve;  /* NULL: getaddrinfo(3) */
     void *resolve_context;
 };
 
