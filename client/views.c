@@ -564,13 +564,3 @@ void view_revisions(const json_t *document, FILE *out) {
         (void)fprintf(out, "No spec yet. Next: %s\n", ADVICE(spec_apply));
     }
 }
-
-void view_findings(const json_t *document, FILE *out) {
-    const json_t *findings = json_object_get(document, "findings");
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
-        (void)fprintf(out, "%s:%" PRIu64 ":%" PRIu64 ": %s: %s\n", field_text(document, "file"),
-                      field_u64(finding, "line"), field_u64(finding, "column"),
-                      field_text(finding, "severity"), field_text(finding, "message"));
-    }
-}

@@ -41,6 +41,5 @@ void view_version(const json_t *document, FILE *out);
 void view_event(const json_t *event, FILE *out);
 void view_ready(const json_t *document, FILE *out);
 void view_revisions(const json_t *document, FILE *out);
-void view_findings(const json_t *document, FILE *out);
 
 #endif

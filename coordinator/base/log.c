@@ -45,11 +45,6 @@ void log_configure(enum log_level level, enum log_format format, const char *nod
     (void)snprintf(settings.node, sizeof settings.node, "%s", node == NULL ? "" : node);
 }
 
-const char *log_event_name(enum log_event event) {
-    assert((unsigned)event < LOG_EVENT_COUNT);
-    return catalogue[event].name;
-}
-
 /* Writes one character of a quoted text; returns how many bytes of `text` it was. What isn't UTF-8,
  * or would steer a terminal, doesn't get through: a line must stay readable, and JSON. */
 static size_t append_character(struct buffer *line, const char *text) {

@@ -195,40 +195,6 @@ struct unit {
     uint64_t factor;
 };
 
-static bool read_with_unit(const char *text, const struct unit *units, size_t unit_count,
-                           uint64_t *ret_value) {
-    uint64_t value;
-    const char *end = read_digits(text, &value);
-    if (end == NULL) {
-        return false;
-    }
-    if (value == 0 && *end == '\0') {
-        *ret_value = 0;
-        return true;
-    }
-    for (size_t i = 0; i < unit_count; i++) {
-        if (text_equal(end, units[i].suffix)) {
-            if (value > UINT64_MAX / units[i].factor) {
-                return false;
-            }
-            *ret_value = value * units[i].factor;
-            return true;
-        }
-    }
-    return false;
-}
-
-static const struct unit size_units[] = {
-    {"B", 1},
-    {"KiB", 1024},
-    {"MiB", 1024 * 1024},
-    {"GiB", 1024 * 1024 * 1024},
-};
-
-bool text_to_size_bytes(const char *text, uint64_t *ret_bytes) {
-    return read_with_unit(text, size_units, ARRAY_LENGTH(size_units), ret_bytes);
-}
-
 /* Greatest first, as they follow each other in "1d12h". */
 static const struct unit duration_units[] = {
     {"d", 86400000}, {"h", 3600000}, {"m", 60000}, {"s", 1000}, {"ms", 1},

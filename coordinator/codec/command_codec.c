@@ -265,14 +265,3 @@ void codec_batch_finish(struct command_batch *batch) {
     free(batch->commands);
     *batch = (struct command_batch){0};
 }
-
-void codec_plan_digest(const struct plan *plan, uint8_t digest[32]) {
-    struct arena arena;
-    arena_init(&arena, BATCH_MEMORY_MAX);
-    ProtobufCMessage *message = NULL;
-    if (bind_to_wire(&plan_table, &arena, plan, false, &message, NULL) != ERROR_OK) {
-        abort(); /* only memory can be short here */
-    }
-    bind_digest(message, digest);
-    arena_finish(&arena);
-}

@@ -123,18 +123,6 @@ const struct execution_transition execution_transitions[] = {
 };
 const uint32_t execution_transition_count = ARRAY_LENGTH(execution_transitions);
 
-const char *step_event_text(enum step_event event) {
-    static const char *const words[] = {"INTENT",  "ATTEMPT", "ACCEPTED", "CLOSING", "done",
-                                        "refused", "unknown", "RELEASE",  "CANCEL",  "SWITCH"};
-    return (unsigned)event < STEP_EVENT_COUNT ? words[event] : "?";
-}
-
-const char *execution_event_text(enum execution_event event) {
-    static const char *const words[] = {"DECIDE", "begin",           "lapse",
-                                        "CANCEL", "all steps ended", "TICK"};
-    return (unsigned)event < EXECUTION_EVENT_COUNT ? words[event] : "?";
-}
-
 const struct step_transition *step_transition_find(const struct step *step, enum step_event event) {
     for (uint32_t i = 0; i < step_transition_count; i++) {
         const struct step_transition *row = &step_transitions[i];

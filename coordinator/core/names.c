@@ -189,8 +189,3 @@ const char *run_phase_text(enum run_phase phase) {
     static const char *const words[] = {"none", "running", "asks", "done", "stopped", "aborted"};
     return WORD(words, phase);
 }
-
-const char *run_choice_text(enum run_choice choice) {
-    static const char *const words[] = {"approve", "retry", "skip", "abort"};
-    return WORD(words, choice);
-}

@@ -234,10 +234,6 @@ uint16_t http_endpoints_port(const struct http_endpoints *endpoints) {
     return endpoints->listeners[0].port;
 }
 
-uint16_t http_endpoints_public_port(const struct http_endpoints *endpoints) {
-    return endpoints->listeners[1].port;
-}
-
 void http_endpoints_destroy(struct http_endpoints *endpoints) {
     if (endpoints == NULL) {
         return;

@@ -265,10 +265,6 @@ void peers_start(struct peers *peers) {
     }
 }
 
-uint16_t peers_port(const struct peers *peers) {
-    return tls_listener_port(peers->listener);
-}
-
 /* --- use --- */
 
 void peers_send(struct peers *peers, uint64_t peer, enum peers_message type,
@@ -317,20 +313,4 @@ void peers_set_identity(struct peers *peers, struct tls_identity *identity) {
     peers->identity = identity;
     tls_listener_set_identity(peers->listener, identity);
     connection_verify_all(peers, identity);
-}
-
-enum error_code peers_set_address(struct peers *peers, uint64_t peer, const char *host,
-                                  uint16_t port, struct error *error) {
-    struct link *link = peers_find(peers, peer);
-    if (link == NULL) {
-        return error_set(error, ERROR_NOT_FOUND, "no such peer");
-    }
-    if (port == 0 || host[0] == '\0' || strlen(host) >= sizeof link->host) {
-        return error_set(error, ERROR_INVALID, "peer '%s': no valid host and port", link->id);
-    }
-    TEXT_COPY(link->host, host);
-    link->port = port;
-    link->address_count = 0;
-    link->next_address = 0;
-    return ERROR_OK;
 }

@@ -130,12 +130,6 @@ bool probe_debounce_evidence(const struct probe_debounce *debounce, uint64_t *re
     return true;
 }
 
-const char *probe_state_text(enum probe_state state) {
-    static const char *const texts[] = {"unknown", "up", "down"};
-    assert((unsigned)state < sizeof texts / sizeof texts[0]);
-    return texts[state];
-}
-
 struct evidence {
     const struct probe_opinion_check *check;
     bool proven;

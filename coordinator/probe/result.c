@@ -5,9 +5,8 @@
 static const struct {
     const char *text;
     enum probe_result_kind kind;
-    const char *doc;
 } results[] = {
-#define X(code, text, kind, doc) {text, PROBE_KIND_##kind, doc},
+#define X(code, text, kind, doc) {text, PROBE_KIND_##kind},
     PROBE_RESULT_TABLE(X)
 #undef X
 };
@@ -15,11 +14,6 @@ static const struct {
 const char *probe_result_text(enum probe_result_code code) {
     assert((unsigned)code < PROBE_RESULT_COUNT);
     return results[code].text;
-}
-
-const char *probe_result_doc(enum probe_result_code code) {
-    assert((unsigned)code < PROBE_RESULT_COUNT);
-    return results[code].doc;
 }
 
 enum probe_result_kind probe_result_kind(enum probe_result_code code) {

@@ -20,7 +20,6 @@ static struct {
     bool has_thread, on;
     long contexts[QUEUE_MAX]; /* ring */
     uint32_t first, count;
-    uint64_t taken;
 } queue = {.mutex = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
 
 static syscall_function next_syscall(void) {
@@ -61,7 +60,6 @@ static bool take_over(long context) {
     if (queue.on && queue.has_thread && queue.count < QUEUE_MAX) {
         queue.contexts[(queue.first + queue.count) % QUEUE_MAX] = context;
         queue.count++;
-        queue.taken++;
         pthread_cond_signal(&queue.wake);
         taken = true;
     }
@@ -80,13 +78,6 @@ void io_destroy_offload(bool on) {
         }
     }
     pthread_mutex_unlock(&queue.mutex);
-}
-
-uint64_t io_destroy_offload_count(void) {
-    pthread_mutex_lock(&queue.mutex);
-    uint64_t taken = queue.taken;
-    pthread_mutex_unlock(&queue.mutex);
-    return taken;
 }
 
 /* As declared in unistd.h. A system call takes up to six numbers; those that the caller didn't pass

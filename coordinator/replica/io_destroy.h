@@ -15,7 +15,5 @@
 /* On by default once called for the first time (which also links this in). Off: for measurements.
  */
 void io_destroy_offload(bool on);
-/* How many were taken off the caller's thread so far. */
-uint64_t io_destroy_offload_count(void);
 
 #endif

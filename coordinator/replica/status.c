@@ -4,20 +4,6 @@
 
 #include "replica_private.h"
 
-const char *replica_role_text(enum replica_role role) {
-    switch (role) {
-    case REPLICA_UNAVAILABLE:
-        return "unavailable";
-    case REPLICA_FOLLOWER:
-        return "follower";
-    case REPLICA_CANDIDATE:
-        return "candidate";
-    case REPLICA_LEADER:
-        return "leader";
-    }
-    return "?";
-}
-
 static enum replica_role role_of(struct replica *replica) {
     if (replica_is_mute(replica) || !replica->started) {
         return REPLICA_UNAVAILABLE;

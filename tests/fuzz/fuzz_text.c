@@ -44,8 +44,6 @@ static void run_number(const char *text) {
     } else {
         assert(fuzz_is_tainted(&value, sizeof value));
     }
-    fuzz_taint(&value, sizeof value);
-    assert(text_to_size_bytes(text, &value) || fuzz_is_tainted(&value, sizeof value));
 }
 
 static void run_address(const char *text) {

@@ -251,10 +251,6 @@ static const char *const event_names[] = {
 #undef X
 };
 
-const char *log_event_name(enum log_event event) {
-    return event_names[event];
-}
-
 void log_configure(enum log_level level, enum log_format format, const char *node) {
     (void)level;
     (void)format;

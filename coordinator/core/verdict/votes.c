@@ -28,11 +28,6 @@ static enum opinion_value vote_without(const struct state *state, uint32_t servi
     return alive ? OPINION_DEGRADED : OPINION_UNKNOWN;
 }
 
-enum opinion_value votes_of_region(const struct state *state, uint32_t service, uint32_t region,
-                                   const char *node_region) {
-    return vote_without(state, service, region, node_region, 0);
-}
-
 /* The first node of each region stands for it in a walk over regions. While nobody knows where a
  * node stands it counts as a region of its own: too many regions ask for too many votes, which is
  * safe. */
@@ -96,18 +91,4 @@ bool votes_say_alive(const struct state *state, uint32_t service, uint32_t regio
     votes_count(state, service, region, &votes);
     enum opinion_value verdict = votes_verdict(&votes);
     return verdict == OPINION_UP || verdict == OPINION_DEGRADED;
-}
-
-int votes_spare_observers(const struct state *state, const struct policy_input *input,
-                          uint32_t service) {
-    (void)input;
-    const struct service *s = &state->services[service];
-    if (!service_is_managed(s)) {
-        return -1;
-    }
-    struct votes votes;
-    votes_count(state, service, s->active, &votes);
-    int can_vote = (int)(votes.up + votes.degraded + votes.down);
-    int spare = can_vote - (int)votes.need;
-    return votes.regions < 3 || spare < 0 ? -1 : spare;
 }

@@ -4,7 +4,7 @@
  *
  * Not tested:
  * - What ends the process on purpose: replica_allocate, peers_allocate, allocate_zeroed,
- *   codec_state_digest, codec_plan_digest. A node that starts again is what the group is made for.
+ *   codec_state_digest. A node that starts again is what the group is made for.
  * - libraft frees an entry twice when it can't begin to write it: its own lack of memory ends the
  *   process as well (replica/heap.c).
  * - libbson aborts: so all of `mongo`, and what of `probe` and `driver` speaks to a replica set.

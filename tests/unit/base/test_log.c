@@ -208,17 +208,6 @@ static void test_levels_below_the_wanted_one_are_quiet(void **state) {
     }
 }
 
-static void test_the_catalogue_has_names(void **state) {
-    (void)state;
-    for (unsigned event = 0; event < LOG_EVENT_COUNT; event++) {
-        const char *name = log_event_name(event);
-        assert_true(name[0] >= 'A' && name[0] <= 'Z');
-        for (unsigned other = 0; other < event; other++) {
-            assert_string_not_equal(name, log_event_name(other));
-        }
-    }
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_line_of_text),
@@ -228,7 +217,6 @@ int main(void) {
         cmocka_unit_test(test_long_fields_are_cut),
         cmocka_unit_test(test_many_fields_never_break_the_form),
         cmocka_unit_test(test_levels_below_the_wanted_one_are_quiet),
-        cmocka_unit_test(test_the_catalogue_has_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

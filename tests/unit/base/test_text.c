@@ -213,24 +213,6 @@ static void test_durations(void **state) {
     check_units(rows, ARRAY_LENGTH(rows), text_to_duration_ms);
 }
 
-static void test_sizes(void **state) {
-    static const struct unit_row rows[] = {
-        {"0", 0, true},
-        {"512B", 512, true},
-        {"64KiB", 65536, true},
-        {"10MiB", 10485760, true},
-        {"1GiB", 1073741824, true},
-        {"17179869183GiB", 18446744072635809792U, true},
-        {"17179869184GiB", 0, false}, /* 2^64 */
-        {"64", 0, false},
-        {"64KB", 0, false},
-        {"64kib", 0, false},
-        {"MiB", 0, false},
-    };
-    (void)state;
-    check_units(rows, ARRAY_LENGTH(rows), text_to_size_bytes);
-}
-
 static void test_durations_are_written_as_they_are_read(void **state) {
     static const struct {
         uint64_t ms;
@@ -422,7 +404,6 @@ int main(void) {
         cmocka_unit_test(test_every_character_is_well_formed),
         cmocka_unit_test(test_numbers),
         cmocka_unit_test(test_durations),
-        cmocka_unit_test(test_sizes),
         cmocka_unit_test(test_durations_are_written_as_they_are_read),
         cmocka_unit_test(test_what_a_duration_may_have_meant),
         cmocka_unit_test(test_about),

@@ -5,9 +5,9 @@
 #include "views.h"
 
 static const view_function views[] = {
-    view_status,  view_service,         view_explain,         view_plan,
-    view_history, view_history_of_move, view_nodes,           view_version,
-    view_event,   view_findings,        view_evacuation_plan, view_evacuation,
+    view_status,  view_service,         view_explain,    view_plan,
+    view_history, view_history_of_move, view_nodes,      view_version,
+    view_event,   view_evacuation_plan, view_evacuation,
 };
 
 static void shows(view_function view, const char *json, const char *wanted) {
@@ -369,14 +369,6 @@ static void test_evacuation_on_a_small_screen(void **state) {
     json_decref(document);
 }
 
-static void test_findings(void **state) {
-    (void)state;
-    shows(view_findings,
-          "{\"file\": \"s.yaml\", \"findings\": [{\"line\": 3, \"column\": 7, \"severity\":"
-          " \"error\", \"message\": \"unknown key\"}]}",
-          "s.yaml:3:7: error: unknown key\n");
-}
-
 /* --- whatever comes: documents with parts missing, null, or of another kind --- */
 
 static void survive(const json_t *document) {
@@ -514,7 +506,6 @@ int main(void) {
         cmocka_unit_test(test_nodes),
         cmocka_unit_test(test_evacuation),
         cmocka_unit_test(test_evacuation_on_a_small_screen),
-        cmocka_unit_test(test_findings),
         cmocka_unit_test(test_documents_that_are_none),
         cmocka_unit_test(test_spoilt_documents),
         cmocka_unit_test(test_more_and_longer_than_expected),

@@ -390,23 +390,6 @@ static void damaged_batches_never_crash(void **state) {
     }
 }
 
-static void plans_have_a_digest(void **state) {
-    (void)state;
-    struct plan a = {0};
-    struct plan b = {0};
-    uint64_t seed = 4;
-    fill_struct(&plan_table, &a, 5, &seed);
-    a.count = a.count == 0 ? 1 : a.count;
-    b = a;
-    uint8_t one[32], other[32];
-    codec_plan_digest(&a, one);
-    codec_plan_digest(&b, other);
-    assert_same(one, other, 32);
-    b.steps[0].needs ^= 1;
-    codec_plan_digest(&b, other);
-    assert_memory_not_equal(one, other, 32);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_comes_back),
@@ -418,7 +401,6 @@ int main(void) {
         cmocka_unit_test(a_spec_text_ends_at_its_limit),
         cmocka_unit_test(empty_messages_are_bounded),
         cmocka_unit_test(damaged_batches_never_crash),
-        cmocka_unit_test(plans_have_a_digest),
     };
     return cmocka_run_group_tests_name("command codec", tests, NULL, NULL);
 }

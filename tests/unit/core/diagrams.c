@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/execution.h"
+#include "event_words.h"
 
 /* What a row is for: "" all steps, "promote, write", or of more than half of the kinds "not " and
  * the others. */

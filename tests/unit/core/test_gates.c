@@ -1,6 +1,7 @@
 /* Every gate both ways, as read for an automatic move and for an operator's, and skipped by name.
  */
 #include "core_test.h"
+#include "event_words.h"
 
 static struct gate_reading gates[GATE_COUNT];
 

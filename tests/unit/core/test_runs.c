@@ -405,7 +405,6 @@ static void test_words(void **state) {
     assert_string_equal(run_step_kind_text(RUN_PROGRAM), "run");
     assert_string_equal(run_step_phase_text(RUN_STEP_UNKNOWN), "unknown");
     assert_string_equal(run_phase_text(RUN_ABORTED), "aborted");
-    assert_string_equal(run_choice_text(CHOICE_ABORT), "abort");
 }
 
 static void test_a_run_that_gave_way_has_not_failed(void **state) {

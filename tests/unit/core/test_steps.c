@@ -2,6 +2,7 @@
  * reached, a way out of each unfinished phase; and what a release, a debt and a burn leave behind.
  */
 #include "core_test.h"
+#include "event_words.h"
 #include "plan_rules.h"
 
 #define OLD_FENCE "prod/nocturnal/5.1/0"

@@ -19,6 +19,17 @@ static void open_regions(struct group *group, const char *const *regions) {
     group_adopt_all(group);
 }
 
+/* The vote about the east, while one region at most has a vote. */
+static enum opinion_value only_vote(const struct state *state) {
+    struct votes votes;
+    votes_count(state, 0, EAST, &votes);
+    assert_in_range(votes.up + votes.degraded + votes.down, 0, 1);
+    return votes.up > 0         ? OPINION_UP
+           : votes.degraded > 0 ? OPINION_DEGRADED
+           : votes.down > 0     ? OPINION_DOWN
+                                : OPINION_UNKNOWN;
+}
+
 static void test_region_with_two_nodes(void **state) {
     struct group group;
     open_regions(&group,
@@ -37,13 +48,15 @@ static void test_region_with_two_nodes(void **state) {
         {OPINION_UP, OPINION_UNKNOWN, OPINION_UNKNOWN},
         {OPINION_UNKNOWN, OPINION_UNKNOWN, OPINION_UNKNOWN},
     };
+    set(&group, 0, OPINION_UNKNOWN);
+    set(&group, 3, OPINION_UNKNOWN);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         set(&group, 1, rows[i].first);
         set(&group, 2, rows[i].second);
-        assert_int_equal(votes_of_region(s, 0, EAST, "us-west-2"), rows[i].vote);
+        assert_int_equal(only_vote(s), rows[i].vote);
         set(&group, 2, rows[i].first);
         set(&group, 1, rows[i].second);
-        assert_int_equal(votes_of_region(s, 0, EAST, "us-west-2"), rows[i].vote);
+        assert_int_equal(only_vote(s), rows[i].vote);
     }
     /* One of the two, with the third region, is not enough; both are. */
     set(&group, 3, OPINION_DOWN);
@@ -98,21 +111,8 @@ static void test_two_regions_have_no_verdict(void **state) {
     set(&group, 1, OPINION_DOWN);
     set(&group, 2, OPINION_DOWN);
     assert_int_equal(verdict(&group), OPINION_UNKNOWN);
-    assert_int_equal(votes_spare_observers(group.state, &group.input, 0), -1);
     group_close(&group);
     (void)state;
-}
-
-static void test_spare_observers(void **state) {
-    struct group *group = *state;
-    set(group, WEST, OPINION_UP);
-    set(group, EU, OPINION_UP);
-    assert_int_equal(votes_spare_observers(group->state, &group->input, 0), 0);
-    set(group, EU, OPINION_UNKNOWN);
-    assert_int_equal(votes_spare_observers(group->state, &group->input, 0), -1);
-    group_service(group)->adopted = false;
-    group_service(group)->active = NONE_INDEX;
-    assert_int_equal(votes_spare_observers(group->state, &group->input, 0), -1);
 }
 
 /* eu-west-1 only observes: its vote is needed, it is no target and nothing is active there. */
@@ -136,7 +136,6 @@ int main(void) {
         ADOPTED(test_own_vote_counts_for_alive),
         cmocka_unit_test(test_four_regions_tie),
         cmocka_unit_test(test_two_regions_have_no_verdict),
-        ADOPTED(test_spare_observers),
         ADOPTED(test_witness_region),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,6 +13,7 @@
 #include "endpoints/metrics.h"
 #include "base/buffer.h"
 #include "base/text.h"
+#include "endpoints_private.h"
 #include "http_client.h"
 #include "scene.h"
 
@@ -63,7 +64,7 @@ static void open_endpoints(const struct http_endpoints_options *extra) {
     world.now_ms = world.group.now_ms;
     assert_int_equal(http_endpoints_create(&options, &world.endpoints, &error), ERROR_OK);
     world.port = http_endpoints_port(world.endpoints);
-    world.public_port = http_endpoints_public_port(world.endpoints);
+    world.public_port = world.endpoints->listeners[1].port;
     assert_true(world.port != 0 && world.public_port != 0);
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "peers_private.h"
 #include "pki/pki.h"
 
 enum { IDENTITIES_MAX = 16, PATH_BYTES = 256, CA_AGE_DAYS = 30 };
@@ -277,13 +278,18 @@ static void create_node(struct kit_node *node, const struct peers_peer *peers, u
     };
     check(peers_create(&loop, &clock_system, &entropy_system, &options, &node->peers, &error),
           &error);
-    node->port = peers_port(node->peers);
+    node->port = tls_listener_port(node->peers->listener);
     node->closed = false;
+}
+
+void kit_set_address(struct kit_node *node, uint64_t peer, const char *host, uint16_t port) {
+    struct link *link = peers_find(node->peers, peer);
+    assert_true(TEXT_COPY(link->host, host));
+    link->port = port;
 }
 
 void kit_create_nodes(struct kit_node *nodes, unsigned count, const char *const *names) {
     struct peers_peer peers[KIT_NODES_MAX];
-    struct error error;
     assert_in_range(count, 1, KIT_NODES_MAX);
     memset(nodes, 0, count * sizeof nodes[0]);
     for (unsigned i = 0; i < count; i++) {
@@ -299,8 +305,7 @@ void kit_create_nodes(struct kit_node *nodes, unsigned count, const char *const 
     for (unsigned i = 0; i < count; i++) {
         for (unsigned j = 0; j < count; j++) {
             if (i != j) {
-                check(peers_set_address(nodes[i].peers, j + 1, "127.0.0.1", nodes[j].port, &error),
-                      &error);
+                kit_set_address(&nodes[i], j + 1, "127.0.0.1", nodes[j].port);
             }
         }
     }

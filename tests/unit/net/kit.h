@@ -73,6 +73,8 @@ uint64_t kit_sum(const void *bytes, size_t size_bytes);
 void kit_create_nodes(struct kit_node *nodes, unsigned count, const char *const *names);
 void kit_start_nodes(struct kit_node *nodes, unsigned count);
 void kit_close_nodes(struct kit_node *nodes, unsigned count);
+/* Where the node dials that peer from its next attempt on. */
+void kit_set_address(struct kit_node *node, uint64_t peer, const char *host, uint16_t port);
 /* Makes one again, at the same port (a restart). */
 void kit_restart_node(struct kit_node *nodes, unsigned count, unsigned index);
 

@@ -2,6 +2,7 @@ net_kit = static_library(
   'net_kit',
   'kit.c',
   'raw_client.c',
+  include_directories: include_directories('../../../coordinator/net'),
   dependencies: [net_dep, pki_dep, cmocka_dep],
 )
 net_test_deps = [net_dep, pki_dep, cmocka_dep, openssl_dep, thread_dep]

@@ -313,15 +313,11 @@ static void test_late_peer(void **state) {
 }
 
 static void test_names_are_resolved(void **state) {
-    struct error error;
     (void)state;
     start(2, NULL);
-    assert_int_equal(peers_set_address(nodes[0].peers, 2, "localhost", nodes[1].port, &error),
-                     ERROR_OK);
+    kit_set_address(&nodes[0], 2, "localhost", nodes[1].port);
     kit_start_nodes(nodes, 2);
     assert_true(kit_run_until(all_up, NULL, WAIT_MS));
-    assert_int_equal(peers_set_address(nodes[0].peers, 9, "localhost", 1, &error), ERROR_NOT_FOUND);
-    assert_int_equal(peers_set_address(nodes[0].peers, 2, "", 1, &error), ERROR_INVALID);
 }
 
 static bool name_failed(void *context) {
@@ -332,16 +328,12 @@ static bool name_failed(void *context) {
 }
 
 static void test_bad_name(void **state) {
-    struct error error;
     (void)state;
     start(2, NULL);
-    assert_int_equal(
-        peers_set_address(nodes[0].peers, 2, "no-such-host.invalid", nodes[1].port, &error),
-        ERROR_OK);
+    kit_set_address(&nodes[0], 2, "no-such-host.invalid", nodes[1].port);
     kit_start_nodes(nodes, 2);
     assert_true(kit_run_until(name_failed, NULL, WAIT_MS));
-    assert_int_equal(peers_set_address(nodes[0].peers, 2, "127.0.0.1", nodes[1].port, &error),
-                     ERROR_OK);
+    kit_set_address(&nodes[0], 2, "127.0.0.1", nodes[1].port);
     assert_true(kit_run_until(all_up, NULL, WAIT_MS));
 }
 
@@ -351,13 +343,11 @@ static bool count_down(void *context) {
 }
 
 static void test_close_while_connecting(void **state) {
-    struct error error;
     (void)state;
     for (int turns = 0; turns < 24; turns++) {
         int left = turns;
         start(3, NULL);
-        assert_int_equal(peers_set_address(nodes[0].peers, 3, "localhost", nodes[2].port, &error),
-                         ERROR_OK);
+        kit_set_address(&nodes[0], 3, "localhost", nodes[2].port);
         kit_start_nodes(nodes, 3);
         assert_true(kit_run_until(count_down, &left, WAIT_MS));
         kit_close_nodes(nodes, 3);
@@ -424,10 +414,9 @@ static bool failed_with(void *context) {
 
 /* Where n2 should be, n3 answers. */
 static void test_right_certificate_other_id(void **state) {
-    struct error error;
     (void)state;
     start(3, NULL);
-    assert_int_equal(peers_set_address(nodes[0].peers, 2, "127.0.0.1", nodes[2].port, &error), 0);
+    kit_set_address(&nodes[0], 2, "127.0.0.1", nodes[2].port);
     kit_start_nodes(nodes, 3);
     assert_true(kit_run_until(failed_with, (void *)"certificate of node 'n3', not 'n2'", WAIT_MS));
     assert_int_equal(nodes[0].ups[2], 0);

@@ -385,7 +385,6 @@ static void test_result_table(void **state) {
     for (int a = 0; a < PROBE_RESULT_COUNT; a++) {
         enum probe_result_code code = (enum probe_result_code)a;
         assert_true(text_is_name(probe_result_text(code), 23));
-        assert_true(probe_result_doc(code)[0] != '\0');
         for (int b = 0; b < a; b++) {
             assert_string_not_equal(probe_result_text(code),
                                     probe_result_text((enum probe_result_code)b));
@@ -399,7 +398,6 @@ static void test_result_table(void **state) {
                                                   : is_void        ? PROBE_KIND_VOID
                                                                    : PROBE_KIND_FAIL);
     }
-    assert_string_equal(probe_state_text(PROBE_DOWN), "down");
 }
 
 static void test_control_rule(void **state) {

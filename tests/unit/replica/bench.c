@@ -82,7 +82,6 @@ static void run(const char *name, bool offload, uint32_t outstanding, uint32_t s
         .count = 3, .tls = true, .heartbeat_ms = 100, .election_ms = 1000};
     replica_keeps_io_destroy = !offload;
     io_destroy_offload(offload);
-    uint64_t taken = io_destroy_offload_count();
     group_init(&group, &options);
     group_bootstrap(&group);
     group_start(&group);
@@ -100,10 +99,9 @@ static void run(const char *name, bool offload, uint32_t outstanding, uint32_t s
     }
     group_wait(&group, is_over, &bench);
     qsort(bench.samples_us, bench.count, sizeof *bench.samples_us, compare);
-    printf("%-22s outstanding %3u: %7.0f writes/s  p50 %6u us  p99 %6u us  max %6u us"
-           "  (%lu taken off)\n",
-           name, outstanding, (double)bench.count / seconds, quantile_us(&bench, 0.5),
-           quantile_us(&bench, 0.99), quantile_us(&bench, 1.0), io_destroy_offload_count() - taken);
+    printf("%-22s outstanding %3u: %7.0f writes/s  p50 %6u us  p99 %6u us  max %6u us\n", name,
+           outstanding, (double)bench.count / seconds, quantile_us(&bench, 0.5),
+           quantile_us(&bench, 0.99), quantile_us(&bench, 1.0));
     free(bench.samples_us);
     free(writes);
     group_finish(&group);

@@ -47,7 +47,6 @@ void log_configure(enum log_level level, enum log_format format, const char *nod
 void log_write(enum log_event event, const struct log_field *fields, size_t field_count);
 /* Lines for people that are no events: what is wrong with the configuration. */
 void log_write_plain(const char *lines, size_t size_bytes);
-const char *log_event_name(enum log_event event);
 
 /* For a daemon, once at its start: from now on no line waits for the reader of standard error.
  * Up to LOG_QUEUE_BYTES of lines are kept for a slow reader; further lines are dropped and counted.

@@ -54,8 +54,6 @@ char *text_from_duration_ms(uint64_t ms, char text[TEXT_DURATION_SIZE]);
 /* What a person meant by a text that text_to_duration_ms refuses: "1h30m" for "1.5h" or "1 h 30
  * min". False: nobody can tell. */
 bool text_guess_duration(const char *text, char meant[TEXT_DURATION_SIZE]);
-/* "512B", "64KiB", "10MiB", "1GiB". */
-bool text_to_size_bytes(const char *text, uint64_t *ret_bytes);
 
 #define TEXT_ABOUT_SIZE 32
 /* Three digits of it, in groups: "~53", "~12,300". Returns text. */

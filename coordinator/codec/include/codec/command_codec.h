@@ -41,7 +41,4 @@ enum error_code codec_decode_batch(const void *bytes, size_t size_bytes, struct 
 /* Frees all commands, with their specs and texts. A zeroed batch is fine. */
 void codec_batch_finish(struct command_batch *batch);
 
-/* SHA-256 of a plan's canonical bytes: the same for the same steps, on every node and version. */
-void codec_plan_digest(const struct plan *plan, uint8_t digest[32]);
-
 #endif

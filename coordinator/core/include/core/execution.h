@@ -211,8 +211,6 @@ extern const struct step_transition step_transitions[];
 extern const uint32_t step_transition_count;
 extern const struct execution_transition execution_transitions[];
 extern const uint32_t execution_transition_count;
-const char *step_event_text(enum step_event event);
-const char *execution_event_text(enum execution_event event);
 
 /* The row for an event in the step's (execution's) phase, or NULL: not allowed. */
 const struct step_transition *step_transition_find(const struct step *step, enum step_event event);

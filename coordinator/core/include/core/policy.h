@@ -159,13 +159,6 @@ void votes_count_without(const struct state *state, uint32_t service, uint32_t r
 enum opinion_value votes_verdict(const struct votes *votes);
 /* Whether the verdict on (service, region) is up or degraded. */
 bool votes_say_alive(const struct state *state, uint32_t service, uint32_t region);
-/* The vote of one node region about (service, region). */
-enum opinion_value votes_of_region(const struct state *state, uint32_t service, uint32_t region,
-                                   const char *node_region);
-/* How many node regions' observers can be lost before no down verdict is possible any more for the
- * active region; 0 while none can be spared; -1 when it is impossible now. */
-int votes_spare_observers(const struct state *state, const struct policy_input *input,
-                          uint32_t service);
 
 /* The region to move to, or NONE_INDEX; why_not[] tells for each target the first gate that it
  * fails (GATE_COUNT: none). Order: the spec's, but regions that share the lost one's risk group

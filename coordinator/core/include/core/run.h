@@ -91,7 +91,6 @@ static inline bool run_waits_for_person(const struct run *run) {
 const char *run_step_kind_text(enum run_step_kind kind);
 const char *run_step_phase_text(enum run_step_phase phase);
 const char *run_phase_text(enum run_phase phase);
-const char *run_choice_text(enum run_choice choice);
 
 /* Whether a stopped run was ended by a move, a release or a new spec, and not by a failure. */
 bool run_gave_way(const struct run *run);

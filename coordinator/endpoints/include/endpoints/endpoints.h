@@ -56,9 +56,8 @@ struct http_endpoints_options {
 enum error_code http_endpoints_create(const struct http_endpoints_options *options,
                                       struct http_endpoints **ret_endpoints, struct error *error);
 
-/* The ports listened on (as chosen, when 0 was asked for); 0: no such listener. */
+/* The port of the `http` listener (as chosen, when 0 was asked for); 0: no such listener. */
 uint16_t http_endpoints_port(const struct http_endpoints *endpoints);
-uint16_t http_endpoints_public_port(const struct http_endpoints *endpoints);
 
 /* Replaces what is answered. Takes the caller's reference over. Never blocks. Call it after each
  * apply, and at least each second while nothing is applied. */

@@ -124,7 +124,7 @@ struct peers_options {
     const char *cluster;
     struct tls_identity *identity;  /* a reference is taken; must be node `id` of `cluster` */
     const char *listen_host;        /* numeric */
-    uint16_t listen_port;           /* 0: the kernel chooses, see peers_port */
+    uint16_t listen_port;           /* 0: the kernel chooses */
     const struct peers_peer *peers; /* without this node, or with it: it is skipped */
     size_t peer_count;
     uint32_t snapshot_max_bytes; /* 0: FRAME_SNAPSHOT_MAX_BYTES, which is also the most */
@@ -139,7 +139,6 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
                              const struct entropy *entropy, const struct peers_options *options,
                              struct peers **ret_peers, struct error *error);
 void peers_start(struct peers *peers);
-uint16_t peers_port(const struct peers *peers);
 
 /* ERROR_OK: handed to the kernel. ERROR_UNAVAILABLE: no link, or it broke before. ERROR_LIMIT: the
  * link's output is full, or the message is longer than its type allows. ERROR_CANCELLED: peers are
@@ -177,9 +176,6 @@ bool peers_link(const struct peers *peers, uint64_t peer, struct peers_link *ret
 /* New connections use the new identity. Links whose peer it doesn't believe any more (revoked,
  * other CA) are closed. */
 void peers_set_identity(struct peers *peers, struct tls_identity *identity);
-/* Where a peer is dialled from now on (at its next connect). */
-enum error_code peers_set_address(struct peers *peers, uint64_t peer, const char *host,
-                                  uint16_t port, struct error *error);
 
 /* Closes everything; then calls `closed` (may be NULL) and frees the peers. Of the other callbacks
  * only `sent` ones still come. Takes effect at once, but never calls back from inside. Also for

@@ -77,8 +77,6 @@ bool probe_debounce_excuse(struct probe_debounce *debounce, enum probe_result_co
 bool probe_debounce_evidence(const struct probe_debounce *debounce, uint64_t *ret_first_index,
                              uint64_t *ret_last_index);
 
-const char *probe_state_text(enum probe_state state); /* "up" */
-
 struct probe_opinion_check {
     const char *name;
     bool critical;

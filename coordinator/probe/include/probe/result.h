@@ -75,7 +75,6 @@ struct probe_result {
 };
 
 const char *probe_result_text(enum probe_result_code code); /* "timeout_connect"; < 24 characters */
-const char *probe_result_doc(enum probe_result_code code);
 enum probe_result_kind probe_result_kind(enum probe_result_code code);
 
 #endif

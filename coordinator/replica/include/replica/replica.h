@@ -224,6 +224,4 @@ void replica_read_status(struct replica *replica, struct replica_status *ret_sta
 /* No room for another segment of the log. An idle node runs on; one that has to write may stop. */
 bool replica_disk_is_full(const struct replica *replica);
 
-const char *replica_role_text(enum replica_role role);
-
 #endif
