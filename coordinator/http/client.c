@@ -10,6 +10,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "base/allocate.h"
+#include "http/multi.h"
 #include "tls.h"
 
 #define LOST_AFTER_MS 250 /* beyond a call's own time-out */
@@ -18,12 +19,10 @@
 struct http_client {
     uv_loop_t *loop;
     const struct clock *clock;
-    CURLM *multi;
-    uv_timer_t curl_timer;  /* libcurl's own */
+    struct http_multi multi;
     uv_timer_t defer_timer; /* ends calls that never started, and the close */
     uv_timer_t lost_timer;  /* ends calls that libcurl has lost */
-    unsigned open_timers;
-    unsigned open_polls;
+    unsigned open_parts;    /* the multi handle and the two timers */
     struct call *calls;
     uint32_t call_count;
     char ca_file[1024];
@@ -50,13 +49,6 @@ struct call {
     void *context;
 };
 
-/* A socket that libcurl watches; freed in its close callback. */
-struct watch {
-    uv_poll_t poll;
-    struct http_client *http;
-    curl_socket_t socket;
-};
-
 /* --- one call ------------------------------------------------------------------------------- */
 
 static void call_unlink(struct call *call) {
@@ -71,7 +63,7 @@ static void call_unlink(struct call *call) {
 static void call_finish(struct call *call) {
     struct http_client *http = call->http;
     if (call->started) {
-        curl_multi_remove_handle(http->multi, call->easy);
+        curl_multi_remove_handle(http->multi.curl, call->easy);
     }
     http->call_count--;
     call->response.sent = call->sent;
@@ -214,19 +206,10 @@ static void call_conclude(struct call *call, CURLcode result) {
     call_finish(call);
 }
 
-/* --- libcurl on libuv ----------------------------------------------------------------------- */
-
-static void take_results(struct http_client *http) {
-    int left;
-    CURLMsg *message;
-    while ((message = curl_multi_info_read(http->multi, &left)) != NULL) {
-        if (message->msg == CURLMSG_DONE) {
-            struct call *call = NULL;
-            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&call);
-            assert(call != NULL);
-            call_conclude(call, message->data.result);
-        }
-    }
+static void on_transfer_done(void *transfer, CURLcode result) {
+    struct call *call = transfer;
+    call->started = false;
+    call_conclude(call, result);
 }
 
 /* Where libcurl lacks memory it may forget a socket or a timer, and then a call would never end. */
@@ -243,100 +226,6 @@ static void on_lost_timer(uv_timer_t *timer) {
     if (http->calls == NULL) {
         uv_timer_stop(timer);
     }
-}
-
-static void on_curl_timer(uv_timer_t *timer) {
-    struct http_client *http = timer->data;
-    int running;
-    curl_multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    take_results(http);
-}
-
-static int on_timer_wanted(CURLM *multi, long timeout_ms, void *context) {
-    (void)multi;
-    struct http_client *http = context;
-    if (http->closing) {
-        return 0;
-    }
-    if (timeout_ms < 0) {
-        uv_timer_stop(&http->curl_timer);
-    } else {
-        uv_update_time(http->loop);
-        uv_timer_start(&http->curl_timer, on_curl_timer, (uint64_t)timeout_ms, 0);
-    }
-    return 0;
-}
-
-static void on_socket_ready(uv_poll_t *poll, int status, int events) {
-    struct watch *watch = poll->data;
-    struct http_client *http = watch->http;
-    int flags = 0;
-    flags |= (events & UV_READABLE) != 0 ? CURL_CSELECT_IN : 0;
-    flags |= (events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0;
-    flags |= status < 0 ? CURL_CSELECT_ERR : 0;
-    int running;
-    curl_multi_socket_action(http->multi, watch->socket, flags, &running);
-    take_results(http);
-}
-
-static void finish_close(struct http_client *http) {
-    if (!http->closing || http->open_timers > 0 || http->open_polls > 0) {
-        return;
-    }
-    void (*on_closed)(void *) = http->on_closed;
-    void *context = http->close_context;
-    free(http);
-    on_closed(context);
-}
-
-static void on_watch_closed(uv_handle_t *handle) {
-    struct watch *watch = handle->data;
-    struct http_client *http = watch->http;
-    free(watch);
-    http->open_polls--;
-    finish_close(http);
-}
-
-static struct watch *watch_create(struct http_client *http, curl_socket_t socket) {
-    struct watch *watch = calloc(1, sizeof *watch);
-    if (watch == NULL) {
-        return NULL;
-    }
-    if (uv_poll_init_socket(http->loop, &watch->poll, socket) != 0) {
-        free(watch);
-        return NULL;
-    }
-    watch->poll.data = watch;
-    watch->http = http;
-    watch->socket = socket;
-    http->open_polls++;
-    return watch;
-}
-
-static int on_socket_wanted(CURL *easy, curl_socket_t socket, int what, void *context,
-                            void *socket_context) {
-    (void)easy;
-    struct http_client *http = context;
-    struct watch *watch = socket_context;
-    if (what == CURL_POLL_REMOVE) {
-        if (watch != NULL) {
-            curl_multi_assign(http->multi, socket, NULL);
-            uv_poll_stop(&watch->poll);
-            uv_close((uv_handle_t *)&watch->poll, on_watch_closed);
-        }
-        return 0;
-    }
-    if (watch == NULL) {
-        watch = watch_create(http, socket);
-        if (watch == NULL) {
-            return -1;
-        }
-        curl_multi_assign(http->multi, socket, watch);
-    }
-    int events = 0;
-    events |= what != CURL_POLL_OUT ? UV_READABLE : 0;
-    events |= what != CURL_POLL_IN ? UV_WRITABLE : 0;
-    return uv_poll_start(&watch->poll, events, on_socket_ready) == 0 ? 0 : -1;
 }
 
 /* --- sending -------------------------------------------------------------------------------- */
@@ -429,7 +318,7 @@ static void call_start(struct call *call, const struct http_request *request) {
         http_tls_apply(call->easy, request, &call->headers, &call->tls, error) != ERROR_OK) {
         return;
     }
-    if (curl_multi_add_handle(http->multi, call->easy) != CURLM_OK) {
+    if (curl_multi_add_handle(http->multi.curl, call->easy) != CURLM_OK) {
         error_set(error, ERROR_INTERNAL, "the request can't be started");
         return;
     }
@@ -478,10 +367,19 @@ void http_client_fail(struct http_client *http, const struct error *error,
 
 /* --- life ----------------------------------------------------------------------------------- */
 
+static void on_part_closed(void *context) {
+    struct http_client *http = context;
+    if (--http->open_parts > 0) {
+        return;
+    }
+    void (*on_closed)(void *) = http->on_closed;
+    void *close_context = http->close_context;
+    free(http);
+    on_closed(close_context);
+}
+
 static void on_timer_closed(uv_handle_t *handle) {
-    struct http_client *http = handle->data;
-    http->open_timers--;
-    finish_close(http);
+    on_part_closed(handle->data);
 }
 
 static void end_all(struct http_client *http) {
@@ -491,9 +389,7 @@ static void end_all(struct http_client *http) {
         error_set(&call->response.error, ERROR_CANCELLED, "cancelled");
         call_finish(call);
     }
-    curl_multi_cleanup(http->multi);
-    http->multi = NULL;
-    uv_close((uv_handle_t *)&http->curl_timer, on_timer_closed);
+    http_multi_close(&http->multi, on_part_closed, http);
     uv_close((uv_handle_t *)&http->defer_timer, on_timer_closed);
     uv_close((uv_handle_t *)&http->lost_timer, on_timer_closed);
 }
@@ -531,28 +427,20 @@ enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, c
     }
     http->loop = loop;
     http->clock = clock;
-    http->multi = curl_multi_init();
-    if (http->multi == NULL) {
-        free(http);
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
     if (ca_file != NULL && !TEXT_COPY(http->ca_file, ca_file)) {
-        curl_multi_cleanup(http->multi);
         free(http);
         return error_set(error, ERROR_INVALID, "'%.100s' is too long a path of CA certificates",
                          ca_file);
     }
-    curl_multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, on_socket_wanted);
-    curl_multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
-    curl_multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, on_timer_wanted);
-    curl_multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
-    uv_timer_init(loop, &http->curl_timer);
+    if (!http_multi_init(&http->multi, loop, on_transfer_done)) {
+        free(http);
+        return error_set(error, ERROR_NO_MEMORY, "out of memory");
+    }
     uv_timer_init(loop, &http->defer_timer);
     uv_timer_init(loop, &http->lost_timer);
-    http->curl_timer.data = http;
     http->defer_timer.data = http;
     http->lost_timer.data = http;
-    http->open_timers = 3;
+    http->open_parts = 3;
     *ret_http = http;
     return ERROR_OK;
 }
@@ -562,7 +450,7 @@ void http_client_close(struct http_client *http, void (*on_closed)(void *context
     http->closing = true;
     http->on_closed = on_closed;
     http->close_context = context;
-    uv_timer_stop(&http->curl_timer);
+    http_multi_stop(&http->multi);
     uv_timer_stop(&http->lost_timer);
     uv_timer_start(&http->defer_timer, on_defer, 0, 0);
 }

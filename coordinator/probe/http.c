@@ -250,8 +250,8 @@ enum probe_result_code probe_http_start(struct probe_check *check) {
     if (!choose_connection(check) || (pinned && !pin_addresses(check))) {
         return PROBE_INTERNAL;
     }
-    return curl_multi_add_handle(http->shard->multi, http->easy) == CURLM_OK ? PROBE_OK
-                                                                             : PROBE_INTERNAL;
+    return curl_multi_add_handle(http->shard->multi.curl, http->easy) == CURLM_OK ? PROBE_OK
+                                                                                  : PROBE_INTERNAL;
 }
 
 static bool add_header(struct curl_slist **headers, const char *line) {
@@ -318,7 +318,7 @@ enum probe_result_code probe_http_look(struct probe_check *check) {
 }
 
 void probe_http_stop(struct probe_check *check) {
-    (void)curl_multi_remove_handle(check->http.shard->multi, check->http.easy);
+    (void)curl_multi_remove_handle(check->http.shard->multi.curl, check->http.easy);
     buffer_finish(&check->http.body);
 }
 

@@ -1,15 +1,15 @@
-/* One libcurl multi handle on the loop: libcurl says which sockets and which timer to watch. */
+/* A shard is a libcurl multi handle that some HTTP checks share, with its kept connections. */
 #ifndef PROBE_SHARD_H
 #define PROBE_SHARD_H
 
 #include "check.h"
 #include "files.h"
+#include "http/multi.h"
 
 struct probe_shard {
     struct probe_engine *engine;
     struct probe_shard *next;
-    CURLM *multi;
-    uv_timer_t timer;
+    struct http_multi multi;
     uint32_t check_count;
     char ca_file[PROBE_FILE_SIZE], cert_file[PROBE_FILE_SIZE], key_file[PROBE_FILE_SIZE];
     struct probe_files files;

@@ -3,7 +3,7 @@
  * Nothing blocks: names are resolved by libcurl's own threads. HTTP/1.1 only, and an `effect` gets
  * a fresh connection that nobody uses afterwards: on a reused one, or over HTTP/2, libcurl sends a
  * request again by itself. No redirects; a proxy from the environment (HTTPS_PROXY, NO_PROXY) or
- * from struct http_tls. Source: libcurl's CURLMOPT_SOCKETFUNCTION, CURLOPT_PREREQFUNCTION pages. */
+ * from struct http_tls. Source: libcurl's CURLOPT_PREREQFUNCTION page. */
 #ifndef HTTP_CLIENT_H
 #define HTTP_CLIENT_H
 
