@@ -17,6 +17,11 @@ FIVE = [EAST, EAST, WEST, WEST, EU]
 DOWN = 3  # of an opinion
 
 
+# Before 4.4 each election leaves two seconds without a primary, and several may come in a row. A
+# test that causes elections gives the check of the set 10 s, so that they don't start a failover.
+OUTLASTS_ELECTIONS = "      fall: 20\n"
+
+
 class Writer:
     """Inserts documents, w:majority, one after the other, from now until `end`."""
 
@@ -133,6 +138,30 @@ def step_up_by_hand(member):
             return False
 
     noctua.wait_until(is_elected, 30, f"{member.host} steps up")
+
+
+@contextlib.contextmanager
+def primary_by_hand(replica_set, number):
+    """The member is primary inside the block. The other members are frozen until the block ends:
+    their priorities could take the primary back before anybody has seen the change."""
+    chosen = replica_set.members[number]
+    others = [member for member in replica_set.members if member is not chosen]
+
+    def freeze(seconds):
+        for member in others:
+            with contextlib.suppress(pymongo.errors.PyMongoError):  # a primary can't be frozen
+                member.command("replSetFreeze", seconds)
+
+    def holds():
+        freeze(600)
+        if chosen.command("replSetGetStatus")["myState"] != 1:
+            step_up_by_hand(chosen)
+            return False
+        return chosen.says_writable()
+
+    noctua.wait_until(holds, 60, f"{chosen.host} is primary")
+    yield
+    freeze(0)
 
 
 def config_of_set(replica_set):
@@ -516,18 +545,20 @@ def test_somebody_else_promotes(tmp_path, world, version):
 @pytest.mark.slow
 def test_primary_goes_to_and_fro(bare_group, replica_set, writer):
     """Somebody promotes one elsewhere, the set takes it back, and again: nothing moves."""
-    # Before 4.4 each change takes two seconds without a primary: no reason to suspect a region.
-    bare_group.apply_spec(extra=section(replica_set, "      fall: 12\n"))
+    bare_group.apply_spec(extra=section(replica_set, OUTLASTS_ELECTIONS))
     noctua.wait_until(lambda: knows_all(bare_group), 40, "the set is known")
     bare_group.adopt()
     bare_group.wait_for_health()
     epoch = bare_group.service()["epoch"]
+
+    def wait_for_primary_in(region):
+        noctua.wait_until(lambda: (bare_group.detail()["mongo"] or {}).get("primary_region") == region,
+                          60, f"the primary is in {region}")
+
     for number in (2, 4, 3):
-        step_up_by_hand(replica_set.members[number])
-        for where in (replica_set.regions[number], EAST):
-            noctua.wait_until(
-                lambda w=where: (bare_group.detail()["mongo"] or {}).get("primary_region") == w,
-                60, f"the primary is in {where}")
+        with primary_by_hand(replica_set, number):
+            wait_for_primary_in(replica_set.regions[number])
+        wait_for_primary_in(EAST)
         writer.wait_for_more()
     bare_group.wait_for_health()
     assert bare_group.service()["epoch"] == epoch and bare_group.service()["active"] == EAST

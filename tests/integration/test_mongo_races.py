@@ -8,8 +8,8 @@ import noctua
 import pymongo
 import pymongo.errors
 import pytest
-from test_mongo_move import (EAST, WEST, config_of_set, knows_all, moving, priorities, region_of_primary,
-                             replica_set, step_up_by_hand, steps, tags, writer)
+from test_mongo_move import (EAST, OUTLASTS_ELECTIONS, WEST, config_of_set, knows_all, moving, primary_by_hand,
+                             priorities, region_of_primary, replica_set, section, steps, tags, writer)
 
 __all__ = ["mongod", "moving", "replica_set", "writer"]  # fixtures, and their parameters
 
@@ -101,13 +101,16 @@ def test_somebody_changes_the_config_meanwhile(moving, replica_set, writer):
 def test_a_late_step_up_heals_by_itself(moving, replica_set, writer):
     """Nothing refuses a request of an earlier move that comes now; the priorities take it back: an
     election each 10 to 20 s, which is lost when most voters just then have a newer write."""
+    moving.apply_spec(confirm="30s", extra=section(replica_set, OUTLASTS_ELECTIONS))
+    noctua.wait_until(lambda: knows_all(moving), 40, "the set is known")
+    moving.wait_for_health()
     writer.wait_for_more()
     moving.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--wait", "60")
     assert moving.wait_for_end()["result"] == "done"
     epoch = moving.service()["epoch"]
     for _ in range(2):
-        step_up_by_hand(replica_set.members[0])
-        noctua.wait_until(replica_set.members[0].says_writable, 30, "it landed")
+        with primary_by_hand(replica_set, 0):
+            writer.wait_for_more()
         noctua.wait_until(lambda: region_of_primary(replica_set) == WEST, 180, "it is back")
     writer.wait_for_more()
     assert moving.service()["epoch"] == epoch and moving.service()["active"] == WEST
