@@ -154,10 +154,15 @@ void line_open(struct line *line) {
         connect_line(line);
         return;
     }
-    if ((lines->resolver == NULL &&
-         resolver_create(lines->loop, &lines->resolver, &error) != ERROR_OK) ||
-        resolver_lookup(lines->resolver, line->endpoint->host, line->endpoint->port, on_resolved,
-                        line, &error) != ERROR_OK) {
+    if (lines->resolver == NULL) {
+        /* A thread for each endpoint: a name that hangs delays no other endpoint. */
+        struct resolver_options options = {.thread_count = CONNECTION_ENDPOINT_MAX};
+        lines->resolver = resolver_create(lines->loop, &clock_system, &options);
+    }
+    if (lines->resolver == NULL) {
+        fail(line, ERROR_NO_MEMORY, "no memory for the resolver");
+    } else if (resolver_lookup_start(lines->resolver, &line->lookup, line->endpoint->host,
+                                     line->endpoint->port, on_resolved, line, &error) != ERROR_OK) {
         fail(line, error.code, error.message);
     }
 }
@@ -169,10 +174,11 @@ static void on_resolver_closed(void *context) {
 
 void lines_close(struct lines *lines) {
     for (uint32_t i = 0; i < lines->count; i++) {
+        resolver_lookup_cancel(&lines->at[i].lookup);
         line_close(&lines->at[i]);
     }
     if (lines->resolver != NULL) {
-        resolver_close(lines->resolver, on_resolver_closed, lines);
+        resolver_destroy(lines->resolver, on_resolver_closed, lines);
     }
 }
 

@@ -10,12 +10,13 @@
 #include "base/error.h"
 #include "connection.h"
 #include "net/frame.h"
+#include "net/resolver.h"
 
 #define LINE_COUNT_MAX 64 /* further addresses of a name aren't tried */
 #define LINE_QUEUE_MAX 1024
 
 struct endpoint {
-    char host[256];
+    char host[RESOLVER_NAME_SIZE];
     uint16_t port;
     struct error error; /* why it gave no answer to the call under way */
 };
@@ -25,6 +26,7 @@ enum line_phase { LINE_CLOSED, LINE_OPENING, LINE_OPEN, LINE_CLOSING };
 struct line {
     struct lines *lines;
     struct endpoint *endpoint;
+    struct resolver_lookup lookup;
     struct sockaddr_storage address;
     bool has_address;
     enum line_phase phase;

@@ -1,7 +1,5 @@
 /* One peer: when to dial it, and whether its link is up. */
 #include <assert.h>
-#include <netdb.h>
-#include <stddef.h>
 #include <string.h>
 
 #include "base/log.h"
@@ -85,27 +83,13 @@ static void dial(struct link *link) {
     }
 }
 
-void link_end_lookup(struct link *link) {
-    if (link->looked_up != NULL) {
-        resolver_wait_cancel(&link->lookup);
-        resolver_host_release(link->looked_up);
-        link->looked_up = NULL;
-    }
-}
-
-static void on_resolved(struct resolver_wait *wait) {
-    struct link *link = (struct link *)((char *)wait - offsetof(struct link, lookup));
-    const struct resolver_host *host = link->looked_up;
-    int status = host->status;
-    if (status == 0) {
+static void on_resolved(const struct resolver_answer *answer, void *context) {
+    struct link *link = context;
+    if (answer->error.code == ERROR_OK) {
         /* The list may come in any order: an attempt on each, in turn. */
-        link->address_count = host->address_count;
-        for (size_t i = 0; i < host->address_count; i++) {
-            link->addresses[i] = host->addresses[i];
-            resolver_set_port(&link->addresses[i], link->port);
-        }
+        memcpy(link->addresses, answer->addresses, answer->count * sizeof link->addresses[0]);
+        link->address_count = answer->count;
     }
-    link_end_lookup(link);
     if (link->phase != DIAL_RESOLVING) {
         return;
     }
@@ -113,20 +97,9 @@ static void on_resolved(struct resolver_wait *wait) {
         /* Also after a failed lookup: the addresses that worked before are better than none. */
         dial(link);
     } else {
-        struct error error;
-        error_set(&error, ERROR_UNAVAILABLE, "name %s: %s", link->host, gai_strerror(status));
         uv_timer_stop(&link->timer);
-        link_on_attempt_failed(link, &error, false);
+        link_on_attempt_failed(link, &answer->error, false);
     }
-}
-
-static bool begin_lookup(struct link *link) {
-    link->lookup.on_done = on_resolved;
-    link->looked_up = resolver_acquire(link->peers->resolver, link->host);
-    if (link->looked_up != NULL && !resolver_wait(link->looked_up, &link->lookup)) {
-        link_end_lookup(link);
-    }
-    return link->looked_up != NULL;
 }
 
 static void begin_attempt(struct link *link) {
@@ -141,8 +114,8 @@ static void begin_attempt(struct link *link) {
         dial(link);
         return;
     }
-    if (link->looked_up == NULL && !begin_lookup(link)) {
-        error_set(&error, ERROR_UNAVAILABLE, "no memory or thread to resolve %s", link->host);
+    if (resolver_lookup_start(link->peers->resolver, &link->lookup, link->host, link->port,
+                              on_resolved, link, &error) != ERROR_OK) {
         link_on_attempt_failed(link, &error, false);
         return;
     }

@@ -102,7 +102,7 @@ void peers_close(struct peers *peers, void (*closed)(void *context), void *conte
         tls_listener_close(peers->listener, on_part_closed, peers);
     }
     for (size_t i = 0; i < peers->link_count; i++) {
-        link_end_lookup(&peers->links[i]);
+        resolver_lookup_cancel(&peers->links[i].lookup);
         uv_close((uv_handle_t *)&peers->links[i].timer, on_link_timer_closed);
     }
     resolver_destroy(peers->resolver, on_part_closed, peers);

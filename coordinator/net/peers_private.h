@@ -39,8 +39,7 @@ struct link {
     uv_timer_t timer;
     enum dial_phase phase;
     uint64_t backoff_ms;
-    struct resolver_host *looked_up; /* NULL: no lookup under way */
-    struct resolver_wait lookup;
+    struct resolver_lookup lookup;
     size_t address_count, next_address;
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
     struct peers_link seen; /* what peers_link shows, but what is computed there */
@@ -85,8 +84,6 @@ uint64_t peers_now_ms(const struct peers *peers);
 /* link.c */
 void link_init(struct link *link, struct peers *peers, const struct peers_peer *peer);
 void link_start(struct link *link);
-/* Forgets the lookup under way, if there is one. */
-void link_end_lookup(struct link *link);
 void link_on_up(struct link *link, struct connection *connection);
 /* Both: the connection is ending. `refused`: the peer, or we, said no: don't try again soon. */
 void link_on_down(struct link *link, const struct error *error);

@@ -436,6 +436,48 @@ void resolver_stats(struct resolver *resolver, uint32_t *ret_thread_count,
     pthread_mutex_unlock(&pool->mutex);
 }
 
+void resolver_lookup_cancel(struct resolver_lookup *lookup) {
+    if (lookup->host != NULL) {
+        resolver_wait_cancel(&lookup->wait);
+        resolver_host_release(lookup->host);
+        lookup->host = NULL;
+    }
+}
+
+static void on_lookup_done(struct resolver_wait *wait) {
+    struct resolver_lookup *lookup = (struct resolver_lookup *)wait;
+    const struct resolver_host *host = lookup->host;
+    struct resolver_answer answer = {.count = host->status == 0 ? host->address_count : 0};
+    if (host->status != 0) {
+        error_set(&answer.error, ERROR_UNAVAILABLE, "name %s: %s", host->name,
+                  gai_strerror(host->status));
+    }
+    for (size_t i = 0; i < answer.count; i++) {
+        answer.addresses[i] = host->addresses[i];
+        resolver_set_port(&answer.addresses[i], lookup->port);
+    }
+    resolver_lookup_cancel(lookup);
+    lookup->callback(&answer, lookup->context);
+}
+
+enum error_code resolver_lookup_start(struct resolver *resolver, struct resolver_lookup *lookup,
+                                      const char *name, uint16_t port, resolver_callback callback,
+                                      void *context, struct error *error) {
+    if (lookup->host != NULL) {
+        return ERROR_OK;
+    }
+    *lookup = (struct resolver_lookup){.wait.on_done = on_lookup_done,
+                                       .host = resolver_acquire(resolver, name),
+                                       .callback = callback,
+                                       .context = context,
+                                       .port = port};
+    if (lookup->host == NULL || !resolver_wait(lookup->host, &lookup->wait)) {
+        resolver_lookup_cancel(lookup);
+        return error_set(error, ERROR_UNAVAILABLE, "no memory or thread to resolve %s", name);
+    }
+    return ERROR_OK;
+}
+
 bool resolver_parse_numeric(const char *host, uint16_t port, struct sockaddr_storage *ret_address) {
     struct sockaddr_storage address;
     memset(&address, 0, sizeof address);

@@ -16,6 +16,7 @@
 #include <uv.h>
 
 #include "base/clock.h"
+#include "base/error.h"
 
 #define RESOLVER_NAME_SIZE 256
 #define RESOLVER_ADDRESSES_MAX 8 /* of a name; more are ignored */
@@ -78,6 +79,30 @@ void resolver_wait_cancel(struct resolver_wait *wait); /* fine when it doesn't w
 void resolver_tick(struct resolver *resolver, uint64_t now_ms);
 void resolver_stats(struct resolver *resolver, uint32_t *ret_thread_count,
                     uint32_t *ret_queue_count);
+
+struct resolver_answer {
+    struct error error; /* code ERROR_OK: at least one address */
+    size_t count;
+    struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX]; /* with the lookup's port */
+};
+
+typedef void (*resolver_callback)(const struct resolver_answer *answer, void *context);
+
+/* For a caller that wants one answer and keeps no host. Zeroed, a lookup is idle. */
+struct resolver_lookup {
+    struct resolver_wait wait;  /* first: its address is the lookup's */
+    struct resolver_host *host; /* NULL: idle */
+    resolver_callback callback;
+    void *context;
+    uint16_t port;
+};
+
+/* Calls back once, from the loop, unless the lookup is cancelled. A lookup that is under way goes
+ * on unchanged. ERROR_UNAVAILABLE: no memory or thread. */
+enum error_code resolver_lookup_start(struct resolver *resolver, struct resolver_lookup *lookup,
+                                      const char *name, uint16_t port, resolver_callback callback,
+                                      void *context, struct error *error);
+void resolver_lookup_cancel(struct resolver_lookup *lookup); /* fine when it is idle */
 
 /* A numeric address with port. False: `host` is a name. */
 bool resolver_parse_numeric(const char *host, uint16_t port, struct sockaddr_storage *ret_address);
