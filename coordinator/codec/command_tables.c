@@ -302,39 +302,9 @@ static const struct bind_table empty_table = {
 
 const struct bind_table *command_table(unsigned kind) {
     static const struct bind_table *const tables[COMMAND_KIND_END] = {
-        [COMMAND_NODES] = &nodes_table,
-        [COMMAND_LEADER] = &leader_table,
-        [COMMAND_FEATURE] = &feature_table,
-        [COMMAND_OPINION] = &opinion_command_table,
-        [COMMAND_EXPIRE] = &expire_table,
-        [COMMAND_TICK] = &tick_table,
-        [COMMAND_SUSPECT] = &suspect_command_table,
-        [COMMAND_NOTE] = &note_table,
-        [COMMAND_DECIDE] = &decide_table,
-        [COMMAND_LAPSE] = &step_command_table,
-        [COMMAND_INTENT] = &step_command_table,
-        [COMMAND_ATTEMPT] = &step_command_table,
-        [COMMAND_ACCEPTED] = &step_command_table,
-        [COMMAND_CLOSING] = &step_command_table,
-        [COMMAND_OUTCOME] = &step_command_table,
-        [COMMAND_SWITCH] = &step_command_table,
-        [COMMAND_HALT] = &halt_table,
-        [COMMAND_MOVE] = &move_command_table,
-        [COMMAND_OVERRIDE] = &override_command_table,
-        [COMMAND_OVERRIDE_END] = &override_command_table,
-        [COMMAND_APPROVE] = &choice_table,
-        [COMMAND_REJECT] = &choice_table,
-        [COMMAND_CANCEL] = &choice_table,
-        [COMMAND_RELEASE] = &choice_table,
-        [COMMAND_ADOPT] = &move_command_table,
-        [COMMAND_RESUME_AUTOMATION] = &empty_table,
-        [COMMAND_PEAK] = &peak_table,
-        [COMMAND_TOLD] = &told_command_table,
-        [COMMAND_RUN_STEP] = &run_step_command_table,
-        [COMMAND_RUN] = &run_command_table,
-        [COMMAND_RUN_CHOICE] = &run_choice_table,
-        [COMMAND_SLOT] = &slot_table,
-        [COMMAND_ROSTER] = &roster_command_table,
+#define X(number, NAME, word, role, apply, body) [number] = (body),
+#include "core/commands.def"
+#undef X
     };
     return kind < COMMAND_KIND_END ? tables[kind] : NULL;
 }

@@ -2,6 +2,27 @@
 
 #include "base/text.h"
 
+const struct execution_row execution_kinds[EXECUTION_KIND_COUNT] = {
+#define X(number, NAME, word, region, ...) [number] = {word, TO_##region, __VA_ARGS__},
+#include "core/executions.def"
+#undef X
+};
+
+bool execution_kind_may_name(enum execution_kind kind, uint32_t to, uint32_t active,
+                             bool half_moved) {
+    switch (execution_kinds[kind].region) {
+    case TO_OTHER:
+        return to != active || half_moved;
+    case TO_ACTIVE:
+        return to == active;
+    case TO_STANDBY:
+        return to != active;
+    case TO_ANY:
+        break;
+    }
+    return true;
+}
+
 const struct step_row step_kinds[STEP_KIND_COUNT] = {
 #define X(number, NAME, word, class, stage, target, ...)                                           \
     [number] = {word, CLASS_##class, STAGE_##stage, TARGET_##target, __VA_ARGS__},

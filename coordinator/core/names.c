@@ -43,9 +43,7 @@ const char *override_kind_text(enum override_kind kind) {
 }
 
 const char *execution_kind_text(enum execution_kind kind) {
-    static const char *const words[] = {"failover", "switchover", "adopt",   "release",
-                                        "repair",   "readmit",    "standby", "prepare"};
-    return WORD(words, kind);
+    return (unsigned)kind < EXECUTION_KIND_COUNT ? execution_kinds[kind].word : "?";
 }
 
 const char *execution_phase_text(enum execution_phase phase) {
@@ -160,15 +158,9 @@ const char *core_error_text(enum core_error error) {
 
 const char *command_kind_text(enum command_kind kind) {
     static const char *const words[] = {
-        NULL,         "nodes",        "leader",   "feature",
-        "opinion",    "expire",       "tick",     "suspect",
-        "note",       "decide",       "lapse",    "intent",
-        "attempt",    "accepted",     "closing",  "outcome",
-        "switch",     "halt",         "spec",     "move",
-        "override",   "override-end", "approve",  "reject",
-        "cancel",     "release",      "adopt",    "resume-automation",
-        "peak",       "told",         "run-step", "run",
-        "run-choice", "slot",         "roster",
+#define X(number, NAME, word, ...) [number] = (word),
+#include "core/commands.def"
+#undef X
     };
     return WORD(words, kind);
 }

@@ -253,7 +253,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
         (void)add_on_set(ret, STEP_READMIT, before);
         return CORE_OK;
     }
-    if (kind != EXECUTION_REPAIR && !prepares) {
+    if (execution_kinds[kind].switches) {
         uint32_t change = add_step(ret, STEP_SWITCH, "");
         ret->steps[change].needs = before | lease | capacity;
         before |= bit_of(change);
@@ -425,7 +425,7 @@ static bool fences_are_sound(const struct spec_service *spec, const struct plan_
     uint32_t zones = (UINT32_C(1) << spec->zone_count) - 1;
     uint32_t latch = spec_has_latch(spec) ? UINT32_C(1) << PLACE_OF_LATCH : 0;
     uint32_t marks = zones | latch | (spec->mongo.used ? UINT32_C(1) << PLACE_OF_SET : 0);
-    uint32_t dns = execution_kind_moves(kind) || kind == EXECUTION_REPAIR ? zones | latch : 0;
+    uint32_t dns = execution_kinds[kind].records ? zones | latch : 0;
     uint32_t adopt = kind == EXECUTION_ADOPT ? marks : 0;
     if (kind == EXECUTION_PREPARE) {
         /* The latch's object, and the records only when it has been proved to work. */
@@ -466,8 +466,7 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
     bool moves = execution_kind_moves(kind);
     bool stands_by = kind == EXECUTION_STANDBY;
     bool waived = (skipped_gates & GATE_BIT(GATE_DEBTS)) != 0;
-    return (facts.steps[STEP_SWITCH] != 0) ==
-               (kind != EXECUTION_REPAIR && !readmits && !stands_by && !prepares) &&
+    return (facts.steps[STEP_SWITCH] != 0) == execution_kinds[kind].switches &&
            facts.places[STEP_SCALE] == (moves ? capacities(spec, false) : 0) &&
            (facts.steps[STEP_CAPACITY] != 0) == (moves && spec->capacity_count > 0) &&
            facts.places[STEP_LOWER] == (stands_by ? capacities(spec, true) : 0) &&

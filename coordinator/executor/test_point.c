@@ -45,26 +45,11 @@ void test_point(const char *name) {
     (void)raise(strcmp(setting.action, "stop") == 0 ? SIGSTOP : SIGKILL);
 }
 
+/* "after-intent", "after-switch", ... */
 void test_point_committed(enum command_kind kind) {
-    switch (kind) {
-    case COMMAND_SWITCH:
-        test_point("after-switch");
-        break;
-    case COMMAND_INTENT:
-        test_point("after-intent");
-        break;
-    case COMMAND_ACCEPTED:
-        test_point("after-accepted");
-        break;
-    case COMMAND_CLOSING:
-        test_point("after-closing");
-        break;
-    case COMMAND_OUTCOME:
-        test_point("after-outcome");
-        break;
-    default:
-        break;
-    }
+    char name[64];
+    (void)snprintf(name, sizeof name, "after-%s", command_kind_text(kind));
+    test_point(name);
 }
 
 #else

@@ -161,14 +161,7 @@ static bool may_move_to(const struct state *state, uint32_t service, enum execut
     for (uint32_t i = 0; i < spec->target_count; i++) {
         named = named || spec->targets[i] == to;
     }
-    bool may_be = to == s->active;
-    if (kind == EXECUTION_ADOPT) {
-        may_be = true;
-    } else if (kind == EXECUTION_STANDBY) {
-        may_be = to != s->active;
-    } else if (execution_kind_moves(kind)) {
-        may_be = to != s->active || s->half_moved;
-    }
+    bool may_be = execution_kind_may_name(kind, to, s->active, s->half_moved);
     return named && may_be && to < state->spec.region_count &&
            state->spec.regions[to].role == REGION_SERVE;
 }

@@ -284,15 +284,10 @@ static bool find_repeated(const struct api_request *request, const struct api_fa
     return true;
 }
 
-_Static_assert((int)EXECUTION_FAILOVER == (int)NOCTUA__MOVE_REQUEST__KIND__FAILOVER &&
-                   (int)EXECUTION_SWITCHOVER == (int)NOCTUA__MOVE_REQUEST__KIND__SWITCHOVER &&
-                   (int)EXECUTION_ADOPT == (int)NOCTUA__MOVE_REQUEST__KIND__ADOPT &&
-                   (int)EXECUTION_RELEASE == (int)NOCTUA__MOVE_REQUEST__KIND__RELEASE &&
-                   (int)EXECUTION_REPAIR == (int)NOCTUA__MOVE_REQUEST__KIND__REPAIR &&
-                   (int)EXECUTION_READMIT == (int)NOCTUA__MOVE_REQUEST__KIND__READMIT &&
-                   (int)EXECUTION_STANDBY == (int)NOCTUA__MOVE_REQUEST__KIND__STANDBY &&
-                   (int)EXECUTION_PREPARE == (int)NOCTUA__MOVE_REQUEST__KIND__PREPARE,
-               "one number for each kind of move");
+#define X(number, NAME, ...)                                                                       \
+    _Static_assert((number) == NOCTUA__MOVE_REQUEST__KIND__##NAME, "one number for each kind");
+#include "core/executions.def"
+#undef X
 
 static enum command_kind command_of(const Noctua__MoveRequest *move) {
     return execution_kind_is_of_admin((enum execution_kind)move->kind) ? COMMAND_ADOPT

@@ -764,10 +764,8 @@ MUTANTS = {
     "standby-where-active": Mutant(
         "capacity is lowered where the service is active",
         ["capacity is lowered at rest, and elsewhere (23)"],
-        [(CORE + "apply/decide.c", "    if (kind == EXECUTION_STANDBY) {\n        return to != s->active;",
-          "    if (kind == EXECUTION_STANDBY) {\n        return true;"),
-         ("coordinator/explain/preview.c", "EXECUTION_STANDBY) {\n        may_be = to != s->active;",
-          "EXECUTION_STANDBY) {\n        may_be = true;")],
+        [(CORE + "execution.c", "    case TO_STANDBY:\n        return to != active;",
+          "    case TO_STANDBY:\n        return true;")],
         options=("--capacity",),
     ),
     "raise-lowers": Mutant(

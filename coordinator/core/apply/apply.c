@@ -99,21 +99,21 @@ const char *region_name(const struct state *state, uint32_t region) {
     return region < state->spec.region_count ? state->spec.regions[region].name : "";
 }
 
-bool command_is_by_person(enum command_kind kind) {
-    return (kind >= COMMAND_SPEC && kind <= COMMAND_RESUME_AUTOMATION) || kind == COMMAND_RUN ||
-           kind == COMMAND_RUN_CHOICE;
-}
+static const struct {
+    enum core_error (*apply)(struct apply *a);
+    enum role least_role;
+} command_kinds[COMMAND_KIND_END] = {
+#define X(number, NAME, word, role, apply, body) [number] = {apply, ROLE_##role},
+#include "core/commands.def"
+#undef X
+};
 
 enum role command_least_role(enum command_kind kind) {
-    switch (kind) {
-    case COMMAND_SPEC:
-    case COMMAND_RELEASE:
-    case COMMAND_ADOPT:
-    case COMMAND_RESUME_AUTOMATION:
-        return ROLE_ADMIN;
-    default:
-        return command_is_by_person(kind) ? ROLE_OPERATOR : ROLE_NONE;
-    }
+    return (unsigned)kind < COMMAND_KIND_END ? command_kinds[kind].least_role : ROLE_NONE;
+}
+
+bool command_is_by_person(enum command_kind kind) {
+    return command_least_role(kind) != ROLE_NONE;
 }
 
 enum core_error find_service_of(const struct state *state, const struct command_origin *by,
@@ -135,78 +135,7 @@ enum core_error find_owned_service(const struct apply *a, const char *name, uint
 }
 
 static enum core_error dispatch(struct apply *a) {
-    switch (a->command->kind) {
-    case COMMAND_NODES:
-        return apply_nodes(a);
-    case COMMAND_LEADER:
-        return apply_leader(a);
-    case COMMAND_FEATURE:
-        return apply_feature(a);
-    case COMMAND_OPINION:
-        return apply_opinion(a);
-    case COMMAND_EXPIRE:
-        return apply_expire(a);
-    case COMMAND_TICK:
-        return apply_tick(a);
-    case COMMAND_SUSPECT:
-        return apply_suspect(a);
-    case COMMAND_NOTE:
-        return apply_note(a);
-    case COMMAND_DECIDE:
-        return apply_decide(a);
-    case COMMAND_LAPSE:
-        return apply_lapse(a);
-    case COMMAND_INTENT:
-        return apply_intent(a);
-    case COMMAND_ATTEMPT:
-        return apply_attempt(a);
-    case COMMAND_ACCEPTED:
-        return apply_accepted(a);
-    case COMMAND_CLOSING:
-        return apply_closing(a);
-    case COMMAND_OUTCOME:
-        return apply_outcome(a);
-    case COMMAND_SWITCH:
-        return apply_switch(a);
-    case COMMAND_HALT:
-        return apply_halt(a);
-    case COMMAND_SPEC:
-        return apply_spec(a);
-    case COMMAND_MOVE:
-    case COMMAND_ADOPT:
-        return apply_move(a);
-    case COMMAND_OVERRIDE:
-        return apply_override(a);
-    case COMMAND_OVERRIDE_END:
-        return apply_override_end(a);
-    case COMMAND_APPROVE:
-        return apply_approve(a);
-    case COMMAND_REJECT:
-        return apply_reject(a);
-    case COMMAND_CANCEL:
-        return apply_cancel(a);
-    case COMMAND_RELEASE:
-        return apply_release(a);
-    case COMMAND_RESUME_AUTOMATION:
-        return apply_resume_automation(a);
-    case COMMAND_PEAK:
-        return apply_peak(a);
-    case COMMAND_TOLD:
-        return apply_told(a);
-    case COMMAND_RUN:
-        return apply_run(a);
-    case COMMAND_RUN_CHOICE:
-        return apply_run_choice(a);
-    case COMMAND_RUN_STEP:
-        return apply_run_step(a);
-    case COMMAND_SLOT:
-        return apply_slot(a);
-    case COMMAND_ROSTER:
-        return apply_roster(a);
-    case COMMAND_KIND_END:
-        break;
-    }
-    return CORE_NOT_SUPPORTED;
+    return command_kinds[a->command->kind].apply(a);
 }
 
 /* The oldest answer makes room; from then on a command that may be as old as it is refused, because
@@ -269,14 +198,11 @@ static enum core_error apply_by_person(struct apply *a) {
 /* A command counts only in the term of the last LEADER: what a deposed leader left in the log
  * behind its successor's LEADER does nothing. */
 static bool term_is_current(const struct state *state, const struct command *command) {
-    switch (command->kind) {
-    case COMMAND_LEADER:
+    if (command->kind == COMMAND_LEADER) {
         return command->term > state->leader_term;
-    case COMMAND_NODES:
-        return state->incarnation == 0 || command->term == state->leader_term;
-    default:
-        return command->term == state->leader_term;
     }
+    return command->term == state->leader_term ||
+           (command->kind == COMMAND_NODES && state->incarnation == 0);
 }
 
 enum core_error state_apply(struct state *state, uint64_t index, const struct command *command) {

@@ -13,7 +13,7 @@ struct apply {
     uint64_t index;
 };
 
-/* apply_facts.c */
+/* facts.c */
 enum core_error apply_nodes(struct apply *a);
 enum core_error apply_leader(struct apply *a);
 enum core_error apply_feature(struct apply *a);
@@ -28,7 +28,7 @@ void automation_halt(struct apply *a);
 /* Ends the window of a service; `why` is an event's detail. No-op when none is open. */
 void unsuspect(struct apply *a, uint32_t service, const char *why);
 
-/* apply_decide.c */
+/* decide.c */
 enum core_error apply_decide(struct apply *a);
 enum core_error apply_move(struct apply *a);
 enum core_error move_open(struct apply *a, const struct command_move *c,
@@ -44,7 +44,7 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
 /* The gates that hold an operator's move too, unless skipped by name (overrides apart). */
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
-/* apply_step.c */
+/* step.c */
 enum core_error apply_intent(struct apply *a);
 enum core_error apply_attempt(struct apply *a);
 enum core_error apply_accepted(struct apply *a);
@@ -88,7 +88,7 @@ void runs_note_end(struct apply *a, uint32_t service);
 /* Before a new spec is taken over: ends the runs whose targets it changes. */
 void runs_note_spec(struct apply *a, const struct spec *spec);
 
-/* apply_people.c */
+/* people.c */
 enum core_error apply_spec(struct apply *a);
 enum core_error apply_override(struct apply *a);
 enum core_error apply_override_end(struct apply *a);
@@ -104,7 +104,7 @@ struct override *override_add(struct apply *a, const struct command_override *c)
 /* Ends the one that was added at that index. No-op when it is gone. */
 void override_drop(struct apply *a, uint64_t index);
 
-/* spec_apply.c: takes the command's spec over, with every service's state moved to its new place.
+/* spec.c: takes the command's spec over, with every service's state moved to its new place.
  */
 void state_take_spec(struct state *state, const struct spec *spec);
 

@@ -344,23 +344,6 @@ enum core_error apply_decide(struct apply *a) {
     return CORE_OK;
 }
 
-/* The region that a person may name: another one than the active, unless the last move ended
- * between two regions; any for an adoption; the active one for what moves nothing. */
-static bool move_target_is_right(const struct state *state, uint32_t service, uint32_t to,
-                                 enum execution_kind kind) {
-    const struct service *s = &state->services[service];
-    if (!spec_may_serve(&state->spec, service, to)) {
-        return false;
-    }
-    if (kind == EXECUTION_STANDBY) {
-        return to != s->active;
-    }
-    if (!execution_kind_moves(kind)) {
-        return kind == EXECUTION_ADOPT || to == s->active;
-    }
-    return to != s->active || s->half_moved;
-}
-
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip) {
     uint32_t failing = 0;
     if (!target_is_healthy(state, service, to)) {
@@ -421,7 +404,8 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     if (c->spec_index != state->spec_index || !epoch_is_right(state, s, c)) {
         return CORE_CHANGED;
     }
-    if (!move_target_is_right(state, service, to, c->kind)) {
+    if (!spec_may_serve(&state->spec, service, to) ||
+        !execution_kind_may_name(c->kind, to, s->active, s->half_moved)) {
         return CORE_NO_REGION;
     }
     /* A person's word about members says what it is for, or nothing. */

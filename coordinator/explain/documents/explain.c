@@ -132,26 +132,12 @@ static json_t *gates_headline(const struct story *story, const char *word) {
                            total);
 }
 
-/* What an operation is called while it is open, and once it is done. */
-static const struct {
-    const char *open, *done;
-} kind_words[] = {
-    [EXECUTION_FAILOVER] = {"MOVING", "MOVED"},
-    [EXECUTION_SWITCHOVER] = {"MOVING", "MOVED"},
-    [EXECUTION_ADOPT] = {"ADOPTING", "ADOPTED"},
-    [EXECUTION_RELEASE] = {"RELEASING", "RELEASED"},
-    [EXECUTION_REPAIR] = {"REPAIRING", "REPAIRED"},
-    [EXECUTION_READMIT] = {"READMITTING", "READMITTED"},
-    [EXECUTION_STANDBY] = {"LOWERING", "LOWERED"},
-    [EXECUTION_PREPARE] = {"PREPARING", "PREPARED"},
-};
-_Static_assert(ARRAY_LENGTH(kind_words) == EXECUTION_KIND_COUNT, "words for each kind");
-
 static json_t *open_headline(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
-    const char *word =
-        execution->phase == EXECUTION_CANCELLING ? "CANCELLING" : kind_words[execution->kind].open;
+    const char *word = execution->phase == EXECUTION_CANCELLING
+                           ? "CANCELLING"
+                           : execution_kinds[execution->kind].open;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (!step_is_ended(step->phase)) {
@@ -177,7 +163,7 @@ static json_t *ended_headline(const struct story *story) {
     case RESULT_DONE:
     case RESULT_RELEASED:
         return document_format("%s: epoch %" PRIu64 ", %s, %s in %s",
-                               kind_words[execution->kind].done, execution->epoch, to,
+                               execution_kinds[execution->kind].done, execution->epoch, to,
                                execution_result_text(execution->result), took);
     case RESULT_HALF_MOVED:
         return document_format("HALF MOVED: epoch %" PRIu64 " to %s ended between two regions",
@@ -187,7 +173,7 @@ static json_t *ended_headline(const struct story *story) {
                                story->last->detail);
     default:
         return document_format("NOT %s: epoch %" PRIu64 " to %s was %s",
-                               kind_words[execution->kind].done, execution->epoch, to,
+                               execution_kinds[execution->kind].done, execution->epoch, to,
                                execution_result_text(execution->result));
     }
 }

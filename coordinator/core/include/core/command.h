@@ -9,44 +9,9 @@
 #include "core/state.h"
 
 enum command_kind {
-    COMMAND_NODES = 1,
-    COMMAND_LEADER,
-    COMMAND_FEATURE,
-    COMMAND_OPINION,
-    COMMAND_EXPIRE,
-    COMMAND_TICK,
-    COMMAND_SUSPECT,
-    COMMAND_NOTE, /* would-have, approval wanted, blocked: recorded once a window */
-    COMMAND_DECIDE,
-    COMMAND_LAPSE,
-    COMMAND_INTENT,
-    COMMAND_ATTEMPT,
-    COMMAND_ACCEPTED,
-    COMMAND_CLOSING,
-    COMMAND_OUTCOME,
-    COMMAND_SWITCH,
-    COMMAND_HALT,
-    /* by people */
-    COMMAND_SPEC,
-    COMMAND_MOVE,
-    COMMAND_OVERRIDE,
-    COMMAND_OVERRIDE_END,
-    COMMAND_APPROVE,
-    COMMAND_REJECT,
-    COMMAND_CANCEL,
-    COMMAND_RELEASE,
-    COMMAND_ADOPT,
-    COMMAND_RESUME_AUTOMATION,
-    /* by the leader again; numbers only grow */
-    COMMAND_PEAK,
-    COMMAND_TOLD,
-    COMMAND_RUN_STEP,
-    /* by people again */
-    COMMAND_RUN,
-    COMMAND_RUN_CHOICE,
-    /* by the leader again */
-    COMMAND_SLOT,
-    COMMAND_ROSTER,
+#define X(number, NAME, ...) COMMAND_##NAME = (number),
+#include "core/commands.def"
+#undef X
     COMMAND_KIND_END
 };
 

@@ -11,16 +11,29 @@
 #include "core/mongo.h"
 
 enum execution_kind {
-    EXECUTION_FAILOVER,   /* the old region is dead, or taken for dead */
-    EXECUTION_SWITCHOVER, /* both are well */
-    EXECUTION_ADOPT,      /* puts fences beside what is there; moves nothing */
-    EXECUTION_RELEASE,    /* takes the fences out again: the service is left alone */
-    EXECUTION_REPAIR,     /* writes the records of the active region again; moves nothing */
-    EXECUTION_READMIT,    /* brings a member of the replica set back; moves nothing */
-    EXECUTION_STANDBY,    /* takes capacity back where the service isn't active; moves nothing */
-    EXECUTION_PREPARE,    /* writes the latch's object, and arms the records; moves nothing */
+#define X(number, NAME, ...) EXECUTION_##NAME = (number),
+#include "core/executions.def"
+#undef X
     EXECUTION_KIND_COUNT
 };
+
+/* Which region an execution may name. */
+enum execution_region {
+    TO_OTHER,  /* the service moves there; the active region only after a move that ended halfway */
+    TO_ANY,    /* the service runs there already, says the admin */
+    TO_ACTIVE, /* the service stays there */
+    TO_STANDBY /* the service doesn't run there */
+};
+
+/* A row of executions.def. */
+struct execution_row {
+    const char *word;
+    enum execution_region region;
+    bool of_admin, switches, records, marks;
+    const char *open, *done;
+};
+
+extern const struct execution_row execution_kinds[EXECUTION_KIND_COUNT];
 
 enum execution_phase {
     EXECUTION_NONE,       /* never had one */
@@ -225,18 +238,22 @@ const char *step_phase_text(enum step_phase phase);
 
 /* Whether this kind changes the active region. */
 static inline bool execution_kind_moves(enum execution_kind kind) {
-    return kind == EXECUTION_FAILOVER || kind == EXECUTION_SWITCHOVER;
+    return execution_kinds[kind].region == TO_OTHER;
 }
 
-/* Whether only an admin may ask for it. */
+/* Whether only an admin may ask for this kind, which may be any number. */
 static inline bool execution_kind_is_of_admin(enum execution_kind kind) {
-    return kind == EXECUTION_ADOPT || kind == EXECUTION_RELEASE || kind == EXECUTION_PREPARE;
+    return (unsigned)kind < EXECUTION_KIND_COUNT && execution_kinds[kind].of_admin;
 }
 
 /* Whether it puts fences, or takes them out again, beside targets that stay as they are. */
 static inline bool execution_kind_marks(enum execution_kind kind) {
-    return kind == EXECUTION_ADOPT || kind == EXECUTION_RELEASE;
+    return execution_kinds[kind].marks;
 }
+
+/* Whether an execution of this kind may name the region `to`, by the column `region`. */
+bool execution_kind_may_name(enum execution_kind kind, uint32_t to, uint32_t active,
+                             bool half_moved);
 
 /* Whether the step is of one of these classes (bits). */
 static inline bool step_is(enum step_kind kind, uint32_t classes) {
