@@ -31,7 +31,4 @@ bool target_has_room(const struct state *state, uint32_t service, uint32_t regio
 uint32_t service_recent_moves(const struct state *state, uint32_t service);
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service);
 
-/* Whether this node is the first one of its region, for a walk over the regions of nodes. */
-bool votes_is_first_of_region(const struct state *state, uint32_t node);
-
 #endif

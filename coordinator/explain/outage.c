@@ -399,25 +399,16 @@ bool outage_find_way_out(const struct api_facts *facts, const struct outage *out
 
 /* --- the next outage --- */
 
-/* More than half of the nodes in that node's region have an opinion, or will have one in a moment.
- * False for all but the region's first node. */
-static bool region_observes(const struct api_facts *facts, uint32_t service, uint32_t first) {
-    const struct state *state = facts->state;
-    const struct service *s = &state->services[service];
+/* The nodes that have an opinion of the active region, or will have one in a moment; as bits. */
+static uint32_t observing_nodes(const struct api_facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
     uint32_t nodes = 0;
-    uint32_t observing = 0;
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        if (!text_equal(state->nodes[n].region, state->nodes[first].region)) {
-            continue;
-        }
-        if (n < first) {
-            return false;
-        }
-        nodes++;
-        observing += s->opinions[s->active][n].value != OPINION_UNKNOWN ||
-                     document_node_is_probing(facts, n, service, s->active);
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        bool observes = s->opinions[s->active][n].value != OPINION_UNKNOWN ||
+                        document_node_is_probing(facts, n, service, s->active);
+        nodes |= (uint32_t)observes << n;
     }
-    return observing * 2 > nodes;
+    return nodes;
 }
 
 int outage_spare_observers(const struct api_facts *facts, uint32_t service) {
@@ -428,12 +419,8 @@ int outage_spare_observers(const struct api_facts *facts, uint32_t service) {
         return -1;
     }
     votes_count(state, service, active, &votes);
-    int spare = -(int)votes.need;
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        const char *region = state->nodes[n].region;
-        spare += region[0] != '\0' && !text_equal(region, state->spec.regions[active].name) &&
-                 region_observes(facts, service, n);
-    }
+    struct vote_tally observers = votes_tally(state, active, observing_nodes(facts, service));
+    int spare = (int)observers.others - (int)votes.need;
     return votes.regions < 3 || spare < 0 ? -1 : spare;
 }
 

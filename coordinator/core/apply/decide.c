@@ -74,24 +74,11 @@ static enum core_error check_citation(const struct apply *a, const struct cited_
 
 /* Votes for down, from the cited reports alone. */
 static uint32_t cited_votes(const struct state *state, const struct command_decide *c) {
-    uint32_t votes = 0;
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        const char *region = state->nodes[n].region;
-        if (!votes_is_first_of_region(state, n) || region[0] == '\0' ||
-            text_equal(region, region_name(state, c->from))) {
-            continue;
-        }
-        uint32_t nodes = 0;
-        uint32_t down = 0;
-        for (uint32_t i = 0; i < state->node_count; i++) {
-            nodes += text_equal(state->nodes[i].region, region);
-        }
-        for (uint32_t i = 0; i < c->cited_count; i++) {
-            down += c->cited[i].down && text_equal(state->nodes[c->cited[i].node].region, region);
-        }
-        votes += down * 2 > nodes;
+    uint32_t down = 0;
+    for (uint32_t i = 0; i < c->cited_count; i++) {
+        down |= (uint32_t)c->cited[i].down << c->cited[i].node;
     }
-    return votes;
+    return votes_tally(state, c->from, down).others;
 }
 
 static enum core_error check_evidence(const struct apply *a) {

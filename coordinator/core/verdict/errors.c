@@ -26,39 +26,21 @@ static bool is_down_since(const struct opinion *opinion, uint64_t index) {
     return opinion->value == OPINION_DOWN && opinion->last_alive_index < index;
 }
 
-struct tally {
-    uint32_t regions;     /* with nodes */
-    uint32_t others, own; /* in which more than half of the nodes pass the test */
-};
-
-static struct tally count(const struct state *state, uint32_t service, uint32_t region,
-                          opinion_test *test, uint64_t index) {
-    struct tally tally = {0};
+static struct vote_tally count(const struct state *state, uint32_t service, uint32_t region,
+                               opinion_test *test, uint64_t index) {
+    uint32_t passing = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const char *name = state->nodes[n].region;
-        if (!votes_is_first_of_region(state, n)) {
-            continue;
-        }
-        uint32_t nodes = 0;
-        uint32_t passing = 0;
-        for (uint32_t i = n; name[0] != '\0' && i < state->node_count; i++) {
-            bool here = text_equal(state->nodes[i].region, name);
-            nodes += here;
-            passing += here && test(&state->services[service].opinions[region][i], index);
-        }
-        bool is_own = text_equal(name, region_name(state, region));
-        *(is_own ? &tally.own : &tally.others) += passing * 2 > nodes;
-        tally.regions++;
+        passing |= (uint32_t)test(&state->services[service].opinions[region][n], index) << n;
     }
-    return tally;
+    return votes_tally(state, region, passing);
 }
 
-static bool is_majority(struct tally tally) {
+static bool is_majority(struct vote_tally tally) {
     return tally.others + tally.own >= majority(tally.regions);
 }
 
 /* As for the verdict down: without the region's own vote, and two regions outvote nobody. */
-static bool is_verdict(struct tally tally) {
+static bool is_verdict(struct vote_tally tally) {
     return tally.regions >= 3 && tally.others >= majority(tally.regions);
 }
 

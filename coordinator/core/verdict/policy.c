@@ -199,7 +199,7 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
     uint32_t region = s->suspect.region;
     bool by_errors = errors_are_the_reason(state, service);
     uint64_t ages[NODE_MAX] = {0};
-    bool down_but_tick[NODE_MAX] = {false};
+    uint32_t down = 0, down_but_tick = 0; /* nodes, as bits */
     for (uint32_t n = 0; n < state->node_count; n++) {
         const struct report *report = input->reports[n];
         const struct node *node = &state->nodes[n];
@@ -220,33 +220,16 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
         ages[n] = cited->suspect_age_ms;
         bool says_so =
             opinion->value == OPINION_DOWN || (by_errors && opinion->errors == ERRORS_TOO_MANY);
-        down_but_tick[n] = says_so && errors_may_cite(state, service, n, by_errors) &&
-                           opinion->first_index >= s->suspect.index &&
-                           opinion->last_index >= opinion->first_index &&
-                           opinion->last_index >= state->leader_index;
-        cited->down = down_but_tick[n] && opinion->last_index >= state->tick_index;
+        bool but_tick = says_so && errors_may_cite(state, service, n, by_errors) &&
+                        opinion->first_index >= s->suspect.index &&
+                        opinion->last_index >= opinion->first_index &&
+                        opinion->last_index >= state->leader_index;
+        cited->down = but_tick && opinion->last_index >= state->tick_index;
+        down |= (uint32_t)cited->down << n;
+        down_but_tick |= (uint32_t)but_tick << n;
     }
-    /* Votes by region, as apply will count them. */
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        const char *name = state->nodes[n].region;
-        if (!votes_is_first_of_region(state, n) || name[0] == '\0' ||
-            text_equal(name, region_name(state, region))) {
-            continue;
-        }
-        uint32_t nodes = 0;
-        uint32_t down = 0;
-        uint32_t but_tick = 0;
-        for (uint32_t i = 0; i < state->node_count; i++) {
-            bool here = text_equal(state->nodes[i].region, name);
-            nodes += here;
-            but_tick += here && down_but_tick[i];
-        }
-        for (uint32_t i = 0; i < ret->count; i++) {
-            down += ret->cited[i].down && text_equal(state->nodes[ret->cited[i].node].region, name);
-        }
-        ret->votes += down * 2 > nodes;
-        ret->votes_but_tick += but_tick * 2 > nodes;
-    }
+    ret->votes = votes_tally(state, region, down).others;
+    ret->votes_but_tick = votes_tally(state, region, down_but_tick).others;
     /* Ages sorted down; what a majority has reached. */
     for (uint32_t i = 1; i < state->node_count; i++) {
         uint64_t age = ages[i];

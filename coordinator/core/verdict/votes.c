@@ -1,46 +1,52 @@
 /* From opinions to votes to a verdict. */
-#include <string.h>
-
 #include "apply/apply.h"
 #include "base/text.h"
 #include "core/policy.h"
-#include "plan_rules.h"
 
-/* What more than half of a region's configured nodes say; else unknown. */
-static enum opinion_value vote_without(const struct state *state, uint32_t service, uint32_t region,
-                                       const char *node_region, uint32_t absent_nodes) {
-    uint32_t nodes = 0;
-    uint32_t said[OPINION_VALUE_COUNT] = {0};
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        if (text_equal(state->nodes[n].region, node_region)) {
-            nodes++;
-            said[state->services[service].opinions[region][n].value] +=
-                (absent_nodes >> n & 1) == 0;
+/* The regions in which nodes stand: each has one vote. */
+struct voters {
+    uint32_t nodes[NODE_MAX]; /* of each voter, as bits; 0: one node whose region isn't known */
+    uint32_t count;
+    uint32_t own; /* the voter that is judged; NONE_INDEX: that region has no node */
+};
+
+/* A node whose region isn't known yet counts as a region of its own that never votes. Too many
+ * regions ask for too many votes, which is safe. */
+static struct voters find_voters(const struct state *state, uint32_t region) {
+    struct voters voters = {.own = NONE_INDEX};
+    uint32_t placed = 0;
+    for (uint32_t first = 0; first < state->node_count; first++) {
+        const char *name = state->nodes[first].region;
+        if ((placed >> first & 1) != 0) {
+            continue;
         }
-    }
-    for (unsigned value = OPINION_UP; value < OPINION_VALUE_COUNT; value++) {
-        if (said[value] * 2 > nodes) {
-            return (enum opinion_value)value;
+        uint32_t nodes = 0;
+        for (uint32_t n = first; name[0] != '\0' && n < state->node_count; n++) {
+            nodes |= (uint32_t)text_equal(state->nodes[n].region, name) << n;
         }
+        if (nodes != 0 && text_equal(name, region_name(state, region))) {
+            voters.own = voters.count;
+        }
+        voters.nodes[voters.count++] = nodes;
+        placed |= nodes;
     }
-    /* One node says up, the other degraded: more than half say that it serves. */
-    bool alive = (said[OPINION_UP] + said[OPINION_DEGRADED]) * 2 > nodes;
-    return alive ? OPINION_DEGRADED : OPINION_UNKNOWN;
+    return voters;
 }
 
-/* The first node of each region stands for it in a walk over regions. While nobody knows where a
- * node stands it counts as a region of its own: too many regions ask for too many votes, which is
- * safe. */
-bool votes_is_first_of_region(const struct state *state, uint32_t node) {
-    if (state->nodes[node].region[0] == '\0') {
-        return true;
+/* A region says what more than half of its configured nodes say. */
+static struct vote_tally tally_of(const struct voters *voters, uint32_t saying) {
+    struct vote_tally tally = {.regions = voters->count};
+    for (uint32_t v = 0; v < voters->count; v++) {
+        uint32_t nodes = voters->nodes[v];
+        bool says = __builtin_popcount(nodes & saying) * 2 > __builtin_popcount(nodes);
+        *(v == voters->own ? &tally.own : &tally.others) += says;
     }
-    for (uint32_t i = 0; i < node; i++) {
-        if (text_equal(state->nodes[i].region, state->nodes[node].region)) {
-            return false;
-        }
-    }
-    return true;
+    return tally;
+}
+
+struct vote_tally votes_tally(const struct state *state, uint32_t region, uint32_t saying) {
+    struct voters voters = find_voters(state, region);
+    return tally_of(&voters, saying);
 }
 
 void votes_count(const struct state *state, uint32_t service, uint32_t region, struct votes *ret) {
@@ -49,28 +55,28 @@ void votes_count(const struct state *state, uint32_t service, uint32_t region, s
 
 void votes_count_without(const struct state *state, uint32_t service, uint32_t region,
                          uint32_t absent_nodes, struct votes *ret) {
-    memset(ret, 0, sizeof *ret);
+    uint32_t saying[OPINION_VALUE_COUNT] = {0};
     for (uint32_t n = 0; n < state->node_count; n++) {
-        if (!votes_is_first_of_region(state, n)) {
-            continue;
-        }
-        ret->regions++;
-        const char *node_region = state->nodes[n].region;
-        if (node_region[0] == '\0') {
-            ret->unknown++;
-            continue;
-        }
-        enum opinion_value vote = vote_without(state, service, region, node_region, absent_nodes);
-        if (text_equal(node_region, region_name(state, region))) {
-            ret->own = vote;
-            continue;
-        }
-        ret->up += vote == OPINION_UP;
-        ret->degraded += vote == OPINION_DEGRADED;
-        ret->down += vote == OPINION_DOWN;
-        ret->unknown += vote == OPINION_UNKNOWN;
+        saying[state->services[service].opinions[region][n].value] |=
+            (UINT32_C(1) << n) & ~absent_nodes;
     }
-    ret->need = majority(ret->regions);
+    struct voters voters = find_voters(state, region);
+    struct vote_tally up = tally_of(&voters, saying[OPINION_UP]);
+    struct vote_tally down = tally_of(&voters, saying[OPINION_DOWN]);
+    /* One node says up, the other degraded: their region votes degraded. */
+    struct vote_tally alive = tally_of(&voters, saying[OPINION_UP] | saying[OPINION_DEGRADED]);
+    *ret = (struct votes){
+        .regions = voters.count,
+        .need = majority(voters.count),
+        .up = up.others,
+        .degraded = alive.others - up.others,
+        .down = down.others,
+        .unknown = voters.count - (voters.own != NONE_INDEX) - alive.others - down.others,
+        .own = up.own > 0      ? OPINION_UP
+               : alive.own > 0 ? OPINION_DEGRADED
+               : down.own > 0  ? OPINION_DOWN
+                               : OPINION_UNKNOWN,
+    };
 }
 
 enum opinion_value votes_verdict(const struct votes *votes) {

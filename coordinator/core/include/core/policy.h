@@ -143,6 +143,17 @@ struct policy_output {
 void policy_next(const struct state *state, const struct policy_input *input,
                  struct policy_output *out);
 
+/* The regions that say one thing about a region. */
+struct vote_tally {
+    uint32_t regions; /* node regions configured */
+    uint32_t others;  /* of them, those that say so, without the judged region */
+    uint32_t own;     /* 1: the judged region says so */
+};
+
+/* The one count of votes: a region says what more than half of its configured nodes say.
+ * saying: the nodes that say so, as bits of their places in NODES. */
+struct vote_tally votes_tally(const struct state *state, uint32_t region, uint32_t saying);
+
 /* Votes on one (service, region). */
 struct votes {
     uint32_t regions;                     /* node regions configured */
