@@ -1,9 +1,16 @@
 /* A node's round of paging, twice a second: the concerns that have an alarm (explain/concerns.h)
  * become incidents (incidents.h). Every node pages by itself, under the same keys, so one node that
  * reaches a receiver is enough. */
+#include "alarms.h"
+
 #include "explain/concerns.h"
 #include "base/text.h"
-#include "node.h"
+#include "facts.h"
+#include "incident_memory.h"
+#include "incidents.h"
+#include "last_word.h"
+#include "receivers.h"
+#include "restart.h"
 
 #define READINESS_EVERY_MS 5000 /* at most; each look costs a rehearsal for each service */
 #define HEARS_LEADER_MS 5000    /* after its start, a node has the leader's incidents by then */
@@ -44,8 +51,8 @@ static bool is_in_upgrade(const struct paging *paging, uint64_t now_ms) {
 /* The incident has no cause under that key, so it ends in this look. */
 static void take_back_old_key(struct noctuad *node, enum alarm alarm) {
     const struct incident old = {{alarm, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
-    if ((node->paging.old_keys & ALARM_BIT(alarm)) != 0) {
-        node->paging.old_keys &= ~ALARM_BIT(alarm);
+    if ((node->paging->old_keys & ALARM_BIT(alarm)) != 0) {
+        node->paging->old_keys &= ~ALARM_BIT(alarm);
         pager_inherit(node->pager, &old);
     }
 }
@@ -54,7 +61,7 @@ static void take_back_old_key(struct noctuad *node, enum alarm alarm) {
  * leader may also follow one of the old version. */
 static void note_old_keys(const struct look *look) {
     const struct api_facts *facts = look->facts;
-    struct paging *paging = &look->node->paging;
+    struct paging *paging = look->node->paging;
     uint32_t level = facts->state->feature_level;
     /* A new group goes from level 1 straight to the newest. */
     bool is_mixed = facts->was_caught_up && level == 2;
@@ -100,14 +107,14 @@ static void note_concern(void *context, const struct concern *concern) {
         .news = concern->news,
         .line = line,
     };
-    incidents_note(&look->node->paging.incidents, &cause, look->facts->now_ms);
-    if (of_service && is_in_upgrade(&look->node->paging, look->facts->now_ms)) {
+    incidents_note(look->node->incidents, &cause, look->facts->now_ms);
+    if (of_service && is_in_upgrade(look->node->paging, look->facts->now_ms)) {
         take_back_old_key(look->node, concern->alarm);
     }
 }
 
 static uint64_t choose_alarms(struct noctuad *node, const struct api_facts *facts) {
-    struct paging *paging = &node->paging;
+    struct paging *paging = node->paging;
     uint64_t alarms = OWN_ALARMS;
     for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
         alarms |= concerns_can_tell(facts, alarm, NONE_INDEX) ? ALARM_BIT(alarm) : 0;
@@ -116,7 +123,7 @@ static uint64_t choose_alarms(struct noctuad *node, const struct api_facts *fact
     if (since_ms >= READINESS_EVERY_MS || since_ms >= facts->page_after.not_ready_ms / 2) {
         paging->readiness_ms = facts->now_ms;
     } else if ((alarms & ALARM_BIT(ALARM_NOT_READY)) != 0) {
-        incidents_skip(&paging->incidents, ALARM_NOT_READY);
+        incidents_skip(node->incidents, ALARM_NOT_READY);
         alarms &= ~ALARM_BIT(ALARM_NOT_READY);
     }
     return alarms;
@@ -164,8 +171,8 @@ static void end_stopped(struct noctuad *node) {
 
 /* Again and again: a second process that was started by mistake pages, too. */
 static void look_for_last_word(struct noctuad *node, uint64_t now_ms) {
-    if (now_ms - node->paging.last_word_ms >= RUNS_AGAIN_MS) {
-        node->paging.last_word_ms = now_ms;
+    if (now_ms - node->paging->last_word_ms >= RUNS_AGAIN_MS) {
+        node->paging->last_word_ms = now_ms;
         if (node_take_last_word(&node->config)) {
             end_stopped(node);
         }
@@ -176,34 +183,31 @@ static void look_for_last_word(struct noctuad *node, uint64_t now_ms) {
 
 void node_begin_alarms(struct noctuad *node) {
     node_configure_alarms(node);
-    incidents_init(&node->paging.incidents, node->pager, node->began_ms);
+    incidents_init(node->incidents, node->pager, node->began_ms);
     node_prepare_last_word(&node->config);
-    node->paging.last_word_ms = node->began_ms;
-    node->paging.old_keys = OLD_ALARMS;
+    node->paging->last_word_ms = node->began_ms;
+    node->paging->old_keys = OLD_ALARMS;
     if (!node_recall_incidents(node)) {
-        node->paging.upgrade_ms = node->began_ms;
+        node->paging->upgrade_ms = node->began_ms;
         end_stopped(node); /* the version before kept no record of its last word */
     }
 }
 
-void node_on_alarm_timer(uv_timer_t *timer) {
-    struct noctuad *node = timer->data;
-    struct api_facts facts;
-    node_facts(node, &facts);
-    if (!facts.was_caught_up && facts.now_ms - node->began_ms >= HEARS_LEADER_MS) {
-        node_shown_facts(node, &facts); /* the snapshot may name a region that was left since */
+void node_alarm_facts(struct noctuad *node, struct api_facts *ret) {
+    node_facts(node, ret);
+    if (!ret->was_caught_up && ret->now_ms - node->began_ms >= HEARS_LEADER_MS) {
+        node_shown_facts(node, ret); /* the snapshot may name a region that was left since */
     }
-    struct look look = {node, &facts, choose_alarms(node, &facts)};
-    node_inherit_incidents(node, &facts);
-    concerns_of_alarms(&facts, look.alarms, note_concern, &look);
-    incidents_settle(&node->paging.incidents, facts.now_ms, is_over, &look);
+}
+
+void node_look_at_alarms(struct noctuad *node, const struct api_facts *facts) {
+    struct look look = {node, facts, choose_alarms(node, facts)};
+    node_inherit_incidents(node, facts);
+    concerns_of_alarms(facts, look.alarms, note_concern, &look);
+    incidents_settle(node->incidents, facts->now_ms, is_over, &look);
     note_old_keys(&look);
-    look_for_last_word(node, facts.now_ms);
+    look_for_last_word(node, facts->now_ms);
     pager_send(node->pager);
-    node_keep_incidents(node, &facts);
-    pager_set_well(node->pager, facts.caught_up && has_quorum(&facts) && !facts.state->halted);
-    if (facts.was_caught_up) {
-        node_note_waiting_steps(node, &facts);
-    }
-    node_look_at_messages(node, &facts);
+    node_keep_incidents(node, facts);
+    pager_set_well(node->pager, facts->caught_up && has_quorum(facts) && !facts->state->halted);
 }

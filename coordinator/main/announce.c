@@ -1,5 +1,7 @@
 /* One message to every receiver of the spec: tests by people, and the steps `notify` of runbooks.
  */
+#include "announce.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +9,7 @@
 
 #include "base/text.h"
 #include "notify/messenger.h"
-#include "node.h"
+#include "messages.h"
 
 #define RUN_TRIES_FOR_MS 10000
 
@@ -45,13 +47,14 @@ static void on_outcome(void *context, enum message_outcome outcome, const char *
  * callback: there is nobody to tell, or no memory. */
 static bool announce(struct noctuad *node, const struct message *message, uint64_t within_ms,
                      api_tried_cb callback, void *context) {
-    struct announcement *all = node->notify->receiver_count > 0 ? calloc(1, sizeof *all) : NULL;
+    struct announcement *all =
+        node->messages->notify->receiver_count > 0 ? calloc(1, sizeof *all) : NULL;
     if (all == NULL) {
         return false;
     }
     *all = (struct announcement){.node = node, .callback = callback, .context = context};
-    for (uint32_t i = 0; i < node->notify->receiver_count; i++) {
-        const struct notify_receiver *receiver = &node->notify->receivers[i];
+    for (uint32_t i = 0; i < node->messages->notify->receiver_count; i++) {
+        const struct notify_receiver *receiver = &node->messages->notify->receivers[i];
         struct receiver_answer *answer = &all->answers[all->count];
         struct announced *one = message->severity <= receiver->severity || message->test
                                     ? calloc(1, sizeof *one)
@@ -173,9 +176,9 @@ bool node_tell_for_run(void *context, const struct run *run, runs_told_cb on_tol
     const struct state *state = replica_state(node->replica);
     const struct notify_service *own = NULL;
     struct message message = {.epoch = run->number};
-    for (uint32_t i = 0; node_read_notify(node) && i < node->notify->service_count; i++) {
-        if (text_equal(node->notify->services[i].name, run->service)) {
-            own = &node->notify->services[i];
+    for (uint32_t i = 0; node_read_notify(node) && i < node->messages->notify->service_count; i++) {
+        if (text_equal(node->messages->notify->services[i].name, run->service)) {
+            own = &node->messages->notify->services[i];
         }
     }
     struct run_message *told = own == NULL ? NULL : malloc(sizeof *told);

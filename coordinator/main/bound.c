@@ -3,12 +3,13 @@
  * destructor at the latest; and while the loop itself hangs, it hears of no signal. So the bound is
  * the kernel's timer, set in the signal's own handler. What is cut short was as good as killed: the
  * next start goes on from what is on disk. */
+#include "bound.h"
+
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/log.h"
-#include "node.h"
 
 #define END_MAX_S 9 /* Docker kills after ten */
 #define LAST_LINE_S 1

@@ -1,11 +1,12 @@
 /* The checks that are CloudWatch alarms: asked for here, and fed to the probes. A node whose spec
  * has none makes nothing of this. */
+#include "cloudwatch_checks.h"
+
 #include <stdlib.h>
 
 #include "base/text.h"
 #include "base/allocate.h"
 #include "aws/cloudwatch.h"
-#include "node.h"
 
 #define LOOK_EVERY_MS 100
 

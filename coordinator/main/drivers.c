@@ -1,6 +1,7 @@
 /* What changes targets outside: one driver for each kind, and what each needs kept fresh. */
+#include "drivers.h"
+
 #include "base/text.h"
-#include "node.h"
 #include "driver/capacity.h"
 #include "driver/latch.h"
 #include "driver/route53.h"

@@ -2,47 +2,56 @@
  * election; then whoever has asked something gets the answer; then every part ends what it has
  * under way. The HTTP endpoints answer until the last of it. A second signal, or DRAIN_MS, cuts the
  * first two short. */
+#include "ending.h"
+
 #include <assert.h>
 
 #include "base/log.h"
 #include "notify/messenger.h"
-#include "node.h"
+#include "cloudwatch_checks.h"
+#include "facts.h"
+#include "handing_over.h"
+#include "leasing.h"
+#include "receiver_routes.h"
+#include "round.h"
+#include "supervisor.h"
 
 #define DRAIN_MS 3000
 #define LOOK_EVERY_MS 10
 
 static void on_part_closed(void *context) {
     struct noctuad *node = context;
-    if (--node->open_parts == 0) {
+    if (--node->drain->open_parts == 0) {
         http_endpoints_destroy(node->endpoints);
         node->endpoints = NULL;
-        uv_close((uv_handle_t *)&node->lease_polled, NULL); /* its thread is gone */
+        uv_close((uv_handle_t *)&node->leasing->polled, NULL); /* its thread is gone */
     }
 }
 
 /* For each callback that is to come. */
 static struct noctuad *one_more(struct noctuad *node) {
-    node->open_parts++;
+    node->drain->open_parts++;
     return node;
 }
 
 /* Nothing new begins; each part frees itself. The loop runs out by itself when all have. */
 static void stop(struct noctuad *node) {
     uv_handle_t *handles[] = {
-        (uv_handle_t *)&node->report_timer,  (uv_handle_t *)&node->soon_timer,
-        (uv_handle_t *)&node->publish_timer, (uv_handle_t *)&node->prepare_timer,
-        (uv_handle_t *)&node->end_timer,     (uv_handle_t *)&node->watchdog_timer,
-        (uv_handle_t *)&node->terminate,     (uv_handle_t *)&node->interrupt,
-        (uv_handle_t *)&node->hangup,        (uv_handle_t *)&node->alarm_timer,
+        (uv_handle_t *)&node->drain->end_timer,
+        (uv_handle_t *)&node->terminate,
+        (uv_handle_t *)&node->interrupt,
+        (uv_handle_t *)&node->hangup,
     };
     if (node->stopping) {
         return;
     }
     node->stopping = true;
+    node_close_rounds(node);
+    node_close_supervisor(node);
     for (size_t i = 0; i < sizeof handles / sizeof handles[0]; i++) {
         uv_close(handles[i], NULL);
     }
-    node->open_parts = 1; /* this function: whatever closes at once, not all has */
+    node->drain->open_parts = 1; /* this function: whatever closes at once, not all has */
     pager_close(node->pager, on_part_closed, one_more(node));
     messenger_close(node->messenger, on_part_closed, one_more(node));
     node_close_receivers(node, on_part_closed, one_more(node));
@@ -69,8 +78,9 @@ static void stop(struct noctuad *node) {
 
 static void on_look(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
-    bool waits = node->transferred != NULL || api_server_request_count(node->server) > 0;
-    if (!waits || clock_boottime_ms(node->clock) >= node->end_ms) {
+    bool waits =
+        node->handing_over->transferred != NULL || api_server_request_count(node->server) > 0;
+    if (!waits || clock_boottime_ms(node->clock) >= node->drain->end_ms) {
         stop(node);
     }
 }
@@ -80,6 +90,11 @@ static void on_handed_over(void *context, enum error_code error) {
     if (error != ERROR_OK) {
         LOG_EVENT(LEADERSHIP_KEPT, LOG_TEXT("why", error_text(error)));
     }
+}
+
+void node_init_ending(struct noctuad *node) {
+    (void)uv_timer_init(node->loop, &node->drain->end_timer);
+    node->drain->end_timer.data = node;
 }
 
 void node_on_end_signal(uv_signal_t *signal, int number) {
@@ -93,23 +108,17 @@ void node_on_end_signal(uv_signal_t *signal, int number) {
     LOG_EVENT(NODE_STOPPING, LOG_U64("signal", (uint64_t)number));
     node_tell("STOPPING=1");
     node->ending = true;
-    node->end_ms = clock_boottime_ms(node->clock) + DRAIN_MS;
+    node->drain->end_ms = clock_boottime_ms(node->clock) + DRAIN_MS;
     replica_read_status(node->replica, &status);
     node_facts(node, &facts);
     uint32_t heir = status.leads ? heir_choose(&facts) : NONE_INDEX;
     /* What is on its way to a target ends there; its answer is for the next leader to read. */
-    leader_lead(node->leader, false, status.term);
-    executor_lead(node->executor, false, status.term);
-    inspector_lead(node->inspector, false);
-    capacity_watch_lead(node->capacity_watch, false, status.term);
-    latch_watch_lead(node->latch_watch, false);
-    runs_lead(node->runs, false, status.term);
-    leases_lead(&node->leases, false, 0);
-    if (status.leads && status.peer_count > 1 && node->transferred == NULL) {
+    node_lead(node, false, status.term);
+    if (status.leads && status.peer_count > 1 && node->handing_over->transferred == NULL) {
         LOG_EVENT(LEADERSHIP_TRANSFER, LOG_TEXT("to", ""), LOG_TEXT("actor", ""),
                   LOG_TEXT("reason", "this node ends"));
         (void)node_transfer(node, heir == NONE_INDEX ? 0 : facts.state->nodes[heir].id,
                             on_handed_over, node);
     }
-    (void)uv_timer_start(&node->end_timer, on_look, 0, LOOK_EVERY_MS);
+    (void)uv_timer_start(&node->drain->end_timer, on_look, 0, LOOK_EVERY_MS);
 }

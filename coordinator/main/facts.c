@@ -1,51 +1,16 @@
-/* What the API shows, gathered from the parts. */
-#include <stdlib.h>
+#include "facts.h"
+
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
-#include "node.h"
-
-static void fill_probe(void *context, const struct probe_check_view *check) {
-    static const enum opinion_value values[] = {OPINION_UNKNOWN, OPINION_UP, OPINION_DOWN};
-    struct noctuad *node = context;
-    const struct probe_debounce *debounce = check->debounce;
-    const struct probe_result *last = &debounce->last;
-    uint64_t now_ms = node->probes_ms;
-    uint64_t since_ms = debounce->failing_since_ms;
-    if (node->probe_count == node->probe_max) {
-        return;
-    }
-    node->probe_facts[node->probe_count++] = (struct probe_facts){
-        .service = check->target->service,
-        .region = check->target->region,
-        .check = check->target->check,
-        .state = values[debounce->state],
-        .code = debounce->has_result ? probe_result_text(last->code) : "",
-        .http_status = debounce->has_result ? last->http_status : 0,
-        .duration_ms = debounce->has_result ? (uint32_t)(last->finish_ms - last->start_ms) : 0,
-        .failing_ms = since_ms != 0 && since_ms < now_ms ? now_ms - since_ms : 0,
-        .errors_percent = probe_share_percent(&debounce->share),
-        .errors_day_percent = probe_share_day_percent(&debounce->share),
-    };
-}
-
-static void gather_probes(struct noctuad *node, struct api_facts *ret) {
-    struct probe_engine_stats stats;
-    probe_engine_stats(node->probes, &stats);
-    if (stats.check_count > node->probe_max) {
-        struct probe_facts *grown = realloc(node->probe_facts, stats.check_count * sizeof *grown);
-        if (grown != NULL) {
-            node->probe_facts = grown;
-            node->probe_max = stats.check_count;
-        }
-    }
-    node->probe_count = 0;
-    node->probes_ms = ret->now_ms;
-    probe_engine_each(node->probes, fill_probe, node);
-    ret->probes = node->probe_facts;
-    ret->probe_count = node->probe_count;
-}
+#include "incidents.h"
+#include "latching.h"
+#include "leasing.h"
+#include "messages.h"
+#include "reporting.h"
+#include "waiting_steps.h"
+#include "watching.h"
 
 static const char *trouble(const void *context, const char *service, uint32_t step) {
     const struct noctuad *node = context;
@@ -134,9 +99,9 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
     replica_read_status(node->replica, &status);
     memset(ret, 0, sizeof *ret);
     ret->state = state;
-    bool leads = leader_input(node->leader, &node->policy);
-    ret->policy = leads ? &node->policy : NULL;
-    ret->own_report = node->report.sequence == 0 ? NULL : &node->report;
+    bool leads = leader_input(node->leader, &node->known->policy);
+    ret->policy = leads ? &node->known->policy : NULL;
+    ret->own_report = node->reporting->report.sequence == 0 ? NULL : &node->reporting->report;
     ret->node = node->config.node;
     ret->version = NOCTUA_VERSION;
     ret->control = node->config.control;
@@ -147,9 +112,9 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
     ret->leader_id = status.leader_id;
     ret->term = status.term;
     ret->caught_up = status.caught_up;
-    node->was_caught_up = node->was_caught_up || status.caught_up;
-    ret->was_caught_up = node->was_caught_up;
-    ret->repeats_routes = node->repeats_routes;
+    node->known->was_caught_up = node->known->was_caught_up || status.caught_up;
+    ret->was_caught_up = node->known->was_caught_up;
+    ret->repeats_routes = node->known->repeats_routes;
     ret->quorum_contact_ms = status.quorum_contact_ms;
     for (uint32_t n = 0; n < state->node_count; n++) {
         for (uint32_t p = 0; p < status.peer_count; p++) {
@@ -165,19 +130,19 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
     ret->page_after.pause_forgotten_ms = node->config.alarm.pause_forgotten_ms;
     ret->page_after.primary_elsewhere_ms = node->config.alarm.primary_elsewhere_ms;
     ret->is_paged = is_paged;
-    ret->paged_context = &node->paging.incidents;
-    ret->leases = node->held;
+    ret->paged_context = node->incidents;
+    ret->leases = node->leasing->held;
     node_primaries(node, ret->primaries);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        const struct waiting_step *waiting = &node->waiting[s];
+        const struct waiting_step *waiting = &node->waiting_steps->of_service[s];
         bool is_known = waiting->epoch != 0 && waiting->epoch == state->services[s].execution.epoch;
         ret->waiting[s] =
             (struct waiting_facts){waiting->step, is_known ? ret->now_ms - waiting->since_ms : 0};
     }
     ret->last_log_index = status.last_log_index;
     ret->dropped_line_count = log_dropped_count();
-    ret->troubles = node->troubles;
-    ret->trouble_count = node->trouble_count;
+    ret->troubles = node->messages->troubles;
+    ret->trouble_count = node->messages->trouble_count;
     fill_strangers(node, &status, ret);
     if (leads) {
         ret->trouble = trouble;
@@ -187,40 +152,4 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
         ret->latch = node_latch_facts;
         ret->trouble_context = node;
     }
-}
-
-static void gather_alarms(const struct noctuad *node, struct api_facts *ret) {
-    const struct incidents *incidents = &node->paging.incidents;
-    ret->group_alarms = incidents_alarms(incidents, "");
-    for (uint32_t s = 0; s < ret->state->spec.service_count; s++) {
-        ret->service_alarms[s] = incidents_alarms(incidents, ret->state->services[s].name);
-    }
-    ret->alarms_told = pager_is_told(node->pager);
-}
-
-bool node_publish(struct noctuad *node) {
-    struct api_facts facts;
-    node_endpoint_facts(node, &facts);
-    if (!facts.is_from_disk) {
-        gather_probes(node, &facts);
-    }
-    gather_alarms(node, &facts);
-    bool render =
-        node->view == NULL || facts.now_ms - node->documents_ms >= node->documents_every_ms;
-    if (render) {
-        node->documents_ms = facts.now_ms;
-    }
-    struct view *view = view_build(&facts, node->metrics, render ? NULL : node->view);
-    if (view == NULL) {
-        return true; /* the last answer goes on, and ages */
-    }
-    bool is_stored = node_store_routes(node, &facts);
-    if (!is_stored) {
-        view_keep_routes(view, node->view);
-    }
-    view_release(node->view);
-    node->view = view_acquire(view);
-    http_endpoints_publish(node->endpoints, view);
-    http_endpoints_publish_events(node->endpoints, replica_state(node->replica));
-    return is_stored;
 }

@@ -1,5 +1,7 @@
 /* The file `incidents` in the data directory (incident_memory.c). It is written in place, so that a
  * full disk is no obstacle, and never synced, so that no page waits for the disk. */
+#include "incident_file.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -8,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "node.h"
+#include "codec/incident_codec.h"
 
 static const char *path_of(const struct node_config *config, char path[PATH_MAX]) {
     (void)snprintf(path, PATH_MAX, "%s/incidents", config->data);

@@ -1,11 +1,13 @@
 /* An incident must end, also when whoever began it is gone. So each node keeps its open incidents
  * on its disk, for its next process; and the leader sends its own to the other nodes, which inherit
  * them when that leader's office ends. */
+#include "incident_memory.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
-#include "node.h"
+#include "incident_file.h"
 
 #define SHARE_EVERY_MS 2000
 #define HEARD_FRESH_MS 10000
@@ -23,7 +25,7 @@ static void inherit_all(struct noctuad *node, struct incident_list *list) {
 }
 
 bool node_recall_incidents(struct noctuad *node) {
-    struct buffer *saved = &node->incident_memory.saved;
+    struct buffer *saved = &node->incident_memory->saved;
     struct incident_list list;
     struct error error;
     enum error_code code = node_read_incidents(&node->config, saved, &error);
@@ -40,7 +42,7 @@ bool node_recall_incidents(struct noctuad *node) {
 
 void node_hear_incidents(struct noctuad *node, uint64_t from, const uint8_t *bytes,
                          size_t size_bytes) {
-    struct incident_memory *memory = &node->incident_memory;
+    struct incident_memory *memory = node->incident_memory;
     struct incident_list list;
     if (codec_decode_incidents(bytes, size_bytes, &list, NULL) != ERROR_OK) {
         return;
@@ -62,7 +64,7 @@ void node_hear_incidents(struct noctuad *node, uint64_t from, const uint8_t *byt
 }
 
 void node_inherit_incidents(struct noctuad *node, const struct api_facts *facts) {
-    struct incident_memory *memory = &node->incident_memory;
+    struct incident_memory *memory = node->incident_memory;
     if (memory->heard_from != facts->leader_id) {
         inherit_all(node, &memory->heard);
         memory->heard_from = 0;
@@ -71,7 +73,7 @@ void node_inherit_incidents(struct noctuad *node, const struct api_facts *facts)
 
 enum leaders_word node_leaders_word(const struct noctuad *node, const struct incident_key *key,
                                     uint64_t now_ms) {
-    const struct incident_memory *memory = &node->incident_memory;
+    const struct incident_memory *memory = node->incident_memory;
     if (memory->heard_from == 0 || now_ms - memory->heard_ms >= HEARD_FRESH_MS) {
         return LEADER_IS_SILENT;
     }
@@ -100,7 +102,7 @@ static void replace_text(struct buffer *last, struct buffer *text) {
 }
 
 static void save(struct noctuad *node) {
-    struct incident_memory *memory = &node->incident_memory;
+    struct incident_memory *memory = node->incident_memory;
     struct buffer text;
     struct error error;
     buffer_init(&text, INCIDENT_TEXT_MAX);
@@ -124,7 +126,7 @@ static void save(struct noctuad *node) {
 }
 
 static void share(struct noctuad *node, const struct api_facts *facts) {
-    struct incident_memory *memory = &node->incident_memory;
+    struct incident_memory *memory = node->incident_memory;
     struct buffer text;
     buffer_init(&text, INCIDENT_TEXT_MAX);
     codec_begin_incidents(&text);
@@ -152,7 +154,7 @@ void node_keep_incidents(struct noctuad *node, const struct api_facts *facts) {
 }
 
 void node_forget_incidents(struct noctuad *node) {
-    buffer_finish(&node->incident_memory.saved);
-    buffer_finish(&node->incident_memory.shared);
-    free(node->incident_memory.heard.items);
+    buffer_finish(&node->incident_memory->saved);
+    buffer_finish(&node->incident_memory->shared);
+    free(node->incident_memory->heard.items);
 }

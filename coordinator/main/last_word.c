@@ -1,6 +1,8 @@
 /* The page `stopped`, for a node that can't go on. systemd starts such a node again every few
  * seconds, so a mark in a file says that the page is out: the next failures page nobody, and the
  * node ends the incident once it runs again. */
+#include "last_word.h"
+
 #include <fcntl.h>
 #include <limits.h>
 #include <spawn.h>
@@ -11,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "node.h"
+#include "receivers.h"
 
 #define LAST_WORD_MS 10000
 #define DISK_PATIENCE_MS 1000

@@ -1,11 +1,12 @@
 /* The latch between the executor, which reads it, and the API, which shows it. */
+#include "latching.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "executor/latch_watch.h"
-#include "node.h"
 
 static const struct state *current_state(void *context) {
     const struct noctuad *node = context;

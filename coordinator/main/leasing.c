@@ -1,10 +1,12 @@
 /* Leases, on both sides: this node asks for its pollers, and answers others while it leads
  * (core/lease.h). */
+#include "leasing.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "node.h"
+#include "soon.h"
 
 /* --- as the leader --- */
 
@@ -26,7 +28,9 @@ static void on_committed(void *context, enum error_code error) {
         return; /* it asks again */
     }
     leases_grant(&node->leases, state, services, clock_boottime_ms(node->clock), &answer);
-    if (from == node->report.node_id) {
+    struct replica_status status;
+    replica_read_status(node->replica, &status);
+    if (from == status.id) {
         node_on_lease(node, &answer);
     } else {
         replica_send_lease(node->replica, from, &answer);
@@ -64,7 +68,7 @@ static bool is_wanted(const struct noctuad *node, uint32_t service, uint64_t now
                       bool switched) {
     const struct state *state = replica_state(node->replica);
     uint64_t lease_ms = state->spec.services[service].policy.lease_ms;
-    uint64_t asked_ms = node->lease_wanted_ms[service];
+    uint64_t asked_ms = node->leasing->wanted_ms[service];
     uint32_t region = lease_region(state, service);
     if (region == NONE_INDEX) {
         return false;
@@ -78,39 +82,45 @@ static bool is_wanted(const struct noctuad *node, uint32_t service, uint64_t now
     return polled_ms > asked_ms && now_ms - asked_ms >= lease_ms / VIEW_LEASE_ASKS / 2;
 }
 
-void node_ask_for_leases(struct noctuad *node, bool switched) {
+static bool is_asking(const struct noctuad *node) {
+    return node->leasing->ask > node->leasing->answered &&
+           node->leasing->spec_index == replica_state(node->replica)->spec_index;
+}
+
+bool node_ask_for_leases(struct noctuad *node, bool switched) {
     const struct state *state = replica_state(node->replica);
     uint64_t now_ms = clock_boottime_ms(node->clock);
     uint64_t wanted = 0;
     if (node->stopping || node->endpoints == NULL) {
-        return;
+        return false;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (is_wanted(node, s, now_ms, switched)) {
             wanted |= UINT64_C(1) << s;
-            node->lease_wanted_ms[s] = now_ms;
+            node->leasing->wanted_ms[s] = now_ms;
         }
     }
     if (wanted == 0) {
-        return;
+        return false;
     }
     /* t0 comes before the ask leaves. One that wasn't answered yet goes with it, by its own t0. */
-    bool open =
-        node->lease_ask > node->lease_answered && node->lease_spec_index == state->spec_index;
-    node->lease_services = wanted | (open ? node->lease_services : 0);
-    node->lease_spec_index = state->spec_index;
-    node->lease_asked_ms[++node->lease_ask % LEASE_ASKS_KEPT] = now_ms;
-    node_send_report(node);
+    bool open = is_asking(node);
+    node->leasing->services = wanted | (open ? node->leasing->services : 0);
+    node->leasing->spec_index = state->spec_index;
+    node->leasing->asked_ms[++node->leasing->ask % LEASE_ASKS_KEPT] = now_ms;
+    return true;
 }
 
-void node_on_lease_polled(uv_async_t *async) {
-    node_ask_for_leases(async->data, false);
+void node_report_leases(const struct noctuad *node, struct report *report) {
+    bool asks = is_asking(node);
+    report->lease_ask = asks ? node->leasing->ask : 0;
+    report->lease_services = asks ? node->leasing->services : 0;
 }
 
 static struct lease_facts *place_for(struct noctuad *node, const char *service, uint64_t now_ms) {
-    struct lease_facts *spare = &node->held[0];
+    struct lease_facts *spare = &node->leasing->held[0];
     for (uint32_t i = 0; i < SERVICE_MAX; i++) {
-        struct lease_facts *lease = &node->held[i];
+        struct lease_facts *lease = &node->leasing->held[i];
         if (text_equal(lease->service, service)) {
             return lease;
         }
@@ -120,14 +130,16 @@ static struct lease_facts *place_for(struct noctuad *node, const char *service, 
 }
 
 void node_on_lease(struct noctuad *node, const struct lease_answer *answer) {
-    bool known = answer->number <= node->lease_ask && answer->number > node->lease_answered &&
-                 node->lease_ask - answer->number < LEASE_ASKS_KEPT;
-    if (answer->boot != node->report.boot || !known || node->stopping) {
+    struct replica_status status;
+    replica_read_status(node->replica, &status);
+    bool known = answer->number <= node->leasing->ask && answer->number > node->leasing->answered &&
+                 node->leasing->ask - answer->number < LEASE_ASKS_KEPT;
+    if (answer->boot != status.boot || !known || node->stopping) {
         return; /* of an earlier process, or overtaken */
     }
-    node->lease_answered = answer->number;
+    node->leasing->answered = answer->number;
     uint64_t now_ms = clock_boottime_ms(node->clock);
-    uint64_t asked_ms = node->lease_asked_ms[answer->number % LEASE_ASKS_KEPT];
+    uint64_t asked_ms = node->leasing->asked_ms[answer->number % LEASE_ASKS_KEPT];
     for (uint32_t i = 0; i < answer->grant_count; i++) {
         const struct lease_grant *grant = &answer->grants[i];
         struct lease_facts *lease = place_for(node, grant->service, now_ms);

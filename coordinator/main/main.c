@@ -17,7 +17,11 @@
 #include "base/text.h"
 #include "yaml/control.h"
 #include "net/pem.h"
-#include "node.h"
+#include "incident_file.h"
+#include "last_word.h"
+#include "receivers.h"
+#include "reload.h"
+#include "wiring.h"
 #include "program/program.h"
 
 #define CONFIG_DEFAULT "/etc/noctua/noctuad.yaml"

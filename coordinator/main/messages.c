@@ -1,5 +1,7 @@
 /* Tells people of moves (docs/messages.md). Only the leader does. What it remembers here may be
  * lost at any moment: committed state says who was told what. */
+#include "messages.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +10,6 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "notify/messenger.h"
-#include "node.h"
 
 #define TRY_FOR_MS (UINT64_C(60) * 60 * 1000)
 
@@ -21,7 +22,7 @@ struct errand {
 };
 
 static void errand_free(struct errand *errand) {
-    struct errand **at = &errand->node->errands;
+    struct errand **at = &errand->node->messages->errands;
     while (*at != errand) {
         at = &(*at)->next;
     }
@@ -58,17 +59,18 @@ static void commit(struct errand *errand) {
 /* "": the receiver is well. */
 void node_note_receiver(struct noctuad *node, const char *name, const char *words) {
     uint32_t i = 0;
-    while (i < node->trouble_count && !text_equal(node->troubles[i].receiver, name)) {
+    while (i < node->messages->trouble_count &&
+           !text_equal(node->messages->troubles[i].receiver, name)) {
         i++;
     }
     if (words[0] == '\0') {
-        if (i < node->trouble_count) {
-            node->troubles[i] = node->troubles[--node->trouble_count];
+        if (i < node->messages->trouble_count) {
+            node->messages->troubles[i] = node->messages->troubles[--node->messages->trouble_count];
         }
     } else if (i < RECEIVER_MAX) {
-        (void)TEXT_COPY(node->troubles[i].receiver, name);
-        (void)TEXT_COPY(node->troubles[i].words, words);
-        node->trouble_count += i == node->trouble_count;
+        (void)TEXT_COPY(node->messages->troubles[i].receiver, name);
+        (void)TEXT_COPY(node->messages->troubles[i].words, words);
+        node->messages->trouble_count += i == node->messages->trouble_count;
     }
 }
 
@@ -211,7 +213,8 @@ static void fill_message(const struct noctuad *node, uint32_t service, uint32_t 
 /* --- who has to be told --- */
 
 static bool is_under_way(const struct noctuad *node, const char *service, const char *receiver) {
-    for (const struct errand *errand = node->errands; errand != NULL; errand = errand->next) {
+    for (const struct errand *errand = node->messages->errands; errand != NULL;
+         errand = errand->next) {
         if (text_equal(errand->told.service, service) &&
             text_equal(errand->told.told.receiver, receiver)) {
             return true;
@@ -250,8 +253,8 @@ static void tell(struct noctuad *node, uint32_t service, const struct notify_rec
     errand->told.told.epoch = message.epoch;
     errand->told.told.number =
         number_to_commit(state, service, number, own->every_ms, clock_wall_ms(node->clock));
-    errand->next = node->errands;
-    node->errands = errand;
+    errand->next = node->messages->errands;
+    node->messages->errands = errand;
     if (!messenger_send(node->messenger, receiver, &message, TRY_FOR_MS, on_outcome, errand)) {
         errand_free(errand); /* no memory: at the next look again */
     }
@@ -260,17 +263,17 @@ static void tell(struct noctuad *node, uint32_t service, const struct notify_rec
 bool node_read_notify(struct noctuad *node) {
     const struct state *state = replica_state(node->replica);
     const struct spec_revision *revision = state_find_revision(state, 0);
-    if (node->notify == NULL) {
-        node->notify = calloc(1, sizeof *node->notify);
-        node->notify_spec_index = 0;
+    if (node->messages->notify == NULL) {
+        node->messages->notify = calloc(1, sizeof *node->messages->notify);
+        node->messages->notify_spec_index = 0;
     }
-    if (node->notify == NULL || revision == NULL) {
+    if (node->messages->notify == NULL || revision == NULL) {
         return false;
     }
-    if (node->notify_spec_index != state->spec_index) {
-        (void)notify_parse(revision->text, revision->text_size, node->notify);
-        node->notify_spec_index = state->spec_index;
-        node->trouble_count = 0;
+    if (node->messages->notify_spec_index != state->spec_index) {
+        (void)notify_parse(revision->text, revision->text_size, node->messages->notify);
+        node->messages->notify_spec_index = state->spec_index;
+        node->messages->trouble_count = 0;
         messenger_drop(node->messenger); /* it may name other receivers: they are told anew */
     }
     return true;
@@ -279,13 +282,13 @@ bool node_read_notify(struct noctuad *node) {
 static void stop_telling(struct noctuad *node) {
     struct errand *next = NULL;
     messenger_drop(node->messenger);
-    for (struct errand *errand = node->errands; errand != NULL; errand = next) {
+    for (struct errand *errand = node->messages->errands; errand != NULL; errand = next) {
         next = errand->next;
         if (errand->ended && !errand->proposing) {
             errand_free(errand);
         }
     }
-    node->trouble_count = 0;
+    node->messages->trouble_count = 0;
 }
 
 void node_look_at_messages(struct noctuad *node, const struct api_facts *facts) {
@@ -294,7 +297,7 @@ void node_look_at_messages(struct noctuad *node, const struct api_facts *facts) 
         stop_telling(node);
         return;
     }
-    for (struct errand *errand = node->errands; errand != NULL; errand = errand->next) {
+    for (struct errand *errand = node->messages->errands; errand != NULL; errand = errand->next) {
         if (errand->ended && !errand->proposing) {
             commit(errand);
         }
@@ -302,11 +305,12 @@ void node_look_at_messages(struct noctuad *node, const struct api_facts *facts) 
     if (!node_read_notify(node)) {
         return;
     }
-    for (uint32_t i = 0; i < node->notify->service_count; i++) {
-        const struct notify_service *own = &node->notify->services[i];
+    for (uint32_t i = 0; i < node->messages->notify->service_count; i++) {
+        const struct notify_service *own = &node->messages->notify->services[i];
         uint32_t service = state_find_service(state, own->name);
-        for (uint32_t r = 0; r < node->notify->receiver_count && service != NONE_INDEX; r++) {
-            tell(node, service, &node->notify->receivers[r], own);
+        for (uint32_t r = 0; r < node->messages->notify->receiver_count && service != NONE_INDEX;
+             r++) {
+            tell(node, service, &node->messages->notify->receivers[r], own);
         }
     }
 }

@@ -1,4 +1,5 @@
-/* From the committed spec to what this node probes. */
+#include "probing.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 #include "yaml/control.h"
 #include "yaml/sources.h"
 #include "core/capacity.h"
-#include "node.h"
+#include "cloudwatch_checks.h"
 
 static bool is_probed(const struct spec_service *service, uint32_t region) {
     if (service->home == region) {
@@ -145,12 +146,12 @@ static uint32_t fill_targets(const struct noctuad *node, const struct state *sta
 }
 
 static bool is_configured(const struct noctuad *node, const struct state *state) {
-    if (node->probed_spec_index != state->spec_index) {
+    if (node->probing->spec_index != state->spec_index) {
         return false;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        if (node->probed_active[s] != state->services[s].active ||
-            node->probed_warming[s] != capacity_warming_region(state, s)) {
+        if (node->probing->active[s] != state->services[s].active ||
+            node->probing->warming[s] != capacity_warming_region(state, s)) {
             return false;
         }
     }
@@ -160,11 +161,28 @@ static bool is_configured(const struct noctuad *node, const struct state *state)
 /* Once a spec. */
 static void warn_of_control(const struct noctuad *node, const struct state *state) {
     char why[FINDING_MESSAGE_SIZE];
-    if (node->probed_spec_index != state->spec_index &&
+    if (node->probing->spec_index != state->spec_index &&
         control_warn(node->config.control, node->config.control_count, &state->spec, why,
                      sizeof why)) {
         LOG_EVENT(CONFIG_WARNING, LOG_TEXT("why", why));
     }
+}
+
+static void configure_sets(struct noctuad *node) {
+    const struct state *state = replica_state(node->replica);
+    uint32_t active[SERVICE_MAX] = {0};
+    struct error error = {ERROR_OK, ""};
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct service *service = &state->services[s];
+        active[s] = service->adopted ? service->active : state->spec.services[s].home;
+    }
+    if (probe_mongo_configure(node->sets, &state->spec, active, &error) != ERROR_OK) {
+        LOG_EVENT(MONGO_NOT_WATCHED, LOG_TEXT("why", error.message));
+    }
+}
+
+void node_init_probing(struct noctuad *node) {
+    node->probing->spec_index = UINT64_MAX;
 }
 
 void node_configure_probes(struct noctuad *node) {
@@ -172,7 +190,7 @@ void node_configure_probes(struct noctuad *node) {
         return;
     }
     warn_of_control(node, replica_state(node->replica));
-    node_configure_sets(node); /* first: it knows which regions have members */
+    configure_sets(node); /* first: it knows which regions have members */
     node_configure_checks(node);
 }
 
@@ -187,12 +205,12 @@ void node_configure_checks(struct noctuad *node) {
     if (targets == NULL ||
         probe_engine_configure(node->probes, targets, count, &error) != ERROR_OK) {
         /* Nothing is known then: its opinions stay unknown, which moves nothing. */
-        if (node->unprobed_spec_index != state->spec_index) {
+        if (node->probing->failed_spec_index != state->spec_index) {
             LOG_EVENT(PROBES_NOT_CONFIGURED, LOG_TEXT("why", error.message),
                       LOG_U64("spec", state->spec_index));
         }
-        node->unprobed_spec_index = state->spec_index;
-        node->probed_spec_index = UINT64_MAX;
+        node->probing->failed_spec_index = state->spec_index;
+        node->probing->spec_index = UINT64_MAX;
         free(targets);
         return;
     }
@@ -202,9 +220,9 @@ void node_configure_checks(struct noctuad *node) {
                   LOG_U64("spec", state->spec_index));
     }
     free(targets);
-    node->probed_spec_index = state->spec_index;
+    node->probing->spec_index = state->spec_index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        node->probed_active[s] = state->services[s].active;
-        node->probed_warming[s] = capacity_warming_region(state, s);
+        node->probing->active[s] = state->services[s].active;
+        node->probing->warming[s] = capacity_warming_region(state, s);
     }
 }

@@ -1,11 +1,12 @@
 /* Programs of runbooks on this node. The log says who starts one: the node, and its boot number. So
  * a node that restarts, and reads its log again, starts none of them; it only looks what became of
  * them. */
+#include "programs.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "node.h"
 #include "program/program.h"
 
 /* A process that slept since then may not know that others gave the program up. */
@@ -13,12 +14,12 @@
 #define STOP_WITHIN_MS 600000 /* after it was given up; later its timeout ends it */
 
 static void refuse(struct noctuad *node, const struct report_program *program) {
-    node->refused[node->refused_count++ % REPORT_PROGRAM_MAX] = *program;
+    node->programs->refused[node->programs->refused_count++ % REPORT_PROGRAM_MAX] = *program;
 }
 
 static bool was_refused(const struct noctuad *node, struct report_program *program) {
     for (uint32_t i = 0; i < REPORT_PROGRAM_MAX; i++) {
-        const struct report_program *refused = &node->refused[i];
+        const struct report_program *refused = &node->programs->refused[i];
         if (refused->run == program->run && refused->step == program->step &&
             refused->retry == program->retry) {
             *program = *refused;
@@ -28,8 +29,8 @@ static bool was_refused(const struct noctuad *node, struct report_program *progr
     return false;
 }
 
-/* False: it was refused, and the report says why. */
-static bool start(struct noctuad *node, const struct run *run, const char *id,
+/* A refusal is kept for the reports. */
+static void start(struct noctuad *node, const struct run *run, const char *id,
                   struct report_program *ret) {
     const struct run_step *step = &run->steps[run->step];
     const struct state *state = replica_state(node->replica);
@@ -51,12 +52,11 @@ static bool start(struct noctuad *node, const struct run *run, const char *id,
         program_start(&request, &error) == ERROR_OK || error.code == ERROR_EXISTS ||
         program_look(node->config.data, id, &seen, NULL) != ERROR_OK ||
         seen.state != PROGRAM_NONE) {
-        return true; /* what became of it, its result says */
+        return; /* what became of it, its result says */
     }
     ret->phase = RUN_STEP_FAILED;
     (void)TEXT_COPY(ret->detail, error.message);
     refuse(node, ret);
-    return false;
 }
 
 /* may_start: this process is the one that was to start it. Another one's record may be lost. */
@@ -104,26 +104,54 @@ static void stop_old_ones(const struct noctuad *node, const struct run *run) {
     }
 }
 
-void node_report_programs(struct noctuad *node, struct report *report) {
+static bool runs_here(const struct run *run, uint64_t node_id) {
+    const struct run_step *step = &run->steps[run->step];
+    return run_is_open(run) && step->what.kind == RUN_PROGRAM && step->node_id == node_id &&
+           step->phase == RUN_STEP_STARTED;
+}
+
+static struct report_program program_of(const struct run *run) {
+    return (struct report_program){
+        .run = run->number, .step = run->step, .retry = run->steps[run->step].retries};
+}
+
+/* Whether the log gives the run's current step to this very process. */
+static bool is_of_boot(const struct run *run, uint64_t boot) {
+    return run->steps[run->step].boot == boot;
+}
+
+void node_run_programs(struct noctuad *node) {
+    const struct state *state = replica_state(node->replica);
+    struct replica_status status;
+    replica_read_status(node->replica, &status);
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        struct report_program program = program_of(run);
+        char id[EID_SIZE];
+        stop_old_ones(node, run);
+        if (runs_here(run, status.id) && is_of_boot(run, status.boot) &&
+            !was_refused(node, &program)) {
+            run_step_eid(run, state->incarnation, id);
+            start(node, run, id, &program);
+        }
+    }
+}
+
+void node_report_programs(const struct noctuad *node, struct report *report) {
     const struct state *state = replica_state(node->replica);
     memset(report->programs, 0, sizeof report->programs);
     report->program_count = 0;
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
-        const struct run_step *step = &run->steps[run->step];
         char id[EID_SIZE];
-        stop_old_ones(node, run);
-        if (!run_is_open(run) || step->what.kind != RUN_PROGRAM ||
-            step->node_id != report->node_id || step->phase != RUN_STEP_STARTED) {
+        if (!runs_here(run, report->node_id)) {
             continue;
         }
         run_step_eid(run, state->incarnation, id);
         struct report_program *program = &report->programs[report->program_count++];
-        *program =
-            (struct report_program){.run = run->number, .step = run->step, .retry = step->retries};
-        bool may_start = step->boot == report->boot;
-        if (!was_refused(node, program) && (!may_start || start(node, run, id, program))) {
-            look(node, id, may_start, program);
+        *program = program_of(run);
+        if (!was_refused(node, program)) {
+            look(node, id, is_of_boot(run, report->boot), program);
         }
         (void)text_clean(program->detail); /* perhaps cut within a character */
     }

@@ -1,7 +1,8 @@
-/* What this node can reach, for its report. */
+#include "reaching.h"
+
 #include <string.h>
 
-#include "node.h"
+#include "receiver_routes.h"
 
 static const struct state *current_state(void *context) {
     const struct noctuad *node = context;
@@ -34,16 +35,16 @@ void node_test_routes(struct noctuad *node) {
     }
 }
 
-void node_spread_failures(struct noctuad *node) {
+void node_spread_failures(struct noctuad *node, const struct report *report) {
     struct replica_status status;
     bool fails = false;
-    for (uint32_t i = 0; i < node->report.route_count; i++) {
-        const struct report_route *route = &node->report.routes[i];
+    for (uint32_t i = 0; i < report->route_count; i++) {
+        const struct report_route *route = &report->routes[i];
         fails = fails || (!route->works && route_is_of_target(route->kind));
     }
     replica_read_status(node->replica, &status);
     if (fails && status.leads) {
-        replica_spread_report(node->replica, &node->report);
+        replica_spread_report(node->replica, report);
     }
 }
 
@@ -64,7 +65,7 @@ static void report_links(struct noctuad *node, const struct replica_status *stat
         uint64_t lost_ms = node->began_ms; /* `peers` may lack the node */
         for (uint32_t p = 0; p < status->peer_count; p++) {
             if (status->peers[p].id == state->nodes[n].id) {
-                uint64_t *since_ms = &node->link_lost_ms[p];
+                uint64_t *since_ms = &node->reaching->link_lost_ms[p];
                 *since_ms = status->peers[p].up ? 0 : *since_ms == 0 ? now_ms : *since_ms;
                 lost_ms = *since_ms;
             }

@@ -1,5 +1,7 @@
 /* Every node tests its routes to the receivers of pages and of messages (notify/receiver_test.h).
  */
+#include "receiver_routes.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +9,8 @@
 #include "base/text.h"
 #include "notify/receiver_test.h"
 #include "executor/route.h"
-#include "node.h"
+#include "messages.h"
+#include "receivers.h"
 
 enum { OF_PAGERDUTY, OF_WEBHOOK, OF_NOTIFY, PLACE_COUNT = OF_NOTIFY + RECEIVER_MAX };
 
@@ -49,8 +52,8 @@ static void assign(struct receiver_route *place, enum route_kind kind, const cha
 static uint64_t services_of(const struct noctuad *node, const struct notify_receiver *receiver) {
     const struct state *state = replica_state(node->replica);
     uint64_t services = 0;
-    for (uint32_t i = 0; i < node->notify->service_count; i++) {
-        const struct notify_service *own = &node->notify->services[i];
+    for (uint32_t i = 0; i < node->messages->notify->service_count; i++) {
+        const struct notify_service *own = &node->messages->notify->services[i];
         uint32_t service = state_find_service(state, own->name);
         if (service != NONE_INDEX && own->severity <= receiver->severity) {
             services |= UINT64_C(1) << service;
@@ -72,9 +75,9 @@ static void assign_places(struct noctuad *node, struct receiver_routes *routes) 
     }
     routes->spec_index = spec_index;
     for (uint32_t i = 0; i < RECEIVER_MAX; i++) {
-        const struct notify_receiver *receiver = &node->notify->receivers[i];
+        const struct notify_receiver *receiver = &node->messages->notify->receivers[i];
         struct receiver_route *place = &routes->places[OF_NOTIFY + i];
-        bool exists = i < node->notify->receiver_count;
+        bool exists = i < node->messages->notify->receiver_count;
         char name[ROUTE_NAME_SIZE];
         (void)snprintf(name, sizeof name, "receiver %s", receiver->name);
         assign(place, ROUTE_MESSAGES, name, exists ? receiver_kind_text(receiver->kind) : NULL,
@@ -115,7 +118,7 @@ void node_test_receivers(struct noctuad *node) {
         if (i < OF_NOTIFY) {
             test_pages(node, place, i == OF_PAGERDUTY);
         } else {
-            receiver_test(routes->http, &node->notify->receivers[i - OF_NOTIFY],
+            receiver_test(routes->http, &node->messages->notify->receivers[i - OF_NOTIFY],
                           node->config.secrets, on_tested, place);
         }
     }

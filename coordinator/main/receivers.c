@@ -1,10 +1,11 @@
 /* Where this node's pages and heartbeats go. */
+#include "receivers.h"
+
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
 #include "yaml/secret.h"
-#include "node.h"
 
 /* Where pages and heartbeats go: "none", the text itself, or a secret's name. */
 static const struct {
@@ -80,7 +81,7 @@ const char *node_load_receivers(const struct node_config *config, struct pager_r
 
 void node_configure_alarms(struct noctuad *node) {
     struct pager_receivers receivers;
-    (void)TEXT_COPY(node->unread_secret, node_load_receivers(&node->config, &receivers));
+    (void)TEXT_COPY(node->receivers->unread_secret, node_load_receivers(&node->config, &receivers));
     pager_configure(node->pager, &receivers);
     explicit_bzero(&receivers, sizeof receivers);
 }

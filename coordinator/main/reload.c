@@ -1,12 +1,15 @@
 /* SIGHUP: everything that can be read again is read and checked first, and only taken over as a
  * whole. What needs a restart is named, and waits for one. */
+#include "reload.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
-#include "node.h"
+#include "receivers.h"
+#include "supervisor.h"
 
 enum error_code node_load_identity(const struct node_config *config,
                                    struct tls_identity **ret_identity, struct error *error) {

@@ -1,4 +1,6 @@
 /* What this node says each second, and at each probe's result while a window stands. */
+#include "reporting.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +9,12 @@
 #include "core/errors.h"
 #include "core/steady.h"
 #include "executor/latch_watch.h"
-#include "node.h"
+#include "leasing.h"
+#include "probing.h"
+#include "programs.h"
+#include "reaching.h"
+#include "receivers.h"
+#include "watching.h"
 
 void node_note_windows(struct noctuad *node) {
     const struct state *state = replica_state(node->replica);
@@ -21,17 +28,17 @@ void node_note_windows(struct noctuad *node) {
         }
         kept[s] = (struct seen_window){suspect->index, now_ms};
         for (uint32_t i = 0; i < SERVICE_MAX; i++) {
-            if (node->windows[i].suspect_index == suspect->index) {
-                kept[s] = node->windows[i];
+            if (node->reporting->windows[i].suspect_index == suspect->index) {
+                kept[s] = node->reporting->windows[i];
             }
         }
     }
-    memcpy(node->windows, kept, sizeof kept);
+    memcpy(node->reporting->windows, kept, sizeof kept);
 }
 
 /* Failures that aren't in a row are evidence only if they go on after `confirm` (invariant 5). */
 static bool has_outlasted_window(const struct noctuad *node, uint32_t service, uint64_t failed_ms) {
-    const struct seen_window *seen = &node->windows[service];
+    const struct seen_window *seen = &node->reporting->windows[service];
     return seen->suspect_index != 0 &&
            failed_ms >= seen->seen_ms + steady_confirm_ms(replica_state(node->replica), service);
 }
@@ -126,14 +133,16 @@ static void note_check(void *context, const struct probe_check_view *check) {
     struct noctuad *node = context;
     const struct probe_target *target = check->target;
     const struct probe_certificate *certificate = &check->debounce->last.certificate;
-    bool ends = certificate->end_wall_ms != 0 &&
-                certificate->end_wall_ms < node->report.wall_ms + CHECK_CERTIFICATE_WARNING_MS;
+    bool ends =
+        certificate->end_wall_ms != 0 &&
+        certificate->end_wall_ms < node->reporting->report.wall_ms + CHECK_CERTIFICATE_WARNING_MS;
     if (!ends && !target->is_source) {
         return;
     }
     const struct spec *spec = &replica_state(node->replica)->spec;
     uint32_t place = spec_find_check(&spec->services[target->service], target->check);
-    struct report_checks *checks = &node->report.opinions[target->service][target->region].checks;
+    struct report_checks *checks =
+        &node->reporting->report.opinions[target->service][target->region].checks;
     if (target->is_source) {
         checks->silences[place] = (uint8_t)silence_of(check->debounce);
     }
@@ -148,7 +157,7 @@ static void note_check(void *context, const struct probe_check_view *check) {
 void node_build_report(struct noctuad *node) {
     const struct state *state = replica_state(node->replica);
     struct replica_status status;
-    struct report *report = &node->report;
+    struct report *report = &node->reporting->report;
     replica_read_status(node->replica, &status);
     uint64_t now_ms = clock_boottime_ms(node->clock);
     uint64_t sequence = report->sequence + 1;
@@ -176,43 +185,33 @@ void node_build_report(struct noctuad *node) {
     int64_t days = tls_identity_days_left(node->identity, report->wall_ms);
     report->certificate_days = days < 0 ? 0 : (uint32_t)days;
     /* An older leader would refuse the report for it. */
-    (void)TEXT_COPY(report->unread_secret, state->feature_level >= 2 ? node->unread_secret : "");
+    (void)TEXT_COPY(report->unread_secret,
+                    state->feature_level >= 2 ? node->receivers->unread_secret : "");
     report->unwritable_latches =
         state->feature_level >= 2 ? latch_watch_unwritable(node->latch_watch) : 0;
     report->disk_is_full = state->feature_level >= 3 && replica_disk_is_full(node->replica);
     report->abstains_without =
         state->feature_level >= 3 ? control_needed_regions(&node->config, &state->spec) : 0;
-    bool asks =
-        node->lease_ask > node->lease_answered && node->lease_spec_index == state->spec_index;
-    report->lease_ask = asks ? node->lease_ask : 0;
-    report->lease_services = asks ? node->lease_services : 0;
+    node_report_leases(node, report);
     report->service_count = state->spec.service_count;
     report->region_count = state->spec.region_count;
     node_report_reach(node, &status, report);
     node_report_sets(node, report);
     node_report_programs(node, report);
     for (uint32_t s = 0; s < report->service_count; s++) {
-        const struct seen_window *seen = &node->windows[s];
+        const struct seen_window *seen = &node->reporting->windows[s];
         report->windows[s] = (struct report_window){
             seen->suspect_index, seen->suspect_index == 0 ? 0 : now_ms - seen->seen_ms};
         for (uint32_t r = 0; r < report->region_count; r++) {
             fill_opinion(node, s, r, &report->opinions[s][r]);
-            if (!reachable || node->probed_spec_index != state->spec_index) {
+            if (!reachable || node->probing->spec_index != state->spec_index) {
                 /* Cut off from everything outside, or about other checks: it can't tell. */
                 report->opinions[s][r].value = OPINION_UNKNOWN;
             }
         }
         compare_regions(state, s, report->opinions[s]);
     }
-    if (state->feature_level >= 3 && node->probed_spec_index == state->spec_index) {
+    if (state->feature_level >= 3 && node->probing->spec_index == state->spec_index) {
         probe_engine_each(node->probes, note_check, node);
     }
-}
-
-void node_send_report(struct noctuad *node) {
-    if (node->stopping) {
-        return;
-    }
-    node_build_report(node);
-    replica_send_report(node->replica, &node->report);
 }

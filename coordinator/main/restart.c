@@ -4,13 +4,15 @@
  * The file of answers is written in the background, so it may lack the last change. The log closes
  * that gap: the endpoints show a change only when its entry is on this node's disk, and stored
  * answers are repeated only if the whole log leads to the same ones. */
+#include "restart.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "endpoints/routes.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "node.h"
+#include "facts.h"
 #include "replica/background_file.h"
 
 #define STORE_EVERY_MS                                                                             \
@@ -138,14 +140,14 @@ void node_endpoint_facts(struct noctuad *node, struct api_facts *ret) {
     if (ret->was_caught_up) {
         free(restart->loaded);
         restart->loaded = NULL;
-        node->repeats_routes = ret->repeats_routes = false;
+        node->known->repeats_routes = ret->repeats_routes = false;
         return;
     }
     if (ret->now_ms - node->began_ms < ROUTES_ALONE_MS) {
         return;
     }
     node_shown_facts(node, ret);
-    if (restart->has_decided && !node->repeats_routes) {
+    if (restart->has_decided && !node->known->repeats_routes) {
         return;
     }
     const char *why = why_withheld(restart, ret);
@@ -155,7 +157,7 @@ void node_endpoint_facts(struct noctuad *node, struct api_facts *ret) {
         LOG_EVENT(ROUTES_REPEATED, LOG_U64("age_ms", ret->disk_age_ms));
     }
     restart->has_decided = true;
-    node->repeats_routes = ret->repeats_routes = why == NULL;
+    node->known->repeats_routes = ret->repeats_routes = why == NULL;
 }
 
 static void store(struct noctuad *node) {

@@ -3,6 +3,8 @@
  *
  * WATCHDOG=1 comes from the main loop, twice in each period that was asked for: a loop that hangs
  * ends as a process that was restarted. */
+#include "supervisor.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stddef.h>
@@ -15,7 +17,6 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "node.h"
 
 void node_tell(const char *state) {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -55,8 +56,16 @@ static void start_watchdog(struct noctuad *node) {
     bool ours =
         owner == NULL || (text_to_u64(owner, 1, UINT64_MAX, &pid) && pid == (uint64_t)getpid());
     if (ours && period != NULL && text_to_u64(period, 2000, UINT64_MAX, &period_us)) {
-        (void)uv_timer_start(&node->watchdog_timer, on_watchdog, 0, period_us / 2000);
+        (void)uv_timer_start(&node->supervisor->watchdog_timer, on_watchdog, 0, period_us / 2000);
     }
+}
+
+void node_init_supervisor(struct noctuad *node) {
+    (void)uv_timer_init(node->loop, &node->supervisor->watchdog_timer);
+}
+
+void node_close_supervisor(struct noctuad *node) {
+    uv_close((uv_handle_t *)&node->supervisor->watchdog_timer, NULL);
 }
 
 void node_tell_ready(struct noctuad *node) {
@@ -67,7 +76,7 @@ void node_tell_ready(struct noctuad *node) {
 
 void node_tell_status(struct noctuad *node) {
     struct replica_status status;
-    char text[sizeof node->told_status];
+    char text[sizeof node->supervisor->told_status];
     replica_read_status(node->replica, &status);
     uint32_t leader = state_find_node(replica_state(node->replica), status.leader_id);
     const char *name =
@@ -77,8 +86,8 @@ void node_tell_status(struct noctuad *node) {
                    : name != NULL ? name
                                   : "nobody: no quorum?",
                    status.caught_up ? "" : ", catching up");
-    if (!text_equal(text, node->told_status)) {
-        (void)TEXT_COPY(node->told_status, text);
+    if (!text_equal(text, node->supervisor->told_status)) {
+        (void)TEXT_COPY(node->supervisor->told_status, text);
         node_tell(text);
     }
 }

@@ -1,8 +1,9 @@
 /* A move is over in seconds. When a step makes no progress (a dead control plane, a role that was
  * taken away, a replica set that takes no write), users stay with the region that was left. This
  * file measures for how long; explain/concerns/moves.c judges it. */
+#include "waiting_steps.h"
+
 #include "core/pending.h"
-#include "node.h"
 
 static bool waits(const struct execution *execution, uint32_t i) {
     const struct step *step = &execution->steps[i];
@@ -33,7 +34,7 @@ static uint32_t find_waiting(const struct state *state, uint32_t s) {
 void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts) {
     const struct state *state = facts->state;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        struct waiting_step *waiting = &node->waiting[s];
+        struct waiting_step *waiting = &node->waiting_steps->of_service[s];
         uint32_t step = s < state->spec.service_count ? find_waiting(state, s) : NONE_INDEX;
         uint64_t epoch = step == NONE_INDEX ? 0 : state->services[s].execution.epoch;
         if (waiting->epoch != epoch || waiting->step != step) {

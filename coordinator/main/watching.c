@@ -1,11 +1,13 @@
-/* The replica sets of the spec: watched here, told in reports, and a check of each region. */
+#include "watching.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
 #include "driver/mongo.h"
-#include "node.h"
+#include "probing.h"
+#include "soon.h"
 
 static uint64_t applied_index(void *context) {
     const struct noctuad *node = context;
@@ -56,24 +58,11 @@ enum error_code node_start_watching(struct noctuad *node, struct error *error) {
     return code;
 }
 
-void node_configure_sets(struct noctuad *node) {
-    const struct state *state = replica_state(node->replica);
-    uint32_t active[SERVICE_MAX] = {0};
-    struct error error = {ERROR_OK, ""};
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        const struct service *service = &state->services[s];
-        active[s] = service->adopted ? service->active : state->spec.services[s].home;
-    }
-    if (probe_mongo_configure(node->sets, &state->spec, active, &error) != ERROR_OK) {
-        LOG_EVENT(MONGO_NOT_WATCHED, LOG_TEXT("why", error.message));
-    }
-}
-
 /* Refused or lost: the next second proposes it again. */
 static void on_roster_proposed(void *context, enum error_code error, enum core_error answer,
                                uint64_t index) {
     struct noctuad *node = context;
-    node->roster_proposals--;
+    node->watching->roster_proposals--;
     if (error == ERROR_OK && answer == CORE_OK) {
         LOG_EVENT(MONGO_MEMBERS_STORED, LOG_U64("index", index));
     }
@@ -84,19 +73,20 @@ static void propose_roster(struct noctuad *node, uint32_t service, const struct 
     memset(&command, 0, sizeof command);
     command.kind = COMMAND_ROSTER;
     command.wall_ms = clock_wall_ms(node->clock);
-    command.roster = (struct command_roster){service, node->probed_spec_index, *roster};
-    node->roster_proposals++;
+    command.roster = (struct command_roster){service, node->probing->spec_index, *roster};
+    node->watching->roster_proposals++;
     replica_propose(node->replica, &command, on_roster_proposed, node);
 }
 
 void node_share_rosters(struct noctuad *node) {
     const struct state *state = replica_state(node->replica);
     struct replica_status status;
-    if (node->probed_spec_index != state->spec_index) {
+    if (node->probing->spec_index != state->spec_index) {
         return;
     }
     replica_read_status(node->replica, &status);
-    bool may_propose = status.leads && state->feature_level >= 3 && node->roster_proposals == 0;
+    bool may_propose =
+        status.leads && state->feature_level >= 3 && node->watching->roster_proposals == 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct roster *committed = &state->services[s].roster;
         struct roster read;
@@ -130,7 +120,7 @@ void node_primaries(const struct noctuad *node, struct primary_facts ret[SERVICE
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         ret[s] = (struct primary_facts){state->spec.services[s].mongo.used, NONE_INDEX, 0};
         /* Of a spec that isn't watched yet nothing is known. */
-        if (ret[s].is_watched && node->probed_spec_index == state->spec_index) {
+        if (ret[s].is_watched && node->probing->spec_index == state->spec_index) {
             ret[s].region = probe_mongo_primary(node->sets, s, &ret[s].until_ms);
         }
     }

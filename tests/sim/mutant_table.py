@@ -794,7 +794,7 @@ MUTANTS = {
     "program-again": Mutant(
         "a node that has restarted starts the program that its earlier process was to start",
         ["a program starts where the log says (26)"],
-        [("coordinator/main/programs.c", "bool may_start = step->boot == report->boot;", "bool may_start = true;")],
+        [("coordinator/main/programs.c", "run->steps[run->step].boot == boot;", "run->number + boot > 0;")],
         options=("--runbooks",),
     ),
     "run-in-move": Mutant(

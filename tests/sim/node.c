@@ -7,6 +7,8 @@
 
 #include "base/text.h"
 #include "month.h"
+#include "main/restart.h"
+#include "main/wiring.h"
 #include "parts.h"
 #include "programs.h"
 #include "replica_private.h"

@@ -5,6 +5,10 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "main/incident_file.h"
+#include "main/incidents.h"
+#include "main/last_word.h"
+#include "main/receivers.h"
 #include "world.h"
 
 #define KEY_MAX 128
@@ -158,7 +162,7 @@ static bool may_stay_open(const struct sim *sim, const struct received *received
     for (uint32_t n = 0; n < sim->node_count; n++) {
         const struct sim_node *node = &sim->nodes[n];
         if (node_state(node) != NULL &&
-            (incidents_alarms(&node->daemon->paging.incidents, received->service) &
+            (incidents_alarms(node->daemon->incidents, received->service) &
              ALARM_BIT(received->alarm)) != 0) {
             return true;
         }

@@ -9,6 +9,11 @@
 #include "base/text.h"
 #include "notify/messenger.h"
 #include "endpoints_private.h"
+#include "main/announce.h"
+#include "main/bound.h"
+#include "main/last_word.h"
+#include "main/messages.h"
+#include "main/reload.h"
 #include "world.h"
 
 struct api_server {

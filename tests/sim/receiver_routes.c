@@ -1,5 +1,5 @@
 /* main's receiver_routes.c, defined here instead: simulated nodes test no receivers. */
-#include "main/node.h"
+#include "main/receiver_routes.h"
 #include "world.h"
 
 enum error_code node_watch_receivers(struct noctuad *node, struct error *error) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "main/announce.h"
 #include "month.h"
 #include "parts.h"
 #include "programs.h"

@@ -1,5 +1,5 @@
-#include "notify/messenger.h"
-#include "node.h"
+/* Creates the modules and the parts of a node, and gives each the callbacks that it needs. */
+#include "wiring.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -8,13 +8,63 @@
 #include <unistd.h>
 
 #include "explain/preview.h"
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "notify/messenger.h"
+#include "alarms.h"
+#include "announce.h"
+#include "bound.h"
+#include "drivers.h"
+#include "ending.h"
+#include "event_log.h"
+#include "facts.h"
+#include "handing_over.h"
+#include "incident_memory.h"
+#include "incidents.h"
+#include "last_word.h"
+#include "latching.h"
+#include "leasing.h"
+#include "messages.h"
+#include "probing.h"
+#include "programs.h"
+#include "publishing.h"
+#include "reaching.h"
+#include "receivers.h"
+#include "reload.h"
+#include "reporting.h"
+#include "restart.h"
+#include "round.h"
+#include "soon.h"
+#include "supervisor.h"
+#include "waiting_steps.h"
+#include "watching.h"
 
-#define PUBLISH_EVERY_MS 1000
-#define PUBLISH_AGAIN_MS 10 /* while a change waits for this node's disk */
-#define PREPARE_EVERY_MS 60000
-#define ALARM_EVERY_MS 500
+/* The state of every part; node.h points into it. */
+struct node_parts {
+    struct drain drain;
+    struct event_log event_log;
+    struct handing_over handing_over;
+    struct incident_memory incident_memory;
+    struct incidents incidents;
+    struct known known;
+    struct leasing leasing;
+    struct messages messages;
+    struct paging paging;
+    struct probing probing;
+    struct programs programs;
+    struct publishing publishing;
+    struct reaching reaching;
+    struct receivers receivers;
+    struct reporting reporting;
+    struct rounds rounds;
+    struct soon soon;
+    struct supervisor supervisor;
+    struct waiting_steps waiting_steps;
+    struct watching watching;
+    api_barrier_cb changed; /* of the change of nodes under way */
+    void *changed_context;
+};
 
 /* --- the log, as the leader, the executor and the API use it --- */
 
@@ -47,23 +97,6 @@ static void api_barrier(void *context, api_barrier_cb callback, void *callback_c
     replica_barrier(node->replica, callback, callback_context);
 }
 
-static void on_transferred(void *context, enum error_code error) {
-    struct noctuad *node = context;
-    api_barrier_cb callback = node->transferred;
-    node->transferred = NULL;
-    callback(node->transferred_context, error);
-}
-
-bool node_transfer(struct noctuad *node, uint64_t to, api_barrier_cb callback, void *context) {
-    if (node->transferred != NULL) {
-        return false;
-    }
-    node->transferred = callback;
-    node->transferred_context = context;
-    replica_transfer(node->replica, to, on_transferred, node);
-    return true;
-}
-
 static bool api_transfer(void *context, uint64_t node_id, api_barrier_cb callback,
                          void *callback_context) {
     return node_transfer(context, node_id, callback, callback_context);
@@ -71,7 +104,7 @@ static bool api_transfer(void *context, uint64_t node_id, api_barrier_cb callbac
 
 static void on_changed(void *context, enum error_code error) {
     struct noctuad *node = context;
-    node->changed(node->changed_context, error);
+    node->parts->changed(node->parts->changed_context, error);
 }
 
 static bool api_change(void *context, const char *name, bool add, api_barrier_cb callback,
@@ -81,8 +114,8 @@ static bool api_change(void *context, const char *name, bool add, api_barrier_cb
     bool begun = add ? replica_add(node->replica, id, on_changed, node)
                      : replica_remove(node->replica, id, on_changed, node);
     if (begun) {
-        node->changed = callback;
-        node->changed_context = callback_context;
+        node->parts->changed = callback;
+        node->parts->changed_context = callback_context;
     }
     return begun;
 }
@@ -95,114 +128,6 @@ static enum error_code api_pass(void *context, uint64_t node_id, bool answer, co
 }
 
 /* --- what the replica tells --- */
-
-void node_publish_soon(struct noctuad *node) {
-    if (!node->stopping && uv_timer_get_due_in(&node->publish_timer) > 0) {
-        (void)uv_timer_start(&node->publish_timer, node->publish_timer.timer_cb, 0,
-                             PUBLISH_EVERY_MS);
-    }
-}
-
-static void on_prepare_timer(uv_timer_t *timer);
-
-/* Whether the entry that is being applied was in this node's own log when the process started: then
- * an earlier process of the node will have said what it did. */
-static bool is_replay(struct noctuad *node) {
-    if (node->replay_end_log_index > 0) {
-        struct replica_status status;
-        replica_read_status(node->replica, &status);
-        if (status.applied_log_index >= node->replay_end_log_index) {
-            node->replay_end_log_index = 0;
-        }
-    }
-    return node->replay_end_log_index > 0;
-}
-
-static void log_events(struct noctuad *node, const struct state *state) {
-    uint64_t oldest = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX : 0;
-    uint64_t first = node->logged_count > oldest ? node->logged_count : oldest;
-    enum log_event name = is_replay(node) ? LOG_STATE_EVENT_REPLAYED : LOG_STATE_EVENT;
-    for (uint64_t i = first; i < state->event_count; i++) {
-        const struct event *event = &state->events[i % EVENT_MAX];
-        const struct log_field fields[] = {
-            LOG_TEXT("kind", event_kind_text(event->kind)),
-            LOG_U64("index", event->index),
-            LOG_TEXT("service", event->service),
-            LOG_TEXT("region", event->region),
-            LOG_TEXT("to", event->to),
-            LOG_TEXT("subject", event->subject),
-            LOG_U64("epoch", event->epoch),
-            LOG_U64("value", event->value),
-            LOG_TEXT("actor", event->actor),
-            LOG_TEXT("why", event->detail),
-        };
-        log_write(name, fields, ARRAY_LENGTH(fields));
-    }
-    node->logged_count = state->event_count;
-}
-
-static void on_applied(void *context, uint64_t index, const struct command *command,
-                       enum core_error result, uint64_t proposed_ms) {
-    struct noctuad *node = context;
-    const struct state *state = replica_state(node->replica);
-    (void)proposed_ms;
-    if (result != CORE_OK) {
-        LOG_EVENT(COMMAND_REFUSED, LOG_TEXT("command", command_kind_text(command->kind)),
-                  LOG_TEXT("code", core_error_name(result)), LOG_U64("index", index),
-                  LOG_TEXT("why", core_error_text(result)));
-    }
-    log_events(node, state);
-    if (node->stopping) {
-        return; /* the parts are closing or gone */
-    }
-    node_note_windows(node);
-    node_configure_probes(node);
-    metrics_count_events(node->metrics, state);
-    api_server_on_applied(node->server);
-    leader_poke(node->leader);
-    executor_poke(node->executor);
-    inspector_poke(node->inspector);
-    runs_poke(node->runs);
-    if (command->kind == COMMAND_LEADER) {
-        node_report_soon(node); /* a new leader knows nothing of us yet */
-    }
-    if (command->kind == COMMAND_SWITCH) {
-        node_ask_for_leases(node, true);
-    }
-    if (command->kind == COMMAND_SPEC && result == CORE_OK) {
-        (void)uv_timer_start(&node->prepare_timer, on_prepare_timer, 0, PREPARE_EVERY_MS);
-    }
-    node_publish_soon(node);
-}
-
-static void on_leadership(void *context, bool leads, uint64_t term) {
-    struct noctuad *node = context;
-    LOG_EVENT(LEADERSHIP, LOG_BOOL("leads", leads), LOG_U64("term", term));
-    if (node->stopping || node->ending) {
-        return;
-    }
-    leader_lead(node->leader, leads, term);
-    leases_lead(&node->leases, leads, clock_boottime_ms(node->clock));
-    executor_lead(node->executor, leads, term);
-    inspector_lead(node->inspector, leads);
-    capacity_watch_lead(node->capacity_watch, leads, term);
-    latch_watch_lead(node->latch_watch, leads);
-    runs_lead(node->runs, leads, term);
-    probe_mongo_lead(node->sets, leads);
-    if (leads) {
-        node_send_report(node);
-    }
-    node_publish_soon(node);
-}
-
-static void on_report(void *context, const struct report *report) {
-    struct noctuad *node = context;
-    if (!node->stopping) {
-        leader_on_report(node->leader, report);
-        route_watch_hear(node->route_watch, report, false);
-        node_answer_lease(node, report);
-    }
-}
 
 static void on_lease(void *context, const struct lease_answer *answer) {
     node_on_lease(context, answer);
@@ -228,16 +153,6 @@ static void on_link_lost(void *context, uint64_t id) {
     }
 }
 
-static void on_restored(void *context) {
-    struct noctuad *node = context;
-    node->probed_spec_index = UINT64_MAX;
-    if (node->probes != NULL && !node->stopping) {
-        node_note_windows(node);
-        node_configure_probes(node);
-        node_publish_soon(node); /* it may be a move further */
-    }
-}
-
 static void on_failed(void *context, const struct error *error) {
     const struct noctuad *node = context;
     LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error->code)),
@@ -249,17 +164,7 @@ static void on_failed(void *context, const struct error *error) {
     _exit(EXIT_FAILURE);
 }
 
-/* --- probes and timers --- */
-
-static void on_soon(uv_timer_t *timer) {
-    node_send_report(timer->data);
-}
-
-void node_report_soon(struct noctuad *node) {
-    if (!node->stopping && !uv_is_active((uv_handle_t *)&node->soon_timer)) {
-        (void)uv_timer_start(&node->soon_timer, on_soon, 0, 0);
-    }
-}
+/* --- what the probes tell --- */
 
 static uint64_t applied_index(void *context) {
     const struct noctuad *node = context;
@@ -296,25 +201,6 @@ static void on_control(void *context, bool reaches) {
     node_report_soon(context);
 }
 
-static void on_report_timer(uv_timer_t *timer) {
-    node_share_rosters(timer->data);
-    node_test_routes(timer->data);
-    node_send_report(timer->data);
-    node_spread_failures(timer->data);
-    node_look_for_heir(timer->data);
-}
-
-static void on_publish_timer(uv_timer_t *timer) {
-    if (!node_publish(timer->data)) {
-        (void)uv_timer_start(timer, on_publish_timer, PUBLISH_AGAIN_MS, PUBLISH_EVERY_MS);
-    }
-    node_tell_status(timer->data);
-}
-
-static void on_prepare_timer(uv_timer_t *timer) {
-    node_prepare_drivers(timer->data);
-}
-
 /* --- the start --- */
 
 static enum error_code start_replica(struct noctuad *node, struct error *error) {
@@ -336,8 +222,8 @@ static enum error_code start_replica(struct noctuad *node, struct error *error) 
         .snapshot_threshold = config->snapshot_threshold,
         .version = NOCTUA_VERSION,
         .feature_level = node->feature_level,
-        .callbacks = {node, on_applied, on_leadership, on_report, on_lease, on_passed, on_link_lost,
-                      on_restored, on_failed, node_on_leader_report},
+        .callbacks = {node, node_on_applied, node_on_leadership, node_on_report, on_lease,
+                      on_passed, on_link_lost, node_on_restored, on_failed, node_on_leader_report},
     };
     for (uint32_t i = 0; i < config->peer_count; i++) {
         struct replica_peer *peer = &options.peers[i];
@@ -471,12 +357,12 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
         .public_host = public ? config->listen.public.host : NULL,
         .public_port = config->listen.public.port,
         .max_connections = config->http_max_connections,
-        .lease_polled = &node->lease_polled,
+        .lease_polled = &node->leasing->polled,
     };
-    if (uv_async_init(node->loop, &node->lease_polled, node_on_lease_polled) != 0) {
+    if (uv_async_init(node->loop, &node->leasing->polled, node_on_lease_polled) != 0) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the endpoints");
     }
-    node->lease_polled.data = node;
+    node->leasing->polled.data = node;
     enum error_code code = http_endpoints_create(&http, &node->endpoints, error);
     if (code != ERROR_OK) {
         return code;
@@ -502,14 +388,33 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
     return api_server_create(&options, &node->server, error);
 }
 
-static void start_timers(struct noctuad *node) {
-    uv_timer_t *timers[] = {&node->report_timer,  &node->soon_timer, &node->publish_timer,
-                            &node->prepare_timer, &node->end_timer,  &node->watchdog_timer,
-                            &node->alarm_timer};
-    for (size_t i = 0; i < ARRAY_LENGTH(timers); i++) {
-        (void)uv_timer_init(node->loop, timers[i]);
-        timers[i]->data = node;
-    }
+static void create_parts(struct noctuad *node) {
+    struct node_parts *parts = allocate_zeroed(sizeof *parts);
+    node->parts = parts;
+    node->drain = &parts->drain;
+    node->event_log = &parts->event_log;
+    node->handing_over = &parts->handing_over;
+    node->incident_memory = &parts->incident_memory;
+    node->incidents = &parts->incidents;
+    node->known = &parts->known;
+    node->leasing = &parts->leasing;
+    node->messages = &parts->messages;
+    node->paging = &parts->paging;
+    node->probing = &parts->probing;
+    node->programs = &parts->programs;
+    node->publishing = &parts->publishing;
+    node->reaching = &parts->reaching;
+    node->receivers = &parts->receivers;
+    node->reporting = &parts->reporting;
+    node->rounds = &parts->rounds;
+    node->soon = &parts->soon;
+    node->supervisor = &parts->supervisor;
+    node->waiting_steps = &parts->waiting_steps;
+    node->watching = &parts->watching;
+    node_init_probing(node);
+    node_init_rounds(node);
+    node_init_ending(node);
+    node_init_supervisor(node);
     uv_signal_t *signals[] = {&node->terminate, &node->interrupt, &node->hangup};
     for (size_t i = 0; i < ARRAY_LENGTH(signals); i++) {
         (void)uv_signal_init(node->loop, signals[i]);
@@ -518,7 +423,6 @@ static void start_timers(struct noctuad *node) {
 }
 
 static enum error_code start(struct noctuad *node, struct error *error) {
-    start_timers(node);
     enum error_code code = node_load_identity(&node->config, &node->identity, error);
     if (code == ERROR_OK) {
         code = start_replica(node, error);
@@ -550,25 +454,17 @@ static enum error_code start(struct noctuad *node, struct error *error) {
         code = start_api(node, error);
     }
     if (code == ERROR_OK) {
-        node->replay_end_log_index = UINT64_MAX; /* a group of one applies its log in the call */
+        node_expect_replay(node); /* a group of one applies its log in the call */
         code = replica_start(node->replica, error);
     }
     return code;
 }
 
 static void begin(struct noctuad *node) {
-    struct replica_status status;
-    replica_read_status(node->replica, &status);
-    node->replay_end_log_index = status.last_log_index;
-    node->logged_count = replica_state(node->replica)->event_count; /* the snapshot's */
+    node_begin_event_log(node);
     node->began_ms = clock_boottime_ms(node->clock);
     node_begin_alarms(node);
-    (void)uv_timer_start(&node->alarm_timer, node_on_alarm_timer, ALARM_EVERY_MS, ALARM_EVERY_MS);
-    node_note_windows(node);
-    node_configure_probes(node);
-    (void)uv_timer_start(&node->report_timer, on_report_timer, 0, REPORT_INTERVAL_MS);
-    (void)uv_timer_start(&node->publish_timer, on_publish_timer, 0, PUBLISH_EVERY_MS);
-    (void)uv_timer_start(&node->prepare_timer, on_prepare_timer, 0, PREPARE_EVERY_MS);
+    node_begin_rounds(node);
     (void)uv_signal_start(&node->terminate, node_on_end_signal, SIGTERM);
     (void)uv_signal_start(&node->interrupt, node_on_end_signal, SIGINT);
     (void)uv_signal_start(&node->hangup, node_on_reload_signal, SIGHUP);
@@ -583,20 +479,20 @@ static void begin(struct noctuad *node) {
 static void finish(struct noctuad *node) {
     node_store_last_routes(node);
     node_close_restart(node);
-    view_release(node->view);
+    node_finish_publishing(node);
     metrics_destroy(node->metrics);
-    free(node->probe_facts);
-    free(node->notify);
+    free(node->messages->notify);
     free(node->receiver_routes);
     route_watch_destroy(node->route_watch);
-    incidents_finish(&node->paging.incidents);
+    incidents_finish(node->incidents);
     node_forget_incidents(node);
     tls_identity_unref(node->identity);
+    free(node->parts);
 }
 
 int node_run(struct noctuad *node) {
     struct error error = {ERROR_OK, ""};
-    node->probed_spec_index = UINT64_MAX;
+    create_parts(node);
     if (start(node, &error) != ERROR_OK) {
         /* What did start holds locks and files only, and ends with the process. */
         LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error.code)),

@@ -1,0 +1,12 @@
+/* Feeds CloudWatch alarms to the probes. */
+#ifndef MAIN_CLOUDWATCH_CHECKS_H
+#define MAIN_CLOUDWATCH_CHECKS_H
+
+#include "node.h"
+
+/* From now on asks for the alarms among these targets of the committed spec. */
+enum error_code node_configure_cloudwatch(struct noctuad *node, const struct probe_target *targets,
+                                          uint32_t count, struct error *error);
+void node_close_cloudwatch(struct noctuad *node, void (*on_closed)(void *context), void *context);
+
+#endif

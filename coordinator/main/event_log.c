@@ -1,0 +1,62 @@
+#include "event_log.h"
+
+#include "base/log.h"
+#include "base/text.h"
+
+/* Whether the entry that is being applied was in this node's own log when the process started: then
+ * an earlier process of the node will have said what it did. */
+static bool is_replay(struct noctuad *node) {
+    if (node->event_log->replay_end_log_index > 0) {
+        struct replica_status status;
+        replica_read_status(node->replica, &status);
+        if (status.applied_log_index >= node->event_log->replay_end_log_index) {
+            node->event_log->replay_end_log_index = 0;
+        }
+    }
+    return node->event_log->replay_end_log_index > 0;
+}
+
+static void log_events(struct noctuad *node, const struct state *state) {
+    uint64_t oldest = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX : 0;
+    uint64_t first =
+        node->event_log->logged_count > oldest ? node->event_log->logged_count : oldest;
+    enum log_event name = is_replay(node) ? LOG_STATE_EVENT_REPLAYED : LOG_STATE_EVENT;
+    for (uint64_t i = first; i < state->event_count; i++) {
+        const struct event *event = &state->events[i % EVENT_MAX];
+        const struct log_field fields[] = {
+            LOG_TEXT("kind", event_kind_text(event->kind)),
+            LOG_U64("index", event->index),
+            LOG_TEXT("service", event->service),
+            LOG_TEXT("region", event->region),
+            LOG_TEXT("to", event->to),
+            LOG_TEXT("subject", event->subject),
+            LOG_U64("epoch", event->epoch),
+            LOG_U64("value", event->value),
+            LOG_TEXT("actor", event->actor),
+            LOG_TEXT("why", event->detail),
+        };
+        log_write(name, fields, ARRAY_LENGTH(fields));
+    }
+    node->event_log->logged_count = state->event_count;
+}
+
+void node_log_applied(struct noctuad *node, uint64_t index, const struct command *command,
+                      enum core_error result) {
+    if (result != CORE_OK) {
+        LOG_EVENT(COMMAND_REFUSED, LOG_TEXT("command", command_kind_text(command->kind)),
+                  LOG_TEXT("code", core_error_name(result)), LOG_U64("index", index),
+                  LOG_TEXT("why", core_error_text(result)));
+    }
+    log_events(node, replica_state(node->replica));
+}
+
+void node_expect_replay(struct noctuad *node) {
+    node->event_log->replay_end_log_index = UINT64_MAX;
+}
+
+void node_begin_event_log(struct noctuad *node) {
+    struct replica_status status;
+    replica_read_status(node->replica, &status);
+    node->event_log->replay_end_log_index = status.last_log_index;
+    node->event_log->logged_count = replica_state(node->replica)->event_count; /* the snapshot's */
+}

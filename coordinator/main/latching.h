@@ -1,0 +1,14 @@
+/* Shows what the executor has read of the latches. */
+#ifndef MAIN_LATCHING_H
+#define MAIN_LATCHING_H
+
+#include "node.h"
+
+bool node_watch_latches(struct noctuad *node);
+/* api_calls.look_at_latch */
+void node_look_at_latch(void *context, uint32_t service, api_latch_cb callback,
+                        void *callback_context);
+/* api_facts.latch */
+void node_latch_facts(const void *context, uint32_t service, struct latch_facts *ret);
+
+#endif

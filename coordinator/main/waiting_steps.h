@@ -1,0 +1,20 @@
+/* Measures for how long a step makes no progress. */
+#ifndef MAIN_WAITING_STEPS_H
+#define MAIN_WAITING_STEPS_H
+
+#include "node.h"
+
+/* A step of an open execution on a zone, for as long as it doesn't get on. */
+struct waiting_step {
+    uint64_t epoch; /* 0: there is none */
+    uint32_t step;
+    uint64_t since_ms; /* CLOCK_BOOTTIME when this node saw it first */
+};
+
+struct waiting_steps {
+    struct waiting_step of_service[SERVICE_MAX]; /* by place */
+};
+
+void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts);
+
+#endif
