@@ -1,6 +1,8 @@
 /* Raising capacity, lowering it, and waiting for it. Nothing here holds a failover up for longer
  * than the spec says: whoever can't raise the copies says so, and users come. Only a cold standby
  * must also pass its checks, and is waited for even when its API is silent. */
+#include "capacity_steps.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,8 +11,8 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/steady.h"
+#include "attempt.h"
 #include "target.h"
-#include "task.h"
 #include "test_point.h"
 
 #define LOOK_SOON_MS 250 /* most copies come within seconds */
@@ -72,7 +74,7 @@ static void raise_again(struct task *task, uint32_t service, const struct driver
         return;
     }
     if (step->attempts == 0 || task->acted_ms == 0 || task->refusals > 0) {
-        task_attempt(task, service);
+        task_attempt(task, service, task_change_capacity);
         return;
     }
     if (task->was_raised && step->attempts >= RAISE_MAX + task->wakes) {
@@ -94,7 +96,7 @@ static void raise_again(struct task *task, uint32_t service, const struct driver
         look_again(task);
         return;
     }
-    task_attempt(task, service);
+    task_attempt(task, service, task_change_capacity);
 }
 
 /* Enough is asked for, and not all of it is ready. */
@@ -102,7 +104,7 @@ static void await_copies(struct task *task, uint32_t service, const struct drive
     task->was_raised = true;
     if (seen->needs_waking && executor_now(task->executor) - task->acted_ms >= WAKE_AGAIN_MS) {
         task->wakes++;
-        task_attempt(task, service);
+        task_attempt(task, service, task_change_capacity);
     } else {
         look_again(task);
     }
@@ -115,7 +117,7 @@ static void judge_raised(struct task *task, uint32_t service, const struct drive
     if (step->attempts == 0) {
         /* Also where enough is asked for: it must be said so after any lowering that is under way.
          */
-        task_attempt(task, service);
+        task_attempt(task, service, task_change_capacity);
     } else if (seen->holds && seen->copies.ready >= step->number) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, words);

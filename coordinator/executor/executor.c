@@ -1,96 +1,15 @@
 #include "executor/executor.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "codec/command_codec.h"
-#include "task.h"
+#include "intents.h"
+#include "steps.h"
 
 #define LOOK_AGAIN_MS 100
 
-uint64_t executor_now(const struct executor *executor) {
-    return clock_boottime_ms(executor->options.clock);
-}
-
-const struct state *executor_state(const struct executor *executor) {
-    return executor->options.proposer.state(executor->options.proposer.context);
-}
-
-bool task_locate(const struct task *task, uint32_t *ret_service) {
-    const struct executor *executor = task->executor;
-    if (!executor->leads || executor->closing || executor->term != task->term) {
-        return false;
-    }
-    const struct state *state = executor_state(executor);
-    uint32_t service = state_find_service(state, task->service);
-    if (service == NONE_INDEX) {
-        return false;
-    }
-    const struct execution *execution = &state->services[service].execution;
-    if (!execution_is_open(execution) || execution->epoch != task->epoch ||
-        task->step >= execution->step_count) {
-        return false;
-    }
-    *ret_service = service;
-    return true;
-}
-
-const struct task *task_beside(const struct task *task, uint32_t step) {
-    const struct executor *executor = task->executor;
-    for (uint32_t i = 0; i < executor->task_count; i++) {
-        const struct task *other = &executor->tasks[i];
-        if (other->step == step && other->epoch == task->epoch && other->term == task->term &&
-            text_equal(other->service, task->service)) {
-            return other;
-        }
-    }
-    return NULL;
-}
-
-void task_begin(struct task *task) {
-    assert(!task->busy);
-    task->busy = true;
-    task->executor->busy_count++;
-}
-
 static void finish_if_idle(struct executor *executor);
-
-void task_end(struct task *task, uint32_t delay_ms) {
-    assert(task->busy && task->executor->busy_count > 0);
-    task->busy = false;
-    task->executor->busy_count--;
-    task->next_ms = executor_now(task->executor) + delay_ms;
-    executor_poke(task->executor);
-    finish_if_idle(task->executor);
-}
-
-void task_end_in_trouble(struct task *task, const char *trouble) {
-    uint32_t delay_ms = task->delay_ms == 0 ? TASK_FIRST_DELAY_MS : task->delay_ms;
-    task->delay_ms = delay_ms * 2 < TASK_LONGEST_DELAY_MS ? delay_ms * 2 : TASK_LONGEST_DELAY_MS;
-    size_t length = strnlen(trouble, sizeof task->trouble - 1);
-    memcpy(task->trouble, trouble, length);
-    task->trouble[length] = '\0';
-    (void)text_clean(task->trouble); /* a target's words may hold anything, and be cut anywhere */
-    /* Full jitter, so that several zones of one account don't come back together. */
-    task_end(task,
-             (uint32_t)entropy_between(task->executor->options.entropy, delay_ms / 2, delay_ms));
-}
-
-void task_propose(struct task *task, enum command_kind kind, const struct command_step *fields,
-                  propose_cb on_done) {
-    struct executor *executor = task->executor;
-    struct command command;
-    task->proposed = kind;
-    memset(&command, 0, sizeof command);
-    command.kind = kind;
-    command.term = executor->term;
-    command.wall_ms = clock_wall_ms(executor->options.clock);
-    command.step = *fields;
-    (void)text_clean(command.step.detail); /* a target's words may hold anything */
-    executor->options.proposer.propose(executor->options.proposer.context, &command, on_done, task);
-}
 
 /* One whose execution, or term, is over, or that was never used. */
 static struct task *find_spare(struct executor *executor) {
@@ -140,9 +59,7 @@ static void on_effect(void *context, const struct effect *effect) {
         task_intend(task, effect->service);
         break;
     case EFFECT_ATTEMPT:
-        if (!task_is_crowded_out(task, effect->service)) {
-            task_attempt(task, effect->service);
-        }
+        task_attempt_first(task, effect->service);
         break;
     case EFFECT_OUTLAST:
         task_outlast(task, effect->service);
@@ -195,12 +112,18 @@ void executor_poke(struct executor *executor) {
     }
 }
 
+static void on_task_ended(struct executor *executor) {
+    executor_poke(executor);
+    finish_if_idle(executor);
+}
+
 struct executor *executor_create(const struct executor_options *options) {
     struct executor *executor = calloc(1, sizeof *executor);
     if (executor == NULL) {
         return NULL;
     }
     executor->options = *options;
+    executor->on_task_ended = on_task_ended;
     uv_timer_init(options->loop, &executor->timer);
     executor->timer.data = executor;
     return executor;

@@ -1,4 +1,6 @@
 /* The beginning of a step: reads its target, and proposes what it will change, or why it can't. */
+#include "intents.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -7,8 +9,8 @@
 #include "driver/latch.h"
 #include "driver/mongo.h"
 #include "driver/route53_zone.h"
+#include "set_steps.h"
 #include "target.h"
-#include "task.h"
 #include "test_point.h"
 
 static void copy_blob(struct blob *to, const struct driver_blob *from) {

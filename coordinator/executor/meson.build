@@ -1,4 +1,24 @@
-executor_sources = files('capacity_steps.c', 'capacity_watch.c', 'executor.c', 'inspector.c', 'intents.c', 'latch_judge.c', 'latch_watch.c', 'leader.c', 'leases.c', 'route.c', 'route_list.c', 'route_watch.c', 'runs.c', 'set_steps.c', 'steps.c', 'target.c', 'test_point.c')
+executor_sources = files(
+  'attempt.c',
+  'capacity_steps.c',
+  'capacity_watch.c',
+  'executor.c',
+  'inspector.c',
+  'intents.c',
+  'latch_judge.c',
+  'latch_watch.c',
+  'leader.c',
+  'leases.c',
+  'route.c',
+  'route_list.c',
+  'route_watch.c',
+  'runs.c',
+  'set_steps.c',
+  'steps.c',
+  'target.c',
+  'task.c',
+  'test_point.c',
+)
 executor_dependencies = [base_dep, core_dep, codec_dep, http_dep, driver_dep, uv_dep]
 
 executor_dep = declare_dependency(

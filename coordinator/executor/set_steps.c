@@ -1,13 +1,15 @@
 /* Promotion and write: nothing at the replica set refuses a late request, and none does harm. So
  * each round looks first, and asks again only when what was asked for didn't come. */
+#include "set_steps.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
 #include "core/pending.h"
+#include "attempt.h"
 #include "target.h"
-#include "task.h"
 #include "test_point.h"
 
 static enum driver_aim aim_of(enum step_kind kind) {
@@ -49,7 +51,7 @@ static void on_look(void *context, const struct error *error, const struct drive
         break;
     case ACTION_ATTEMPT:
         note(task, seen->words);
-        task_attempt(task, service);
+        task_attempt(task, service, task_act);
         break;
     case ACTION_UNKNOWN:
         task_propose_outcome(task, service, STEP_UNKNOWN, why);

@@ -1,67 +1,17 @@
 /* One round of work for a step. Every path ends in task_end(); what it found is proposed, and the
  * next round starts from what was committed. */
-#include <assert.h>
+#include "steps.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/text.h"
+#include "attempt.h"
+#include "capacity_steps.h"
+#include "set_steps.h"
 #include "target.h"
-#include "task.h"
 #include "test_point.h"
-
-const struct step *task_step(const struct task *task, uint32_t service) {
-    return &executor_state(task->executor)->services[service].execution.steps[task->step];
-}
-
-struct command_step task_fields(const struct task *task, uint32_t service) {
-    struct command_step fields;
-    memset(&fields, 0, sizeof fields);
-    fields.service = service;
-    fields.epoch = task->epoch;
-    fields.step = task->step;
-    return fields;
-}
-
-/* How long ago DECIDE's TICK was proposed, by our own stopwatch: a move must begin soon after it.
- *
- * It is taken when the beginning is proposed; a stall may let any time pass until it is committed.
- * That lets nothing begin that the rule forbids: whatever would have ended the execution meanwhile
- * (veto, pause, UNSUSPECT, another LEADER) is in the log either before the beginning, which apply
- * then refuses, or behind it, where it would have come too late without the stall as well. What
- * remains is a group that stands still between the two; the same as one that stands still right
- * after its beginning, which no rule can exclude. The fences make both harmless at the target. */
-uint64_t task_begin_age_ms(const struct task *task) {
-    const struct executor *executor = task->executor;
-    uint64_t tick_ms = executor->options.tick_proposed_ms(executor->options.context);
-    uint64_t now_ms = executor_now(executor);
-    return tick_ms == 0 || tick_ms > now_ms ? TIME_MAX_MS : now_ms - tick_ms;
-}
-
-void task_on_proposed(void *context, enum error_code error, enum core_error answer,
-                      uint64_t index) {
-    struct task *task = context;
-    (void)index;
-    if (error == ERROR_OK && answer == CORE_OK) {
-        TEST_POINT_COMMITTED(task->proposed);
-        task->delay_ms = 0;
-        task_end(task, 0);
-        return;
-    }
-    task_end_in_trouble(task, error != ERROR_OK ? error_text(error) : core_error_text(answer));
-}
-
-uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target) {
-    uint64_t look_ms = target->set.used ? SET_LOOK_TIMEOUTS * (uint64_t)target->set.timeout_ms : 0;
-    return from_ms + SEND_DEADLINE_MS + look_ms;
-}
-
-struct driver *task_driver(const struct task *task, uint32_t service) {
-    const struct executor *executor = task->executor;
-    enum target_kind kind = step_target_kind(executor_state(executor), service, task->step);
-    assert(kind < TARGET_KIND_COUNT);
-    return executor->options.drivers[kind];
-}
 
 void task_switch(struct task *task, uint32_t service) {
     const struct execution *execution =
@@ -77,25 +27,6 @@ void task_switch(struct task *task, uint32_t service) {
     task_begin(task);
     TEST_POINT("before-switch");
     task_propose(task, COMMAND_SWITCH, &fields, task_on_proposed);
-}
-
-void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
-                          const char *detail) {
-    struct command_step fields = task_fields(task, service);
-    fields.outcome = outcome;
-    if (task->fence_present) {
-        memcpy(fields.fence, task->fence_read, sizeof fields.fence);
-    }
-    (void)snprintf(fields.detail, sizeof fields.detail, "%s", detail);
-    TEST_POINT("before-outcome");
-    task_propose(task, COMMAND_OUTCOME, &fields, task_on_proposed);
-}
-
-void task_keep_fence(struct task *task, const struct driver_reading *reading) {
-    task->fence_present = reading->fence_present;
-    (void)snprintf(task->fence_read, sizeof task->fence_read, "%s",
-                   reading->fence_present ? reading->fence : "");
-    memcpy(task->fence_form, reading->fence_form, sizeof task->fence_form);
 }
 
 /* --- lease, capacity: nothing is sent; it takes its time --- */
@@ -123,7 +54,7 @@ void task_outlast(struct task *task, uint32_t service) {
     task_propose_outcome(task, service, STEP_DONE, "");
 }
 
-/* --- ATTEMPT: propose, and send once when it is applied in this term --- */
+/* --- sending, once ATTEMPT is applied (attempt.c) --- */
 
 static void on_sent(void *context, const struct driver_sent *sent);
 
@@ -166,75 +97,15 @@ static void send_attempt(struct task *task, uint32_t service) {
     TEST_POINT("after-send");
 }
 
-/* A cancel came in between: what hasn't left stays here. */
-static bool is_cancelled(const struct task *task, uint32_t service) {
-    const struct state *state = executor_state(task->executor);
-    return state->services[service].execution.phase == EXECUTION_CANCELLING;
-}
-
-static void on_attempt_proposed(void *context, enum error_code error, enum core_error answer,
-                                uint64_t index) {
-    struct task *task = context;
-    uint32_t service;
-    if (error != ERROR_OK || answer != CORE_OK) {
-        task_on_proposed(context, error, answer, index);
-        return;
-    }
-    /* Applied, in our term, by a leader that has passed its barrier. If anything of that has
-     * changed, or the stopwatch says that we were away: the next leader, or round, reads first. */
-    bool late = executor_now(task->executor) > task->proposed_ms + SEND_DEADLINE_MS;
-    if (!task_locate(task, &service) || task_step(task, service)->phase != STEP_ATTEMPTED) {
-        task_end(task, 0);
-        return;
-    }
-    if (late && step_is(task_step(task, service)->kind, CLASS_ONCE)) {
-        /* It was the only attempt. Nobody needs to wait for what didn't leave. */
-        task_propose_outcome(task, service, STEP_UNKNOWN,
-                             "nothing was sent: committing the attempt took too long");
-        return;
-    }
-    if (late || is_cancelled(task, service)) {
-        task_end(task, 0);
-        return;
-    }
-    TEST_POINT("after-attempt");
+void task_attempt_first(struct task *task, uint32_t service) {
     enum step_kind kind = task_step(task, service)->kind;
-    if (step_kinds[kind].target == TARGET_COPIES) {
-        task_change_capacity(task, service);
-    } else if (!step_has_fence(kind)) {
-        task_act(task, service);
-    } else {
-        send_attempt(task, service);
+    if (task_is_crowded_out(task, service)) {
+        return;
     }
-}
-
-bool task_is_crowded_out(const struct task *task, uint32_t service) {
-    const struct executor *executor = task->executor;
-    const struct spec_zone *zone = step_zone(executor_state(executor), service, task->step);
-    uint32_t all = 0;
-    uint32_t of_zone = 0;
-    for (uint32_t i = 0; zone != NULL && i < executor->task_count; i++) {
-        const struct task *other = &executor->tasks[i];
-        if (other->busy && other->proposed == COMMAND_ATTEMPT && other->zone[0] != '\0' &&
-            executor_now(executor) - other->proposed_ms < SEND_DEADLINE_MS) {
-            all++;
-            of_zone += text_equal(other->zone, zone->id);
-        }
-    }
-    return all >= ATTEMPTS_AT_ONCE || of_zone >= ATTEMPTS_OF_ZONE_AT_ONCE;
-}
-
-void task_attempt(struct task *task, uint32_t service) {
-    struct command_step fields = task_fields(task, service);
-    fields.attempt = task_step(task, service)->attempts + 1;
-    if (!task->busy) {
-        task_begin(task);
-    }
-    const struct spec_zone *zone = step_zone(executor_state(task->executor), service, task->step);
-    (void)TEXT_COPY(task->zone, zone == NULL ? "" : zone->id);
-    task->proposed_ms = executor_now(task->executor);
-    TEST_POINT("before-attempt");
-    task_propose(task, COMMAND_ATTEMPT, &fields, on_attempt_proposed);
+    task_attempt(task, service,
+                 step_kinds[kind].target == TARGET_COPIES ? task_change_capacity
+                 : step_has_fence(kind)                   ? send_attempt
+                                                          : task_act);
 }
 
 /* How long until a zone's change is asked about again: as long as was waited so far. Most are in
@@ -347,7 +218,7 @@ static const char *why_refused(const struct task *task, uint32_t service, const 
 
 static void act(struct task *task, uint32_t service, enum step_action action, const char *why) {
     struct command_step fields = task_fields(task, service);
-    bool in_targets_words = task->refusals > 0 && !is_cancelled(task, service);
+    bool in_targets_words = task->refusals > 0 && !task_is_cancelled(task, service);
     switch (action) {
     case ACTION_DONE:
         if (task_step(task, service)->kind == STEP_PREFER) {
@@ -364,7 +235,7 @@ static void act(struct task *task, uint32_t service, enum step_action action, co
         task_propose_outcome(task, service, STEP_UNKNOWN, task->force_failed ? task->trouble : why);
         break;
     case ACTION_ATTEMPT:
-        task_attempt(task, service);
+        task_attempt(task, service, send_attempt);
         break;
     case ACTION_CLOSE:
         (void)snprintf(fields.detail, sizeof fields.detail, "%s",
@@ -434,7 +305,8 @@ static bool is_refused_for_good(const struct task *task) {
  * that doesn't succeed, the step is done without it: the same command can give it later. */
 static bool ends_without_priority(struct task *task, uint32_t service) {
     return task_step(task, service)->kind == STEP_READMIT && task->sending == ACTION_TOUCH &&
-           (is_refused_for_good(task) || is_cancelled(task, service) || is_late(task, service));
+           (is_refused_for_good(task) || task_is_cancelled(task, service) ||
+            is_late(task, service));
 }
 
 static void on_read_to_resolve(void *context, const struct error *error,

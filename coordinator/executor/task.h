@@ -4,7 +4,7 @@
 
 #include "core/pending.h"
 #include "driver/driver.h"
-#include "executor/executor.h"
+#include "executor/options.h"
 
 /* Every step of the longest plans of all services at once: a step that can't end, since its control
  * plane is dead, must not take the place of another service's switch. */
@@ -27,8 +27,12 @@
 #define LATCH_DENIED_MAX 10 /* so often a latch denies a read, half a minute, before it is left */
 #define SET_LOOK_TIMEOUTS 6 /* seeds, members, those that only the config names; a connection */
 
+struct task;
+typedef void (*task_send_cb)(struct task *task, uint32_t service);
+
 struct task {
     struct executor *executor;
+    task_send_cb send; /* of the ATTEMPT under way */
     char service[NAME_SIZE];
     uint64_t epoch;
     uint32_t step;
@@ -74,6 +78,7 @@ struct executor {
     uint32_t busy_count;
     uint32_t task_count; /* of `tasks`, that were used once: places beyond are never looked at */
     struct task tasks[TASK_MAX];
+    void (*on_task_ended)(struct executor *executor);
     void (*on_closed)(void *context);
     void *closed_context;
 };
@@ -93,7 +98,7 @@ void task_propose(struct task *task, enum command_kind kind, const struct comman
 
 const struct step *task_step(const struct task *task, uint32_t service);
 struct command_step task_fields(const struct task *task, uint32_t service);
-/* How long ago DECIDE's TICK was proposed, by our own stopwatch (steps.c). */
+/* How long ago DECIDE's TICK was proposed, by our own stopwatch. */
 uint64_t task_begin_age_ms(const struct task *task);
 /* The last moment for the first byte of what is begun at from_ms. A look at every member of a
  * replica set comes before it, and those that hang take their time-outs. */
@@ -106,42 +111,9 @@ void task_propose_outcome(struct task *task, uint32_t service, enum step_phase o
 /* What a reading says of the fence, for the change that follows. */
 void task_keep_fence(struct task *task, const struct driver_reading *reading);
 
-/* intents.c */
-void task_intend(struct task *task, uint32_t service);
-/* Proposes an entry that begins a step without a read: there is nothing that it could show. */
-void task_intend_blind(struct task *task, uint32_t service);
-
+/* A cancel came in between: a request that hasn't left stays here. */
+bool task_is_cancelled(const struct task *task, uint32_t service);
 /* The last task of a step of the same move; NULL: none yet. */
 const struct task *task_beside(const struct task *task, uint32_t step);
-
-/* capacity_steps.c */
-void task_look_at_capacity(struct task *task, uint32_t service);
-/* ATTEMPT was applied: sends. */
-void task_change_capacity(struct task *task, uint32_t service);
-/* Until enough is ready, or waiting is of no use. */
-void task_await_capacity(struct task *task, uint32_t service);
-
-/* set_steps.c: the steps on a replica set that have no fence */
-void task_look(struct task *task, uint32_t service);
-/* ATTEMPT was applied: sends. */
-void task_act(struct task *task, uint32_t service);
-/* Switches when the set still holds the write of this move, by a look of its own. */
-void task_switch_verified(struct task *task, uint32_t service, uint32_t write);
-
-/* Before INTENT. True: the round is over, since the replica set can't take a config now; the step
- * waits, or has waited long enough and is refused. */
-bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading);
-
-/* The config prefers the region: whom this move has kept from standing meanwhile may do so again,
- * since they are all that the set could elect, should the region fall. Then the step is done. */
-void task_end_preferred(struct task *task, uint32_t service);
-
-/* steps.c: what to do for each effect */
-/* Whether the step's first attempt had better wait, since others wait for their turn. */
-bool task_is_crowded_out(const struct task *task, uint32_t service);
-void task_switch(struct task *task, uint32_t service);
-void task_attempt(struct task *task, uint32_t service);
-void task_outlast(struct task *task, uint32_t service);
-void task_resolve(struct task *task, uint32_t service);
 
 #endif

@@ -1,0 +1,66 @@
+/* The one way out to a target: ATTEMPT is proposed, and the request leaves once, when that entry
+ * is applied in this term. */
+#include "attempt.h"
+
+#include "base/text.h"
+#include "target.h"
+#include "test_point.h"
+
+static void on_attempt_proposed(void *context, enum error_code error, enum core_error answer,
+                                uint64_t index) {
+    struct task *task = context;
+    uint32_t service;
+    if (error != ERROR_OK || answer != CORE_OK) {
+        task_on_proposed(context, error, answer, index);
+        return;
+    }
+    /* Applied, in our term, by a leader that has passed its barrier. If anything of that has
+     * changed, or the stopwatch says that we were away: the next leader, or round, reads first. */
+    bool late = executor_now(task->executor) > task->proposed_ms + SEND_DEADLINE_MS;
+    if (!task_locate(task, &service) || task_step(task, service)->phase != STEP_ATTEMPTED) {
+        task_end(task, 0);
+        return;
+    }
+    if (late && step_is(task_step(task, service)->kind, CLASS_ONCE)) {
+        /* It was the only attempt. Nobody needs to wait for what didn't leave. */
+        task_propose_outcome(task, service, STEP_UNKNOWN,
+                             "nothing was sent: committing the attempt took too long");
+        return;
+    }
+    if (late || task_is_cancelled(task, service)) {
+        task_end(task, 0);
+        return;
+    }
+    TEST_POINT("after-attempt");
+    task->send(task, service);
+}
+
+bool task_is_crowded_out(const struct task *task, uint32_t service) {
+    const struct executor *executor = task->executor;
+    const struct spec_zone *zone = step_zone(executor_state(executor), service, task->step);
+    uint32_t all = 0;
+    uint32_t of_zone = 0;
+    for (uint32_t i = 0; zone != NULL && i < executor->task_count; i++) {
+        const struct task *other = &executor->tasks[i];
+        if (other->busy && other->proposed == COMMAND_ATTEMPT && other->zone[0] != '\0' &&
+            executor_now(executor) - other->proposed_ms < SEND_DEADLINE_MS) {
+            all++;
+            of_zone += text_equal(other->zone, zone->id);
+        }
+    }
+    return all >= ATTEMPTS_AT_ONCE || of_zone >= ATTEMPTS_OF_ZONE_AT_ONCE;
+}
+
+void task_attempt(struct task *task, uint32_t service, task_send_cb send) {
+    struct command_step fields = task_fields(task, service);
+    fields.attempt = task_step(task, service)->attempts + 1;
+    if (!task->busy) {
+        task_begin(task);
+    }
+    const struct spec_zone *zone = step_zone(executor_state(task->executor), service, task->step);
+    (void)TEXT_COPY(task->zone, zone == NULL ? "" : zone->id);
+    task->send = send;
+    task->proposed_ms = executor_now(task->executor);
+    TEST_POINT("before-attempt");
+    task_propose(task, COMMAND_ATTEMPT, &fields, on_attempt_proposed);
+}

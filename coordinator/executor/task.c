@@ -1,0 +1,165 @@
+/* What every kind of step does with its task: begins work, proposes what it found, and ends. */
+#include "task.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "test_point.h"
+
+uint64_t executor_now(const struct executor *executor) {
+    return clock_boottime_ms(executor->options.clock);
+}
+
+const struct state *executor_state(const struct executor *executor) {
+    return executor->options.proposer.state(executor->options.proposer.context);
+}
+
+bool task_locate(const struct task *task, uint32_t *ret_service) {
+    const struct executor *executor = task->executor;
+    if (!executor->leads || executor->closing || executor->term != task->term) {
+        return false;
+    }
+    const struct state *state = executor_state(executor);
+    uint32_t service = state_find_service(state, task->service);
+    if (service == NONE_INDEX) {
+        return false;
+    }
+    const struct execution *execution = &state->services[service].execution;
+    if (!execution_is_open(execution) || execution->epoch != task->epoch ||
+        task->step >= execution->step_count) {
+        return false;
+    }
+    *ret_service = service;
+    return true;
+}
+
+const struct task *task_beside(const struct task *task, uint32_t step) {
+    const struct executor *executor = task->executor;
+    for (uint32_t i = 0; i < executor->task_count; i++) {
+        const struct task *other = &executor->tasks[i];
+        if (other->step == step && other->epoch == task->epoch && other->term == task->term &&
+            text_equal(other->service, task->service)) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+void task_begin(struct task *task) {
+    assert(!task->busy);
+    task->busy = true;
+    task->executor->busy_count++;
+}
+
+void task_end(struct task *task, uint32_t delay_ms) {
+    assert(task->busy && task->executor->busy_count > 0);
+    task->busy = false;
+    task->executor->busy_count--;
+    task->next_ms = executor_now(task->executor) + delay_ms;
+    task->executor->on_task_ended(task->executor);
+}
+
+void task_end_in_trouble(struct task *task, const char *trouble) {
+    uint32_t delay_ms = task->delay_ms == 0 ? TASK_FIRST_DELAY_MS : task->delay_ms;
+    task->delay_ms = delay_ms * 2 < TASK_LONGEST_DELAY_MS ? delay_ms * 2 : TASK_LONGEST_DELAY_MS;
+    size_t length = strnlen(trouble, sizeof task->trouble - 1);
+    memcpy(task->trouble, trouble, length);
+    task->trouble[length] = '\0';
+    (void)text_clean(task->trouble); /* a target's words may hold anything, and be cut anywhere */
+    /* Full jitter, so that several zones of one account don't come back together. */
+    task_end(task,
+             (uint32_t)entropy_between(task->executor->options.entropy, delay_ms / 2, delay_ms));
+}
+
+void task_propose(struct task *task, enum command_kind kind, const struct command_step *fields,
+                  propose_cb on_done) {
+    struct executor *executor = task->executor;
+    struct command command;
+    task->proposed = kind;
+    memset(&command, 0, sizeof command);
+    command.kind = kind;
+    command.term = executor->term;
+    command.wall_ms = clock_wall_ms(executor->options.clock);
+    command.step = *fields;
+    (void)text_clean(command.step.detail); /* a target's words may hold anything */
+    executor->options.proposer.propose(executor->options.proposer.context, &command, on_done, task);
+}
+
+const struct step *task_step(const struct task *task, uint32_t service) {
+    return &executor_state(task->executor)->services[service].execution.steps[task->step];
+}
+
+struct command_step task_fields(const struct task *task, uint32_t service) {
+    struct command_step fields;
+    memset(&fields, 0, sizeof fields);
+    fields.service = service;
+    fields.epoch = task->epoch;
+    fields.step = task->step;
+    return fields;
+}
+
+/* How long ago DECIDE's TICK was proposed, by our own stopwatch: a move must begin soon after it.
+ *
+ * It is taken when the beginning is proposed; a stall may let any time pass until it is committed.
+ * That lets nothing begin that the rule forbids: whatever would have ended the execution meanwhile
+ * (veto, pause, UNSUSPECT, another LEADER) is in the log either before the beginning, which apply
+ * then refuses, or behind it, where it would have come too late without the stall as well. What
+ * remains is a group that stands still between the two; the same as one that stands still right
+ * after its beginning, which no rule can exclude. The fences make both harmless at the target. */
+uint64_t task_begin_age_ms(const struct task *task) {
+    const struct executor *executor = task->executor;
+    uint64_t tick_ms = executor->options.tick_proposed_ms(executor->options.context);
+    uint64_t now_ms = executor_now(executor);
+    return tick_ms == 0 || tick_ms > now_ms ? TIME_MAX_MS : now_ms - tick_ms;
+}
+
+void task_on_proposed(void *context, enum error_code error, enum core_error answer,
+                      uint64_t index) {
+    struct task *task = context;
+    (void)index;
+    if (error == ERROR_OK && answer == CORE_OK) {
+        TEST_POINT_COMMITTED(task->proposed);
+        task->delay_ms = 0;
+        task_end(task, 0);
+        return;
+    }
+    task_end_in_trouble(task, error != ERROR_OK ? error_text(error) : core_error_text(answer));
+}
+
+uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target) {
+    uint64_t look_ms = target->set.used ? SET_LOOK_TIMEOUTS * (uint64_t)target->set.timeout_ms : 0;
+    return from_ms + SEND_DEADLINE_MS + look_ms;
+}
+
+struct driver *task_driver(const struct task *task, uint32_t service) {
+    const struct executor *executor = task->executor;
+    enum target_kind kind = step_target_kind(executor_state(executor), service, task->step);
+    assert(kind < TARGET_KIND_COUNT);
+    return executor->options.drivers[kind];
+}
+
+void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
+                          const char *detail) {
+    struct command_step fields = task_fields(task, service);
+    fields.outcome = outcome;
+    if (task->fence_present) {
+        memcpy(fields.fence, task->fence_read, sizeof fields.fence);
+    }
+    (void)snprintf(fields.detail, sizeof fields.detail, "%s", detail);
+    TEST_POINT("before-outcome");
+    task_propose(task, COMMAND_OUTCOME, &fields, task_on_proposed);
+}
+
+void task_keep_fence(struct task *task, const struct driver_reading *reading) {
+    task->fence_present = reading->fence_present;
+    (void)snprintf(task->fence_read, sizeof task->fence_read, "%s",
+                   reading->fence_present ? reading->fence : "");
+    memcpy(task->fence_form, reading->fence_form, sizeof task->fence_form);
+}
+
+bool task_is_cancelled(const struct task *task, uint32_t service) {
+    const struct state *state = executor_state(task->executor);
+    return state->services[service].execution.phase == EXECUTION_CANCELLING;
+}
