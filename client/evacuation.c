@@ -59,13 +59,12 @@ static const char *offered_move(const json_t *explained) {
     return NULL;
 }
 
-/* "vetoed", "replication_lag, target_healthy" */
-static void join_gates(const json_t *failing, char *text, size_t size) {
+static void join_lines(const json_t *lines, const char *between, char *text, size_t size) {
     size_t used = 0;
     text[0] = '\0';
-    for (size_t i = 0; i < json_array_size(failing) && used < size; i++) {
-        int more = snprintf(text + used, size - used, "%s%s", i == 0 ? "" : ", ",
-                            line_of(json_array_get(failing, i)));
+    for (size_t i = 0; i < json_array_size(lines) && used < size; i++) {
+        int more = snprintf(text + used, size - used, "%s%s", i == 0 ? "" : between,
+                            line_of(json_array_get(lines, i)));
         used += more < 0 ? 0 : (size_t)more;
     }
 }
@@ -82,7 +81,7 @@ static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer
         skip(evacuee, why, command == NULL ? ADVICE(explain, evacuee->name) : command);
         return;
     }
-    join_gates(failing, why, sizeof why);
+    join_lines(failing, ", ", why, sizeof why);
     /* A veto or a pause is ended, not skipped. Its gate has the concern's name. */
     const json_t *held = find_concern(answer->status, why, evacuee->name);
     const char *command =
@@ -128,6 +127,9 @@ void evacuation_take_answer(struct evacuee *evacuee, const struct evacuation_ans
         (void)TEXT_COPY(evacuee->to, field_text(answer->document, "to"));
         take_capacity(evacuee, answer->document);
         take_lag(evacuee, answer->document);
+        join_lines(json_object_get(answer->document, "warnings"), " ", evacuee->warnings,
+                   sizeof evacuee->warnings);
+        (void)text_clean(evacuee->warnings);
         if (!answer->dry_run) {
             evacuee->state = EVACUEE_MOVING;
         }
@@ -379,7 +381,7 @@ static json_t *document_of(const struct evacuee *evacuee) {
                                                            "moved"};
     bool has_moved = evacuee->epoch != 0;
     bool has_rto = evacuee->rto_ms != UINT64_MAX;
-    return json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "name",
+    return json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "name",
                      evacuee->name, "state", words[evacuee->state], "kind",
                      evacuee->fails_over ? "failover" : "switchover", "rto_ms",
                      has_rto ? json_integer((json_int_t)evacuee->rto_ms) : json_null(), "to",
@@ -388,7 +390,8 @@ static json_t *document_of(const struct evacuee *evacuee) {
                      has_moved ? json_integer((json_int_t)evacuee->epoch) : json_null(), "step",
                      text_or_null(evacuee->step), "took_ms",
                      has_moved ? json_integer((json_int_t)evacuee->took_ms) : json_null(), "why",
-                     text_or_null(evacuee->why), "command", text_or_null(evacuee->command));
+                     text_or_null(evacuee->why), "command", text_or_null(evacuee->command),
+                     "warning", text_or_null(evacuee->warnings));
 }
 
 json_t *evacuation_document(const struct evacuation *evacuation) {

@@ -34,6 +34,7 @@ struct evacuee {
     char step[NAME_SIZE];    /* that it is at */
     char lag[EVACUEE_CELL_SIZE], capacity[EVACUEE_CELL_SIZE];
     char why[REASON_SIZE], command[ADVICE_SIZE]; /* skipped, or its step waits: what to type */
+    char warnings[4 * REASON_SIZE];              /* of its plan, as sentences */
     enum evacuee_state told;                     /* evacuate_commands.c: the last that it said */
 };
 

@@ -27,6 +27,19 @@ static void print_explained(const json_t *services, FILE *out) {
     }
 }
 
+static void print_warnings(const json_t *services, FILE *out) {
+    bool any = false;
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        const json_t *service = json_array_get(services, i);
+        const char *warning = field_text(service, "warning");
+        if (warning[0] != '\0') {
+            (void)fprintf(out, "%s  %s: %s\n", any ? "" : "WARNING:\n", field_text(service, "name"),
+                          warning);
+            any = true;
+        }
+    }
+}
+
 void view_evacuation_plan(const json_t *document, FILE *out) {
     const json_t *services = json_object_get(document, "services");
     struct table table;
@@ -46,6 +59,7 @@ void view_evacuation_plan(const json_t *document, FILE *out) {
     }
     table_print(&table, out);
     table_finish(&table);
+    print_warnings(services, out);
     print_explained(services, out);
 }
 

@@ -99,6 +99,7 @@ static const struct bind_row spec_policy_rows[] = {
     ROW_ENUM(struct spec_policy, failback, FAILBACK_COUNT),
     ROW_ENUM(struct spec_policy, foreign_change, FOREIGN_CHANGE_COUNT),
     ROW_TIME(struct spec_policy, lease_ms),
+    ROW_BOOL(struct spec_policy, switchover_needs_dns),
 };
 const struct bind_table spec_policy_table =
     BIND_TABLE(struct spec_policy, noctua__spec_policy__descriptor, spec_policy_rows);

@@ -112,6 +112,19 @@ bool step_is_of_set(const struct state *state, uint32_t service, uint32_t step) 
     return step_target_kind(state, service, step) == KIND_MONGO;
 }
 
+bool state_holds_runs(const struct state *state, uint32_t service, bool run_moves) {
+    const struct execution *execution = &state->services[service].execution;
+    bool holds = run_moves || state->feature_level < 3;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool of_dns = step->kind == STEP_DNS ||
+                      (step->kind == STEP_SETTLE && !step_is_of_set(state, service, i));
+        bool of_capacity = step_kinds[step->kind].stage == STAGE_CAPACITY;
+        holds = holds || (!step_is_ended(step->phase) && !of_dns && !of_capacity);
+    }
+    return holds && execution_is_moving(execution);
+}
+
 /* The wanted fence is there. It must also be durable: a change that the target accepted can still
  * be lost until it is in sync. */
 static enum step_action by_sync(enum target_sync sync, enum step_action proved, const char **why) {

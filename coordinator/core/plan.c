@@ -119,6 +119,49 @@ static void latch_waits_for(struct plan *plan, uint64_t debts) {
     }
 }
 
+/* A failover that the latch can carry out doesn't wait for debts at zones, since Route 53's API may
+ * have died with the region. Only the records wait for those debts. */
+static bool passes_zone_debts(const struct state *state, uint32_t service, enum execution_kind kind,
+                              uint32_t to) {
+    const struct spec_service *spec = &state->spec.services[service];
+    return state->feature_level >= 3 && kind == EXECUTION_FAILOVER && spec_has_latch(spec) &&
+           (to == spec->latch.region || to == spec->home);
+}
+
+static bool debt_is_of_zone(const struct debt *debt) {
+    return !debt->of_latch && !debt->of_set;
+}
+
+static void zones_wait_for(struct plan *plan, uint64_t debts) {
+    for (uint32_t i = 0; i < plan->count; i++) {
+        plan->steps[i].needs |= plan->steps[i].zone < ZONE_MAX ? debts : 0;
+    }
+}
+
+/* Bits of the steps that settle debts, by who waits for them. */
+struct settling {
+    uint64_t all, latch, zones;
+};
+
+static struct settling add_debts(const struct service *service, bool prepares, bool passes_zones,
+                                 uint64_t needs, struct plan *plan) {
+    struct settling settling = {0};
+    for (uint32_t i = 0; i < service->debt_count; i++) {
+        uint32_t step = add_numbered(plan, STEP_SETTLE, i);
+        plan->steps[step].debt = i;
+        plan->steps[step].needs = needs;
+        if (service->debts[i].of_latch && !prepares) {
+            plan->steps[step].continue_on_failure = true;
+            settling.latch |= bit_of(step);
+        } else if (passes_zones && debt_is_of_zone(&service->debts[i])) {
+            settling.zones |= bit_of(step);
+        } else {
+            settling.all |= bit_of(step);
+        }
+    }
+    return settling;
+}
+
 static uint32_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t needs) {
     uint32_t step = add_step(plan, kind, "");
     plan->steps[step].zone = PLACE_OF_SET;
@@ -228,20 +271,12 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
         ret->steps[step].needs = before;
         lease = bit_of(step);
     }
-    uint64_t first = before;
-    uint64_t of_latch = 0; /* debts */
-    bool waived = (skipped_gates & GATE_BIT(GATE_DEBTS)) != 0;
-    for (uint32_t i = 0; i < state->services[service].debt_count && !waived; i++) {
-        uint32_t step = add_numbered(ret, STEP_SETTLE, i);
-        ret->steps[step].debt = i;
-        ret->steps[step].needs = first;
-        if (state->services[service].debts[i].of_latch && !prepares) {
-            ret->steps[step].continue_on_failure = true;
-            of_latch |= bit_of(step);
-        } else {
-            before |= bit_of(step);
-        }
+    struct settling debts = {0};
+    if ((skipped_gates & GATE_BIT(GATE_DEBTS)) == 0) {
+        debts = add_debts(&state->services[service], prepares,
+                          passes_zone_debts(state, service, kind, to), before, ret);
     }
+    before |= debts.all;
     bool of_marks = execution_kind_marks(kind);
     if (of_marks || prepares) {
         before |= add_marks(spec, kind, before, ret);
@@ -261,7 +296,8 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     if (!of_marks) {
         add_traffic(spec, kind, before & ~lease, ret);
     }
-    latch_waits_for(ret, of_latch);
+    latch_waits_for(ret, debts.latch);
+    zones_wait_for(ret, debts.zones);
     return ret->count > 0 ? CORE_OK : CORE_PLAN;
 }
 
@@ -269,7 +305,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
 struct plan_facts {
     uint64_t steps[STEP_KIND_COUNT];  /* bits of steps */
     uint32_t places[STEP_KIND_COUNT]; /* what they work on: bits of its targets' places, or debts */
-    uint64_t of_latch;                /* bits of steps */
+    uint64_t of_latch, zone_debts;    /* bits of steps */
 };
 
 /* False: of another place than its kind's, or the second one there. */
@@ -293,6 +329,7 @@ static bool read_step(const struct plan *plan, uint32_t i, const struct spec_ser
         place = plan->steps[i].debt;
         right = place < service->debt_count;
         of_latch = right && service->debts[place].of_latch;
+        facts->zone_debts |= right && debt_is_of_zone(&service->debts[place]) ? bit_of(i) : 0;
         break;
     case TARGET_ZONE:
         right = of_zone || of_latch;
@@ -330,7 +367,7 @@ static bool waits_for_capacity(const struct plan_facts *facts, enum execution_ki
 }
 
 static bool needs_are_sound(const struct plan *plan, const struct plan_facts *facts,
-                            enum execution_kind kind) {
+                            enum execution_kind kind, bool passes_zones) {
     const uint64_t *steps = facts->steps;
     uint64_t may_fail = kind == EXECUTION_PREPARE ? 0 : facts->of_latch;
     uint64_t marks = (steps[STEP_ADOPT] | steps[STEP_UNMARK]) & ~may_fail;
@@ -351,6 +388,8 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
             continue;
         }
         uint64_t others = (facts->of_latch & bit_of(i)) != 0 ? 0 : may_fail;
+        bool writes_records = plan->steps[i].kind == STEP_DNS && plan->steps[i].zone < ZONE_MAX;
+        others |= passes_zones && !writes_records ? facts->zone_debts : 0;
         if (stage != STAGE_FIRST && !needs_all(needs, steps[STEP_SETTLE] & ~others)) {
             return false;
         }
@@ -475,7 +514,7 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
                (!stands_by && lease_must_run_out(state, service, to)) &&
            (waived || facts.places[STEP_SETTLE] == (stands_by ? 0 : all_debts)) &&
            fences_are_sound(spec, &facts, kind) && promotion_is_sound(plan, &facts, promotion) &&
-           needs_are_sound(plan, &facts, kind);
+           needs_are_sound(plan, &facts, kind, passes_zone_debts(state, service, kind, to));
 }
 
 uint32_t service_recent_moves(const struct state *state, uint32_t service) {

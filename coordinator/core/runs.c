@@ -4,6 +4,7 @@
 
 #include "apply/apply.h"
 #include "base/text.h"
+#include "core/pending.h"
 #include "core/schedule.h"
 #include "words.h"
 
@@ -145,8 +146,13 @@ static bool is_running(const struct state *state, const char *service, const cha
 static enum core_error schedule_refusal(const struct state *state, uint32_t service,
                                         const struct spec_runbook *runbook) {
     const struct service *s = &state->services[service];
+    bool moves = false;
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        moves = moves || run_step_moves(runbook->steps[i].kind);
+    }
     /* What holds moves mustn't begin when one may be needed. */
-    if (execution_is_moving(&s->execution) || (s->suspect.open && runbook->moves == MOVES_HOLD)) {
+    if (state_holds_runs(state, service, moves) ||
+        (s->suspect.open && runbook->moves == MOVES_HOLD)) {
         return CORE_IN_PROGRESS;
     }
     if (runbook->counts_as == COUNTS_AS_BACKUP) {
@@ -409,14 +415,15 @@ static enum core_error start_move(struct apply *a, const struct run *run, struct
 }
 
 static enum core_error start(struct apply *a, struct run *run, struct run_step *step) {
-    const struct service *service = &a->state->services[state_find_service(a->state, run->service)];
+    uint32_t s = state_find_service(a->state, run->service);
+    const struct service *service = &a->state->services[s];
     if (run->phase != RUN_OPEN || step->phase != RUN_STEP_WAITING) {
         return CORE_PHASE;
     }
     if (!service_is_managed(service)) {
         return CORE_NOT_ADOPTED;
     }
-    if (execution_is_moving(&service->execution)) {
+    if (state_holds_runs(a->state, s, run_step_moves(step->what.kind))) {
         return CORE_IN_PROGRESS;
     }
     if (run_step_moves(step->what.kind)) {

@@ -104,6 +104,9 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
         if (has_kubernetes_role(&spec->services[i])) {
             return "`role` of `kubernetes`";
         }
+        if (spec->services[i].policy.switchover_needs_dns) {
+            return "`switchover_needs_dns`";
+        }
         for (uint32_t c = 0; c < spec->services[i].check_count; c++) {
             if (spec->services[i].checks[c].errors_percent != 0) {
                 return "`errors` of a check";

@@ -73,7 +73,7 @@ static bool policy_is_equal(const struct spec_policy *a, const struct spec_polic
     return a->confirm_ms == b->confirm_ms && a->cooldown_ms == b->cooldown_ms &&
            a->max_moves == b->max_moves && a->max_moves_window_ms == b->max_moves_window_ms &&
            a->failback == b->failback && a->foreign_change == b->foreign_change &&
-           a->lease_ms == b->lease_ms;
+           a->lease_ms == b->lease_ms && a->switchover_needs_dns == b->switchover_needs_dns;
 }
 
 static bool mongo_is_equal(const struct spec_mongo *a, const struct spec_mongo *b) {

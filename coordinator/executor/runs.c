@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/pending.h"
 #include "http/client.h"
 #include "target.h"
 
@@ -400,10 +401,11 @@ static void look_at(struct runs *runs, uint32_t place) {
         }
         return;
     }
-    const struct service *service = &state->services[state_find_service(state, run->service)];
+    uint32_t s = state_find_service(state, run->service);
+    const struct service *service = &state->services[s];
     if (step->phase == RUN_STEP_STARTED) {
         carry_on(work, run, step);
-    } else if (execution_is_moving(&service->execution)) {
+    } else if (state_holds_runs(state, s, run_step_moves(step->what.kind))) {
         (void)TEXT_COPY(work->trouble, "waits until the move has ended");
         work->wanted_ms = 0;
     } else if (since_ms(runs, run->ready_wall_ms) >= RUN_START_WITHIN_MS) {

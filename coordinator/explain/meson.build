@@ -1,6 +1,7 @@
 explain_dep = declare_dependency(
   link_with: static_library(
     'explain',
+    'dns.c',
     'heir.c',
     'heir_reach.c',
     'outage.c',

@@ -11,6 +11,7 @@
 #include "explain/document_memory.h"
 #include "core/errors.h"
 #include "explain/document_parts.h"
+#include "dns.h"
 
 uint32_t preview_choose_target(const struct api_facts *facts, uint32_t service) {
     struct policy_input nothing;
@@ -185,6 +186,20 @@ static void read_quiet(const struct api_facts *facts, struct move_preview *ret) 
     }
 }
 
+/* Only the leader reads the zones, so apply takes the leader's word for this gate. */
+static void read_dns(const struct api_facts *facts, struct move_preview *ret) {
+    struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
+    if (gate->result != GATE_PASS ||
+        !facts->state->spec.services[ret->service].policy.switchover_needs_dns ||
+        dns_can_follow(facts, ret->service, ret->to)) {
+        return;
+    }
+    bool is_skipped = (ret->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
+    *gate = (struct gate_reading){.result = is_skipped ? GATE_SKIPPED : GATE_FAIL,
+                                  .value = GATE_TARGET_LACKS_DNS};
+    ret->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
+}
+
 static void spare_the_set(struct move_preview *ret) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         if (gate_is_of_set((enum gate)gate)) {
@@ -234,6 +249,8 @@ enum core_error preview_move_of_set(const struct api_facts *facts, uint32_t serv
         adopt_above(facts, ret);
     } else if (kind == EXECUTION_STANDBY) {
         read_quiet(facts, ret);
+    } else if (kind == EXECUTION_SWITCHOVER) {
+        read_dns(facts, ret);
     }
     enum core_error error =
         policy_plan(state, service, kind, to, skipped_gates, &ret->mongo, &ret->plan);

@@ -306,6 +306,16 @@ static void judge_begin(struct sim *sim, const struct state *state, uint32_t s) 
     }
 }
 
+static bool has_only_dns_left(const struct execution *execution) {
+    bool others = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        enum step_kind kind = execution->steps[i].kind;
+        others = others || (execution->steps[i].phase < STEP_DONE && kind != STEP_DNS &&
+                            kind != STEP_SETTLE && step_kinds[kind].stage != STAGE_CAPACITY);
+    }
+    return !others;
+}
+
 /* Invariants 4 and 16: what is open stays until it has ended. */
 static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_service *kept = &sim->judged->services[s];
@@ -327,6 +337,7 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     bool ended = kept->open_index != 0 && !open && !replaced;
     kept->open_index = open ? execution->decide_index : 0;
     kept->open.yielding = judged_yielding(execution);
+    kept->open.only_dns = has_only_dns_left(execution);
     kept->open.moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
     kept->open.automatic = execution->automatic;
     kept->open.has_moved =

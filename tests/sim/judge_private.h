@@ -137,6 +137,7 @@ struct judged_service {
     struct {                             /* it, as the last command left it */
         enum yielding yielding;
         bool moves, automatic;
+        bool only_dns;  /* all else has ended, or raises capacity */
         bool has_moved; /* by itself, and the region that it went to is active */
     } open;
     struct judged_copies copies[JUDGED_CAPACITY_MAX][LEASE_REGIONS];

@@ -124,7 +124,8 @@ static void judge_start(struct sim *sim, const struct state *state, const struct
     const struct service *service = &state->services[s];
     const struct run_step *step = &run->steps[run->step];
     const struct judged_service *kept = &sim->judged->services[s];
-    if (kept->open_index != 0 && kept->open.yielding == YIELDS_TO_NONE) {
+    bool may_pass = kept->open.only_dns && !run_step_moves(step->what.kind);
+    if (kept->open_index != 0 && kept->open.yielding == YIELDS_TO_NONE && !may_pass) {
         sim_broken(sim, "no step starts while the service moves (27)", "%s in epoch %llu", id,
                    (unsigned long long)kept->opened_epoch);
     }

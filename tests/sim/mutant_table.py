@@ -800,9 +800,7 @@ MUTANTS = {
     "run-in-move": Mutant(
         "a run goes on while its service moves",
         ["no step starts while the service moves (27)"],
-        [(CORE + "runs.c", "    if (execution_is_moving(&service->execution)) {\n        return CORE_IN_PROGRESS;\n    }\n    if (run_step_moves(",
-          "    if (run_step_moves("),
-         ("coordinator/executor/runs.c", "    } else if (execution_is_moving(&service->execution)) {", "    } else if (false) {")],
+        [(CORE + "pending.c", "    return holds && execution_is_moving(execution);", "    return holds && run_moves && execution_is_moving(execution);")],
         options=("--runbooks",),
     ),
     "run-holds-move": Mutant(

@@ -274,9 +274,10 @@ void document_gate_value(enum gate gate, const struct gate_reading *reading,
         word = reading->value != 0 ? "one is open" : pass ? "none" : "half-moved";
         break;
     case GATE_TARGET_READY:
-        word = pass                                     ? "ready"
-               : reading->value == GATE_TARGET_IS_NEWER ? "its fence is newer than the group"
-                                                        : "no room, or no value in the spec";
+        word = pass                                      ? "ready"
+               : reading->value == GATE_TARGET_IS_NEWER  ? "its fence is newer than the group"
+               : reading->value == GATE_TARGET_LACKS_DNS ? "DNS can't follow"
+                                                         : "no room, or no value in the spec";
         break;
     case GATE_VERDICT:
         count_text(pass ? "down, votes" : "votes", reading->value, text);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "dns.h"
 #include "capacity.h"
 #include "forced.h"
 #include "explain/document_mongo.h"
@@ -127,7 +128,9 @@ json_t *document_plan(const struct api_facts *facts, const struct move_preview *
     document_set(object, "failing", document_gate_words(preview->failing));
     document_set(object, "loss", document_loss(facts, preview));
     document_set(object, "skipped", document_gate_words(preview->skipped_gates));
-    document_set(object, "warnings", document_write_warnings(facts, preview));
+    json_t *warnings = document_write_warnings(facts, preview);
+    dns_append_warnings(facts, preview, warnings);
+    document_set(object, "warnings", warnings);
     document_set(object, "forced", document_forced(facts, preview));
     return object;
 }

@@ -1,6 +1,7 @@
 /* The rows of `ready` about checks that stop no move today: sources that are left out of the
- * opinion, and certificates that end soon. */
+ * opinion, certificates that end soon, and one URL for two regions. */
 #include "ready.h"
+#include "yaml/spec.h"
 
 static const struct {
     const char *prometheus, *cloudwatch;
@@ -94,9 +95,26 @@ static void add_certificate(struct ready *ready, uint32_t region) {
               "7 days", READY_WARNING);
 }
 
+static void add_same_url(struct ready *ready, uint32_t place) {
+    const struct spec *spec = &ready->facts->state->spec;
+    const struct spec_check *check = &spec->services[ready->service].checks[place];
+    uint32_t regions[2];
+    if (check->critical && spec_find_same_url(spec, ready->service, place, regions)) {
+        ready_add(ready, "check url",
+                  document_format("check %s has the same URL for %s and %s, so the service would "
+                                  "stay in a dead region: give each region its own",
+                                  check->name, spec->regions[regions[0]].name,
+                                  spec->regions[regions[1]].name),
+                  "one a region", READY_WARNING);
+    }
+}
+
 void ready_add_check_warnings(struct ready *ready) {
     const struct spec *spec = &ready->facts->state->spec;
     const struct spec_service *service = &spec->services[ready->service];
+    for (uint32_t c = 0; c < service->check_count; c++) {
+        add_same_url(ready, c);
+    }
     for (uint32_t r = 0; r < spec->region_count; r++) {
         for (uint32_t c = 0; c < service->check_count; c++) {
             if (spec_check_is_source(&service->checks[c])) {

@@ -4,6 +4,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "dns.h"
 #include "ready.h"
 
 #define TTL_MAX_S 60
@@ -48,7 +49,7 @@ static void add_arms(struct ready *ready, const struct latch_facts *latch) {
     const struct state *state = ready->facts->state;
     const struct service *s = &state->services[ready->service];
     bool at_home = s->active == state->spec.services[ready->service].home;
-    bool armed = latch->is_armed || (s->armed && !latch->are_pairs);
+    bool armed = dns_latch_is_armed(s, latch);
     ready_add(ready, "latch records",
               !at_home ? document_text("not armed, as it has to be away from home")
               : armed  ? document_text("armed")

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "yaml/spec.h"
+
 /* A check that follows the moved name tests whichever region is active, never the one it names. */
 static void check_probed_names(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
@@ -26,6 +28,63 @@ static void check_probed_names(const struct spec_reader *reader, uint32_t servic
                            "whichever region is active",
                            s->checks[c].name, url.host);
             }
+        }
+    }
+}
+
+static uint16_t port_of(const struct url *url) {
+    return url->port != 0 ? url->port : text_equal(url->scheme, "https") ? 443 : 80;
+}
+
+/* The path and query of a valid URL; "" for the root. */
+static const char *path_of(const char *url) {
+    const char *authority = strstr(url, "://") + strlen("://");
+    const char *path = authority + strcspn(authority, "/?#");
+    return path + (path[0] == '/');
+}
+
+static bool probes_same_place(const struct spec_check *check, const char *a, const char *b) {
+    struct url first, second;
+    if (check->type == CHECK_CLOUDWATCH) { /* each region has its own alarm of a plain name */
+        return text_starts_with(a, "arn:") && text_equal(a, b);
+    }
+    return strstr(check->source.query, "$region") == NULL && url_parse(a, &first) == NULL &&
+           url_parse(b, &second) == NULL && text_equal(first.host, second.host) &&
+           port_of(&first) == port_of(&second) && text_equal(path_of(a), path_of(b));
+}
+
+bool spec_find_same_url(const struct spec *spec, uint32_t service, uint32_t check,
+                        uint32_t ret_regions[2]) {
+    const struct spec_check *found = &spec->services[service].checks[check];
+    for (uint32_t a = 0; a < spec->region_count; a++) {
+        for (uint32_t b = a + 1; b < spec->region_count; b++) {
+            if (spec_may_serve(spec, service, a) && spec_may_serve(spec, service, b) &&
+                probes_same_place(found, found->url[a], found->url[b])) {
+                ret_regions[0] = a;
+                ret_regions[1] = b;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The readers of checks have already warned of a single URL or alarm without $region. */
+static void check_urls_differ(const struct spec_reader *reader, uint32_t service) {
+    const struct spec *spec = reader->spec;
+    for (uint32_t c = 0; c < spec->services[service].check_count; c++) {
+        const struct spec_check *check = &spec->services[service].checks[c];
+        const struct yaml_node *node = reader->services[service].checks[c];
+        bool is_alarm = check->type == CHECK_CLOUDWATCH;
+        const char *key = is_alarm ? "alarm" : "url";
+        uint32_t regions[2];
+        node = yaml_find(is_alarm ? yaml_find(node, "cloudwatch") : node, key);
+        if (node != NULL && node->kind == YAML_MAPPING &&
+            spec_find_same_url(spec, service, c, regions)) {
+            find_warning(reader->findings, node->key,
+                         "%s: %s and %s have the same one, so the check can't tell them apart, and "
+                         "the service would stay in a dead region; give each region its own",
+                         key, spec->regions[regions[0]].name, spec->regions[regions[1]].name);
         }
     }
 }
@@ -304,6 +363,7 @@ void check_spec(const struct spec_reader *reader) {
         check_intervals(reader, service);
         /* Values that were refused get no further findings. */
         if (reader->findings->error_count == 0) {
+            check_urls_differ(reader, service);
             check_values_differ(reader, service);
             check_critical_path(reader, service);
         }

@@ -31,6 +31,9 @@ static const struct value_row policy_rows[] = {
     {"lease", VALUE_OTHER, .standard = "none",
      .doc = "how long a region may write after its last answer from /lease: 1s to 10m, or none",
      .schema = "{\"type\": \"string\", \"pattern\": \"^(none|" TEXT_DURATION_PATTERN ")$\"}"},
+    {"switchover_needs_dns", VALUE_BOOL, AT(switchover_needs_dns), .standard = "false",
+     .doc = "refuse a switchover that the DNS records could not follow (gate `target_ready`); "
+            "otherwise its preview only warns"},
 };
 const struct value_table spec_policy_keys = {policy_rows, ARRAY_LENGTH(policy_rows), "a policy"};
 

@@ -258,10 +258,72 @@ static void test_plans_with_a_debt_at_the_latch(void **state) {
     service->debt_count = 0;
 }
 
+/* A repair was released while Route 53 didn't answer. */
+static void owe_the_zone(struct group *group) {
+    group->state->feature_level = 3;
+    arm(group);
+    assert_int_equal(group_move(group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
+    while (find_step(group, "dns")->phase != STEP_ATTEMPTED) {
+        assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
+    }
+    assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_OK);
+    group_carry_out(group);
+    assert_int_equal(group_service(group)->debt_count, 1);
+}
+
+static void test_a_debt_at_a_zone_holds_only_the_records(void **state) {
+    struct group *group = *state;
+    owe_the_zone(group);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    struct command_step change = {.step = place_of(group, "switch")};
+    assert_int_equal(group_step(group, COMMAND_SWITCH, &change), CORE_OK);
+    assert_int_equal(find_step(group, "settle")->phase, STEP_WAITING);
+    assert_true(step_can_start(group_execution(group), place_of(group, "dns-latch")));
+    assert_false(step_can_start(group_execution(group), place_of(group, "dns")));
+    assert_false(state_holds_runs(group->state, 0, false));
+    group_service(group)->debts[0].of_set = true;
+    assert_true(state_holds_runs(group->state, 0, false));
+    group_service(group)->debts[0].of_set = false;
+    group_carry_out(group);
+    assert_int_equal(group_execution(group)->result, RESULT_DONE);
+    assert_int_equal(group_service(group)->debt_count, 0);
+}
+
+/* The plan is: settle, switch, dns, dns-latch. */
+static bool switch_waits_for_debt(const struct group *group, enum execution_kind kind,
+                                  uint32_t to) {
+    struct plan plan;
+    assert_int_equal(policy_plan(group->state, 0, kind, to, 0, NULL, &plan), CORE_OK);
+    assert_true(plan_is_sound(group->state, 0, kind, to, 0, NULL, &plan));
+    bool waits = (plan.steps[1].needs & 1) != 0;
+    plan.steps[1].needs &= ~UINT64_C(1);
+    assert_int_equal(plan_is_sound(group->state, 0, kind, to, 0, NULL, &plan), !waits);
+    plan.steps[2].needs &= ~UINT64_C(1); /* the records always wait */
+    assert_false(plan_is_sound(group->state, 0, kind, to, 0, NULL, &plan));
+    return waits;
+}
+
+static void test_which_moves_pass_a_debt_at_a_zone(void **state) {
+    struct group *group = *state;
+    owe_the_zone(group);
+    assert_false(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
+    assert_false(switch_waits_for_debt(group, EXECUTION_FAILOVER, EAST));
+    assert_true(switch_waits_for_debt(group, EXECUTION_FAILOVER, EU));
+    assert_true(switch_waits_for_debt(group, EXECUTION_SWITCHOVER, WEST));
+    group_service(group)->debts[0].of_set = true;
+    assert_true(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
+    group_service(group)->debts[0].of_set = false;
+    group->state->feature_level = 2;
+    assert_true(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
+}
+
 static void test_it_waits_for_its_level(void **state) {
     struct group *group = *state;
     assert_string_equal(spec_beyond_level(&group->state->spec, 1), "`latch`");
     assert_null(spec_beyond_level(&group->state->spec, 2));
+    group->state->spec.services[0].policy.switchover_needs_dns = true;
+    assert_string_equal(spec_beyond_level(&group->state->spec, 2), "`switchover_needs_dns`");
+    assert_null(spec_beyond_level(&group->state->spec, 3));
 }
 
 int main(void) {
@@ -279,6 +341,8 @@ int main(void) {
         LATCHED(test_plans_of_preparing),
         LATCHED(test_a_debt_at_the_latch),
         LATCHED(test_plans_with_a_debt_at_the_latch),
+        LATCHED(test_a_debt_at_a_zone_holds_only_the_records),
+        LATCHED(test_which_moves_pass_a_debt_at_a_zone),
         LATCHED(test_it_waits_for_its_level),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -394,8 +394,30 @@ static void test_rules_of_runbooks(void **state) {
     free(spec);
 }
 
+/* Route 53's API is dead, so the failover stays open behind its switch. */
+static void test_records_that_wait_hold_no_backup(void **state) {
+    struct group *group = *state;
+    group->state->feature_level = 3;
+    pass(group, 0);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_IN_PROGRESS);
+    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* switch */
+    group->state->feature_level = 2;
+    assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_IN_PROGRESS);
+    group->state->feature_level = 3;
+    struct spec_runbook *drill = &group->state->spec.services[0].runbooks[1];
+    drill->steps[0] = (struct spec_run_step){.kind = RUN_SWITCHOVER, .text = "us-east-1"};
+    drill->steps[drill->step_count++] = (struct spec_run_step){.kind = RUN_WAIT, .for_ms = 1000};
+    pass(group, 40 * MINUTE_MS);
+    assert_null(open_run(group, "cleanup"));
+    end(group, open_run(group, "backup"), RUN_STEP_DONE);
+    assert_int_equal(record_of(group, 0)->good, 1);
+    assert_true(execution_is_moving(group_execution(group)));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        SCHEDULES(test_records_that_wait_hold_no_backup),
         cmocka_unit_test(test_slots),
         SCHEDULES(test_each_time_begins_one_run),
         SCHEDULES(test_late_times_are_missed_but_for_backups),

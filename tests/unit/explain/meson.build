@@ -12,6 +12,7 @@ explain_scene = static_library(
 
 foreach name : [
   'concerns',
+  'dns',
   'explain',
   'heir',
   'history',

@@ -38,7 +38,7 @@
     X(TARGET_MAINTENANCE, "target_maintenance", true, \
       "the target is not in maintenance") \
     X(TARGET_READY, "target_ready", true, \
-      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history") \
+      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover with `switchover_needs_dns`, DNS can follow") \
     X(REPLICATION_LAG, "replication_lag", true, \
       "the member to promote is at most `max_lag` behind, measured at most `max_lag_age` ago") \
     X(MONGO_MEMBER, "mongo_member", true, \
@@ -73,6 +73,9 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
 /* Value of a failing target_ready: its fences are newer than the group's history. */
 #define GATE_TARGET_IS_NEWER UINT64_MAX
+
+/* Value of a failing target_ready: DNS could not follow a switchover (`switchover_needs_dns`). */
+#define GATE_TARGET_LACKS_DNS (UINT64_MAX - 1)
 
 /* Value of a passing target_healthy: the target is a cold standby (core/capacity.h). */
 #define GATE_TARGET_IS_COLD UINT64_MAX

@@ -81,6 +81,10 @@ bool step_is_obscured(const struct state *state, uint32_t service, uint32_t step
 enum target_kind step_target_kind(const struct state *state, uint32_t service, uint32_t step);
 /* Whether the step works on the service's replica set. */
 bool step_is_of_set(const struct state *state, uint32_t service, uint32_t step);
+/* Whether the service's open operation keeps its runs from starting a step. From feature level 3
+ * on, an operation that only waits for DNS holds nothing but the runs' own moves (`run_moves`):
+ * Route 53's API may be dead for hours. */
+bool state_holds_runs(const struct state *state, uint32_t service, bool run_moves);
 /* Name of the fence record, zone and role that a step works on, or the latch's bucket; NULL: on
  * none, or not any more. */
 const struct spec_zone *step_zone(const struct state *state, uint32_t service, uint32_t step);

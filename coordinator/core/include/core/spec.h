@@ -104,6 +104,7 @@ struct spec_policy {
     enum failback failback;
     enum foreign_change foreign_change;
     uint64_t lease_ms; /* 0: none */
+    bool switchover_needs_dns;
 };
 
 enum mongo_lost { MONGO_LOST_ASK, MONGO_LOST_NEVER, MONGO_LOST_COUNT };

@@ -17,6 +17,11 @@
 enum error_code spec_parse(const char *text, size_t size_bytes, const char *file_name,
                            struct spec *ret, struct spec_findings *findings);
 
+/* Finds two regions that may serve and that a check probes at the same place, so that the check
+ * gives both the same health. False: the check tells all regions apart. */
+bool spec_find_same_url(const struct spec *spec, uint32_t service, uint32_t check,
+                        uint32_t ret_regions[2]);
+
 /* The reference page (Markdown) and a JSON Schema (draft 2020-12), from the tables of the parser.
  */
 void spec_print_reference(struct buffer *out);

@@ -1,0 +1,52 @@
+/* Checks that give two regions the same health. */
+#include "spec_scene.h"
+
+#define URL "url: https://$region.api.nocturnal.com/api/health"
+#define URLS(east, west) "url: {us-east-1: '" east "', us-west-2: '" west "'}"
+#define CHECK(text) "      more: {" text "}\n      redis:"
+#define ALARMS(east, west) "cloudwatch: {alarm: {us-east-1: '" east "', us-west-2: '" west "'}}"
+#define ARN "arn:aws:cloudwatch:us-east-1:111122223333:alarm:a"
+#define SAME "us-east-1 and us-west-2 have the same one"
+
+static void test_one_place_in_any_spelling_warns(void **state) {
+    static const struct row rows[] = {
+        {URL, URLS("https://a.example/h", "https://a.example/h"), 14, 9, SAME},
+        {URL, URLS("https://a.example/h", "https://A.example:443/h"), 14, 9, SAME},
+        {URL, URLS("http://a.example", "http://a.example:80/"), 14, 9, SAME},
+        {"      redis:", CHECK(URLS("tcp://a.example:1", "tcp://a.example:1")), 17, 14, SAME},
+        {"      redis:", CHECK(ALARMS(ARN, ARN)), 17, 27, SAME},
+        {"      redis:",
+         CHECK(URLS("http://p", "http://p") ", prometheus: {query: errors, above: 1}"), 17, 14,
+         SAME},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        assert_true(is_told(&rows[i], FINDING_WARNING));
+    }
+}
+
+static void test_checks_that_tell_regions_apart(void **state) {
+    static const struct row rows[] = {
+        {.from = URL, .to = URLS("https://a.example/east", "https://a.example/west")},
+        {.from = URL, .to = URLS("https://a.example:1/h", "https://a.example:2/h")},
+        {.from = "      redis:", .to = CHECK(ALARMS("a", "a"))},
+        {.from = "      redis:",
+         .to = CHECK(
+             URLS("http://p", "http://p") ", prometheus: {query: 'e{r=\"$region\"}', above: 1}")},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        char *text = change(&rows[i]);
+        assert_int_equal(parse(text), ERROR_OK);
+        assert_int_equal(findings.count, 0);
+        free(text);
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_one_place_in_any_spelling_warns),
+        cmocka_unit_test(test_checks_that_tell_regions_apart),
+    };
+    return cmocka_run_group_tests(tests, make_spec, free_spec);
+}
