@@ -1,7 +1,6 @@
 /* One client's connection: read a request, answer it, read the next. One answer is under way at a
  * time and nothing is read meanwhile, so that a client costs at most one answer and one buffer. */
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -164,40 +163,66 @@ static bool send_buffers(struct http_connection *connection, uv_buf_t *buffers, 
     return false;
 }
 
-static void append_date(struct http_connection *connection, struct buffer *head) {
-    time_t now = (time_t)(clock_wall_ms(&connection->listener->endpoints->clock) / 1000);
+/* An answer's head is written without printf, which is slow beside the rest of an answer. */
+static void append_number(struct buffer *head, uint64_t number) {
+    char digits[sizeof "18446744073709551615"];
+    size_t first = sizeof digits;
+    do {
+        digits[--first] = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    buffer_append(head, digits + first, sizeof digits - first);
+}
+
+static void append_number_line(struct buffer *head, const char *name, uint64_t number) {
+    buffer_append_text(head, name);
+    append_number(head, number);
+    buffer_append_text(head, "\r\n");
+}
+
+static void append_date(struct http_endpoints *endpoints, struct buffer *head) {
+    time_t now = (time_t)(clock_wall_ms(&endpoints->clock) / 1000);
+    char *line = endpoints->date_line;
     struct tm parts;
-    char text[64];
-    if (gmtime_r(&now, &parts) != NULL &&
-        strftime(text, sizeof text, "Date: %a, %d %b %Y %H:%M:%S GMT\r\n", &parts) > 0) {
-        buffer_append_text(head, text);
+    if (now != endpoints->date_s || line[0] == '\0') {
+        endpoints->date_s = now;
+        if (gmtime_r(&now, &parts) == NULL ||
+            strftime(line, sizeof endpoints->date_line, "Date: %a, %d %b %Y %H:%M:%S GMT\r\n",
+                     &parts) == 0) {
+            line[0] = '\0';
+        }
     }
+    buffer_append_text(head, line);
 }
 
 static void append_head(struct http_connection *connection, const struct http_scene *scene,
                         const struct http_answer *answer, size_t body_bytes) {
     struct buffer *head = &connection->output;
-    buffer_append_format(head, "HTTP/1.1 %u %s\r\n", answer->status,
-                         http_status_text(answer->status));
-    append_date(connection, head);
+    buffer_append_text(head, "HTTP/1.1 ");
+    append_number(head, answer->status);
+    buffer_append_text(head, " ");
+    buffer_append_text(head, http_status_text(answer->status));
+    buffer_append_text(head, "\r\n");
+    append_date(connection->listener->endpoints, head);
     if (answer->allow) {
         buffer_append_text(head, "Allow: GET, HEAD, OPTIONS\r\n");
     }
-    buffer_append_format(head, "Content-Type: %s\r\nCache-Control: no-store\r\n",
-                         answer->content_type);
+    buffer_append_text(head, "Content-Type: ");
+    buffer_append_text(head, answer->content_type);
+    buffer_append_text(head, "\r\nCache-Control: no-store\r\n");
     if (!answer->stream) {
-        buffer_append_format(head, "Content-Length: %zu\r\n", body_bytes);
+        append_number_line(head, "Content-Length: ", body_bytes);
     }
     const struct view *view = scene->view;
     if (view != NULL) {
-        buffer_append_format(head, "Noctua-Applied-Index: %" PRIu64 "\r\n", view->applied_index);
+        append_number_line(head, "Noctua-Applied-Index: ", view->applied_index);
         if (view->age_ms != UINT64_MAX) {
             uint64_t since_ms = scene->now_ms > view->built_ms ? scene->now_ms - view->built_ms : 0;
-            buffer_append_format(head, "Noctua-Age-Ms: %" PRIu64 "\r\n", view->age_ms + since_ms);
+            append_number_line(head, "Noctua-Age-Ms: ", view->age_ms + since_ms);
         }
     }
-    buffer_append_format(head, "Connection: %s\r\n\r\n",
-                         connection->close_after ? "close" : "keep-alive");
+    buffer_append_text(head, connection->close_after ? "Connection: close\r\n\r\n"
+                                                     : "Connection: keep-alive\r\n\r\n");
 }
 
 /* Sends an answer to a request whose verb decides about the body. */

@@ -86,6 +86,8 @@ struct http_endpoints {
     uint64_t last_event;
     uint64_t counts[HTTP_ROUTE_COUNT][HTTP_CODE_MAX];
     uint64_t refused_connections;
+    time_t date_s;      /* the second that date_line names */
+    char date_line[64]; /* the Date header; "": none yet */
     char read_bytes[HTTP_READ_BYTES];
 };
 

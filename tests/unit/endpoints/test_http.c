@@ -26,7 +26,7 @@ struct world {
     struct metrics *metrics;
     struct http_endpoints *endpoints;
     uint16_t port, public_port;
-    _Atomic uint64_t now_ms;
+    _Atomic uint64_t now_ms, wall_ahead_ms;
     char text[TEXT_SIZE];
 };
 
@@ -37,8 +37,7 @@ static uint64_t test_boottime(void *context) {
 }
 
 static uint64_t test_wall(void *context) {
-    (void)context;
-    return UINT64_C(1700000000000);
+    return UINT64_C(1700000000000) + ((struct world *)context)->wall_ahead_ms;
 }
 
 static const struct clock test_clock = {test_boottime, test_wall, &world};
@@ -253,6 +252,10 @@ static void test_headers(void **state) {
     assert_non_null(strstr(world.text, "\r\nConnection: close\r\n"));
     assert_non_null(strstr(world.text, "\r\nDate: Tue, 14 Nov 2023 22:13:20 GMT\r\n"));
     assert_null(strstr(world.text, "Location"));
+    world.wall_ahead_ms = 1000;
+    client_ask(world.port, "GET /livez HTTP/1.1\r\n" CLOSE, world.text, TEXT_SIZE);
+    world.wall_ahead_ms = 0;
+    assert_non_null(strstr(world.text, "\r\nDate: Tue, 14 Nov 2023 22:13:21 GMT\r\n"));
 }
 
 static void test_methods(void **state) {
