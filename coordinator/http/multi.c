@@ -88,26 +88,43 @@ static void on_timer(uv_timer_t *timer) {
     act(timer->data, CURL_SOCKET_TIMEOUT, 0);
 }
 
-/* CURLMOPT_TIMERFUNCTION. Zero means "soon": libcurl must not be entered from its own callback. */
+static void on_soon(uv_idle_t *soon) {
+    (void)uv_idle_stop(soon);
+    act(soon->data, CURL_SOCKET_TIMEOUT, 0);
+}
+
+static void stop_waiting(struct http_multi *multi) {
+    (void)uv_timer_stop(&multi->timer);
+    (void)uv_idle_stop(&multi->soon);
+}
+
+/* CURLMOPT_TIMERFUNCTION. libcurl must not be entered from its own callback, so zero means "before
+ * the loop sleeps". A timer of 0 ms could starve the sockets, and one of 1 ms costs a wake-up. */
 static int on_timer_wanted(CURLM *curl, long timeout_ms, void *context) {
     (void)curl;
     struct http_multi *multi = context;
-    if (timeout_ms < 0 || multi->is_stopped) {
-        (void)uv_timer_stop(&multi->timer);
-    } else {
+    stop_waiting(multi);
+    if (multi->is_stopped) {
+        return 0;
+    }
+    if (timeout_ms == 0) {
+        (void)uv_idle_start(&multi->soon, on_soon);
+    } else if (timeout_ms > 0) {
         uv_update_time(multi->timer.loop);
-        (void)uv_timer_start(&multi->timer, on_timer, timeout_ms < 1 ? 1 : (uint64_t)timeout_ms, 0);
+        (void)uv_timer_start(&multi->timer, on_timer, (uint64_t)timeout_ms, 0);
     }
     return 0;
 }
 
 bool http_multi_init(struct http_multi *multi, uv_loop_t *loop, http_multi_done_cb on_done) {
-    *multi = (struct http_multi){.curl = curl_multi_init(), .on_done = on_done, .open_handles = 1};
+    *multi = (struct http_multi){.curl = curl_multi_init(), .on_done = on_done, .open_handles = 2};
     if (multi->curl == NULL) {
         return false;
     }
     (void)uv_timer_init(loop, &multi->timer);
+    (void)uv_idle_init(loop, &multi->soon);
     multi->timer.data = multi;
+    multi->soon.data = multi;
     (void)curl_multi_setopt(multi->curl, CURLMOPT_SOCKETFUNCTION, on_socket_wanted);
     (void)curl_multi_setopt(multi->curl, CURLMOPT_SOCKETDATA, multi);
     (void)curl_multi_setopt(multi->curl, CURLMOPT_TIMERFUNCTION, on_timer_wanted);
@@ -117,10 +134,10 @@ bool http_multi_init(struct http_multi *multi, uv_loop_t *loop, http_multi_done_
 
 void http_multi_stop(struct http_multi *multi) {
     multi->is_stopped = true;
-    (void)uv_timer_stop(&multi->timer);
+    stop_waiting(multi);
 }
 
-static void on_timer_closed(uv_handle_t *handle) {
+static void on_handle_closed(uv_handle_t *handle) {
     drop_handle(handle->data);
 }
 
@@ -130,5 +147,6 @@ void http_multi_close(struct http_multi *multi, void (*on_closed)(void *context)
     http_multi_stop(multi);
     (void)curl_multi_cleanup(multi->curl); /* calls back for the sockets that it closes */
     multi->curl = NULL;
-    uv_close((uv_handle_t *)&multi->timer, on_timer_closed);
+    uv_close((uv_handle_t *)&multi->timer, on_handle_closed);
+    uv_close((uv_handle_t *)&multi->soon, on_handle_closed);
 }

@@ -12,6 +12,7 @@
 
 enum {
     JITTER_DIVISOR = 10, /* of the interval, to either side */
+    START_GRID_MS = 10,
     LAST_LOOK_MS = 1,
 };
 
@@ -118,15 +119,24 @@ static void arm(struct probe_check *check, uint64_t delay_ms) {
     (void)rc;
 }
 
+/* A random moment of the loop's clock, one interval after the last start, give or take the jitter.
+ * The moment lies on a grid, so that probes share the loop's wake-ups: a wake-up costs about as
+ * much CPU as a probe. */
+static uint64_t draw_next_start(const struct probe_check *check) {
+    uint64_t due_ms = check->start_loop_ms + check->target.interval_ms;
+    uint64_t jitter_ms = check->target.interval_ms / JITTER_DIVISOR;
+    uint64_t grid_ms = jitter_ms >= (uint64_t)2 * START_GRID_MS ? START_GRID_MS : 1;
+    uint64_t first = (due_ms - jitter_ms + grid_ms - 1) / grid_ms;
+    uint64_t last = (due_ms + jitter_ms) / grid_ms;
+    return entropy_between(check->engine->entropy, first, last) * grid_ms;
+}
+
 /* Never at once: in a burst of short probes other work of the loop must have its turn. */
 static void plan_next(struct probe_check *check) {
-    uint64_t interval_ms = check->target.interval_ms;
-    uint64_t jitter_ms = interval_ms / JITTER_DIVISOR;
-    uint64_t next_ms =
-        check->start_loop_ms +
-        entropy_between(check->engine->entropy, interval_ms - jitter_ms, interval_ms + jitter_ms);
+    uint64_t next_ms = draw_next_start(check);
+    uv_update_time(check->engine->loop);
     uint64_t now_ms = uv_now(check->engine->loop);
-    arm(check, next_ms > now_ms ? next_ms - now_ms : 1);
+    (void)uv_timer_start(&check->timer, on_timer, next_ms > now_ms ? next_ms - now_ms : 1, 0);
 }
 
 static enum probe_result_code connect_to_target(struct probe_check *check) {

@@ -151,6 +151,26 @@ static void test_no_overlap_and_jitter(void **state) {
     scene_close(&scene);
 }
 
+/* From 200 ms on, starts lie on a grid. The grid never shortens the interval beyond its jitter. */
+static void test_grid_keeps_the_interval(void **state) {
+    (void)state;
+    struct server server;
+    scene_open(&scene);
+    scene_open_engine(&scene);
+    server_start(&server, &scene.loop, "127.0.0.1", 0, SERVER_SILENT, NULL);
+    struct probe_target target =
+        scene_target(PROBE_TYPE_TCP, "c", "tcp://127.0.0.1:%u", server.port);
+    target.interval_ms = 205;
+    scene_configure(&scene, &target, 1);
+    SCENE_WAIT(&scene, scene.record_count >= 8);
+    for (uint32_t i = 1; i < 8; i++) {
+        /* 185, and what the loop's clock rounds */
+        assert_true(scene.records[i].start_ms - scene.records[i - 1].start_ms >= 183);
+    }
+    server_stop(&server);
+    scene_close(&scene);
+}
+
 static void test_first_probes_are_spread(void **state) {
     (void)state;
     struct server server;
@@ -653,6 +673,7 @@ int main(void) {
         cmocka_unit_test(test_tcp),
         cmocka_unit_test(test_evidence),
         cmocka_unit_test(test_no_overlap_and_jitter),
+        cmocka_unit_test(test_grid_keeps_the_interval),
         cmocka_unit_test(test_first_probes_are_spread),
         cmocka_unit_test(test_stall),
         cmocka_unit_test(test_stall_within_timeout),

@@ -15,10 +15,11 @@ typedef void (*http_multi_done_cb)(void *transfer, CURLcode result);
 struct http_multi {
     CURLM *curl;
     uv_timer_t timer;
+    uv_idle_t soon; /* in place of the timer, when libcurl wants no delay */
     http_multi_done_cb on_done;
     void (*on_closed)(void *context);
     void *context;
-    uint32_t open_handles; /* the timer, and one for each watched socket */
+    uint32_t open_handles; /* those two, and one for each watched socket */
     bool is_stopped;
 };
 
