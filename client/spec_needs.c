@@ -95,7 +95,7 @@ static void on_aws(void *context, const struct aws_need *need) {
     add_text(collection, statement, "Resource", need->resource);
 }
 
-static void on_kubernetes(void *context, const struct kubernetes_need *need) {
+static void on_rbac(void *context, const struct rbac_need *need) {
     struct collection *collection = context;
     json_t *place =
         find_or_append(collection, section(collection, "kubernetes"),
@@ -130,8 +130,7 @@ static void on_secret(void *context, const char *secret, const char *key) {
 static json_t *collect(const struct spec *spec, const struct notify *notify) {
     struct collection collection = {
         .document = json_pack("{s[]s[]s[]s[]}", "aws", "kubernetes", "secrets", "hosts")};
-    needs_tell(&(struct needs){spec, on_aws, on_kubernetes, on_host, on_secret, &collection},
-               notify);
+    needs_tell(&(struct needs){spec, on_aws, on_rbac, on_host, on_secret, &collection}, notify);
     if (collection.failed) {
         json_decref(collection.document);
         return NULL;

@@ -1,3 +1,18 @@
+# Each row of target_kinds.def has a folder below driver/, and aws/ has what several kinds share. A folder's
+# meson.build adds its files to these lists.
+driver_sources = []
+driver_needs_sources = []
+driver_section_sources = []
+driver_folders = ['aws']
+foreach line : import('fs').read('core/include/core/target_kinds.def').split('\n')
+  if line.startswith('X(')
+    driver_folders += line.split(',')[2].strip()
+  endif
+endforeach
+foreach folder : driver_folders
+  subdir('driver' / folder)
+endforeach
+
 # Left may not include right: each module's dependencies are what its include path shows.
 subdir('base')
 subdir('core')

@@ -31,11 +31,7 @@ yaml_dep = declare_dependency(
     'value/parse.c',
     'value/table.c',
     # What a kind of target has of its own in the spec: `noctuactl spec validate` reads it, too.
-    '../driver/autoscaling/section.c',
-    '../driver/aws/place.c',
-    '../driver/ecs/section.c',
-    '../driver/kubernetes/section.c',
-    '../driver/kubernetes/settings.c',
+    driver_section_sources,
     include_directories: include_directories('include', '../driver/aws'),
     dependencies: [base_dep, core_dep, codec_dep, openssl_dep, libyaml_dep],
   ),

@@ -93,6 +93,20 @@ def test_messages_take_their_commands_from_the_table():
             assert path.name in itself or not named, f"{path.name}: {text}"
 
 
+def test_a_kind_of_capacity_stays_in_its_folder():
+    """Outside its folder, the code of at most four files names it (docs/architecture.md)."""
+    table = (noctua.ROOT / "coordinator/core/include/core/target_kinds.def").read_text()
+    kinds = re.findall(r"^X\(\d+, \w+, (\w+),", re.sub(r"#ifndef.*?#endif", "", table, flags=re.S), re.M)
+    assert len(kinds) >= 3
+    code = {path: re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+            for part in ("coordinator", "client", "proto") for path in (noctua.ROOT / part).rglob("*")
+            if path.suffix in (".c", ".h", ".def", ".proto", ".build")}
+    for kind in kinds:
+        name = re.compile(rf"""\bKIND_{kind.upper()}\b|\b{kind}_\w|\w_{kind}\b|["']{kind}["']|\b{kind}/\w+\.[ch]\b""")
+        outside = [str(path) for path, text in code.items() if path.parent.name != kind and name.search(text)]
+        assert 0 < len(outside) <= 4, (kind, outside)
+
+
 def test_every_mutant_applies():
     """`make mutants` is run by hand: code that changes takes its deliberate bugs along."""
     mutants = runpy.run_path(str(noctua.ROOT / "tests" / "sim" / "mutant_table.py"))["MUTANTS"]

@@ -52,13 +52,13 @@ static void tell(const struct needs *needs, const char *settings, const char *re
     (void)snprintf(words, sizeof words, "the API server of %s", label);
     needs->on_host(needs->context, &(struct host_need){NULL, by_file ? 0 : 443,
                                                        by_file ? "kubeconfig" : "cluster", words});
-    needs->on_kubernetes(needs->context,
-                         &(struct kubernetes_need){label, place.namespace, "apps", place.resource,
-                                                   place.name, .verbs = {"get", "patch"}});
+    needs->on_rbac(needs->context,
+                   &(struct rbac_need){label, place.namespace, "apps", place.resource, place.name,
+                                       .verbs = {"get", "patch"}});
     /* The spec doesn't name the autoscaler: the driver finds it in the list. */
-    needs->on_kubernetes(needs->context,
-                         &(struct kubernetes_need){label, place.namespace, "autoscaling",
-                                                   AUTOSCALERS, NULL, .verbs = {"list", "patch"}});
+    needs->on_rbac(needs->context,
+                   &(struct rbac_need){label, place.namespace, "autoscaling", AUTOSCALERS, NULL,
+                                       .verbs = {"list", "patch"}});
 }
 
 void kubernetes_needs(const struct needs *needs, uint32_t service) {

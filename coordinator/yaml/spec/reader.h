@@ -108,9 +108,8 @@ void read_policy(const struct service_reader *s, const struct yaml_node *node);
 void read_objectives(const struct service_reader *s, const struct yaml_node *node);
 void read_plan(const struct service_reader *s, const struct yaml_node *node);
 
-/* spec_capacity.c; and what each kind of capacity has of its own, below its word: `kubernetes:
- * {...}`. `read` fills in the settings (core/spec.h), or tells a finding. In target/KIND/section.c.
- */
+/* capacity.c reads a capacity; each kind reads the keys below its own word, in
+ * driver/KIND/section.c. `read` fills in the settings (core/spec.h), or tells a finding. */
 struct capacity_section {
     enum target_kind kind;
     const char *word;

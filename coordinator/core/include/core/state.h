@@ -22,7 +22,7 @@
  *   3  ROSTER: the members of replica sets
  *      reports tell of a full disk, where control hosts stand, and whom members don't hear
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
- *      `role` of a capacity in Kubernetes
+ *      `role` of a Deployment or StatefulSet
  *      checks that ask Prometheus or CloudWatch; reports tell of those, and of certificates
  *      reports tell of lost links and failing routes (core/reach.h)
  *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side

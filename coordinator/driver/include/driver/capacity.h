@@ -19,7 +19,7 @@ struct capacity_options {
     const char *data;    /* the directory where a driver keeps what it needs after a restart */
 };
 
-/* kubernetes_create(), ... */
+/* WORD_create() for each kind. */
 #define CAPACITY_KINDS_ONLY
 #define X(number, NAME, word, ...)                                                                 \
     enum error_code word##_create(const struct capacity_options *options,                          \

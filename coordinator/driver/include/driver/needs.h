@@ -18,8 +18,8 @@ struct aws_need {
     const char *condition_key, *condition_value; /* StringEquals; NULL: no condition */
 };
 
-/* A rule of a Kubernetes Role. */
-struct kubernetes_need {
+/* A rule of an RBAC Role in a cluster. */
+struct rbac_need {
     const char *cluster, *namespace;
     const char *group, *resource;
     const char *name;                 /* NULL: every object */
@@ -37,7 +37,7 @@ struct host_need {
 struct needs {
     const struct spec *spec;
     void (*on_aws)(void *context, const struct aws_need *need);
-    void (*on_kubernetes)(void *context, const struct kubernetes_need *need);
+    void (*on_rbac)(void *context, const struct rbac_need *need);
     void (*on_host)(void *context, const struct host_need *need);
     /* `secret`: "env:NAME", "file:NAME" in the secrets directory, or "file:/PATH". */
     void (*on_secret)(void *context, const char *secret, const char *key);

@@ -1,0 +1,3 @@
+driver_sources += files('autoscaling.c')
+driver_needs_sources += files('needs.c')
+driver_section_sources += files('section.c')

@@ -1,0 +1,3 @@
+driver_sources += files('ecs.c')
+driver_needs_sources += files('needs.c')
+driver_section_sources += files('section.c')

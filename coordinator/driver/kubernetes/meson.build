@@ -1,0 +1,15 @@
+driver_sources += files(
+  'access.c',
+  'base64.c',
+  'driver.c',
+  'eks.c',
+  'eks_cluster.c',
+  'exec_plugin.c',
+  'in_cluster.c',
+  'kubeconfig.c',
+  'kubeconfig_login.c',
+  'refusal.c',
+  'want.c',
+)
+driver_needs_sources += files('needs.c')
+driver_section_sources += files('section.c', 'settings.c')

@@ -1,0 +1,10 @@
+driver_sources += files(
+  'mongo.c',
+  'mongo_config.c',
+  'mongo_config_change.c',
+  'mongo_force.c',
+  'mongo_promote.c',
+  'mongo_refusal.c',
+  'mongo_scan.c',
+)
+driver_needs_sources += files('needs.c')
