@@ -91,7 +91,7 @@ struct http_endpoints {
     char read_bytes[HTTP_READ_BYTES];
 };
 
-/* http_connection.c */
+/* connection.c */
 void http_connection_accept(struct http_listener *listener);
 void http_connection_close(struct http_connection *connection);
 /* Ends what has lasted too long. */
@@ -99,21 +99,21 @@ void http_connection_sweep(struct http_connection *connection);
 /* More bytes for a stream. */
 void http_connection_push(struct http_connection *connection, const char *bytes, size_t size_bytes);
 
-/* http_events.c */
+/* events.c */
 /* Takes what the main loop has left, keeps it, and gives it to the streams. */
 void http_events_take(struct http_endpoints *endpoints);
 /* Gives a new stream what is kept behind event `last`. */
 void http_events_begin(struct http_connection *connection, uint64_t last);
 void http_events_finish(struct http_endpoints *endpoints);
 
-/* http_scene.c */
+/* scene.c */
 /* The newest published view (NULL: none), as the scene of an answer on this listener. */
 struct http_scene http_endpoints_scene(struct http_endpoints *endpoints, bool is_public);
 /* The answer; a poll of a lease is noted, for the main loop. */
 void http_endpoints_answer(struct http_endpoints *endpoints, const struct http_scene *scene,
                            const struct http_request *request, struct http_answer *ret);
 
-/* http_endpoints.c */
+/* endpoints.c */
 void http_endpoints_count(struct http_endpoints *endpoints, enum http_route route, unsigned status);
 /* Appends the thread's own metrics. */
 void http_endpoints_render(const struct http_endpoints *endpoints, struct buffer *out);

@@ -102,7 +102,7 @@ void api_client_close(struct api_client *client);
 /* The server may now be free of everything: ends a close that waits. */
 void api_server_settle(struct api_server *server);
 
-/* server_session.c */
+/* session.c */
 void api_session_take(struct api_client *client, const void *bytes, size_t size_bytes);
 /* Sends a Reply with this sequence, and drops the answer's document. */
 void api_session_send(struct api_client *client, uint64_t sequence, struct answer *answer);
@@ -122,7 +122,7 @@ void api_request_end(struct api_request *request);
 /* Detaches the request from a client that waits no longer. */
 void api_request_abandon(struct api_request *request);
 
-/* server_pass.c: nodes that don't lead, and the leader. */
+/* pass.c: nodes that don't lead, and the leader. */
 /* Passes the request on to the leader; false: it can't be, see request->pass_error. */
 bool api_pass_on(struct api_request *request, const struct api_facts *facts);
 /* The answer to a client without a stream. Empty: there is none. */
@@ -131,7 +131,7 @@ void api_pass_send_reply(struct api_client *client, const uint8_t *bytes, size_t
 void api_pass_sweep(struct api_server *server);
 void api_pass_end(struct api_server *server);
 
-/* server_query.c: questions, and dry runs. */
+/* query.c: questions, and dry runs. */
 bool api_request_only_asks(const Noctua__Request *message);
 void api_query_begin(struct api_request *request);
 /* The place of a service by name ("": the only one), or NONE_INDEX after a failure was answered. */
@@ -145,7 +145,7 @@ uint32_t api_request_find_region(struct api_request *request, const struct api_f
 void api_request_fail_unknown(struct api_request *request, const char *error_code, const char *kind,
                               const char *wrong, const char *const *known, uint32_t count);
 
-/* server_command.c */
+/* command.c */
 /* Takes a text of the request into a fixed array; false: refused, answered. */
 bool api_request_take_text(struct api_request *request, const char *what, const char *text,
                            char *to, size_t to_size);
@@ -156,7 +156,7 @@ void api_command_propose(struct api_request *request);
 /* The dry run of a move. */
 void api_command_preview_move(struct api_request *request, const struct api_facts *facts,
                               bool stale);
-/* server_rights.c */
+/* rights.c */
 /* Whether the certificate's role is enough, and whether it covers the service ("": all of them);
  * else `why` says what is missing. */
 bool api_client_has_role(const struct api_client *client, enum command_kind kind,
@@ -168,11 +168,11 @@ bool api_client_owns(const struct api_client *client, const struct api_facts *fa
 uint64_t api_group_time_ms(const struct api_facts *facts, uint64_t client_ms);
 bool api_request_may_act(struct api_request *request, const struct api_facts *facts,
                          const char *service);
-/* server_declared.c: what a person says of the members of a replica set. */
+/* declared.c: what a person says of the members of a replica set. */
 /* The service's set as it is seen now, with the request's word on it; false: refused, answered. */
 bool api_declared_take(struct api_request *request, const struct api_facts *facts, uint32_t service,
                        enum execution_kind kind, uint32_t to, struct mongo_view *ret);
-/* server_runs.c: runbooks. */
+/* runs.c: runbooks. */
 void api_run_begin(struct api_request *request, const struct api_facts *facts);
 void api_run_choice_begin(struct api_request *request, const struct api_facts *facts);
 /* The dry run of a runbook: its steps. */
@@ -180,30 +180,30 @@ void api_run_preview(struct api_request *request, const struct api_facts *facts,
 /* After the command was applied. */
 void api_run_say_done(const Noctua__Request *message, const struct api_facts *facts, uint64_t index,
                       struct answer *answer);
-/* server_spec.c */
+/* spec.c */
 /* The dry run of a spec. */
 void api_command_check_spec(struct api_request *request, const struct api_facts *facts, bool stale);
 /* Parses the request's spec and makes its command; false: answered. */
 bool api_spec_build(struct api_request *request, const struct api_facts *facts);
-/* server_transfer.c */
+/* transfer.c */
 void api_transfer_begin(struct api_request *request, const struct api_facts *facts);
-/* server_notify.c */
+/* notify.c */
 void api_notify_begin(struct api_request *request, const struct api_facts *facts);
-/* server_prepare.c */
+/* prepare.c */
 void api_prepare_begin(struct api_request *request, const struct api_facts *facts);
-/* server_member.c */
+/* member.c */
 /* Answers that the group has no such node. */
 void api_request_fail_node(struct api_request *request, const struct api_facts *facts,
                            const char *wrong);
 void api_member_begin(struct api_request *request, const struct api_facts *facts);
-/* server_result.c: answers to commands that were applied. */
+/* result.c: answers to commands that were applied. */
 void api_result_answer(struct api_request *request, enum core_error result, uint64_t index,
                        bool repeated);
 /* What `plan` has, and how the move stands. */
 json_t *api_result_moved(const struct api_facts *facts, uint32_t service, uint64_t index,
                          bool repeated);
 
-/* server_watch.c */
+/* watch.c */
 void api_watch_begin(struct api_request *request, const struct api_facts *facts, bool stale);
 /* Gives a watch what is new. */
 void api_watch_feed(struct api_client *client, const struct api_facts *facts);

@@ -121,7 +121,7 @@ void api_server_close(struct api_server *server, void (*closed)(void *context), 
     close_later(closed, context);
 }
 
-/* --- endpoints/endpoints.h, but for what http_scene.c has --- */
+/* --- endpoints/endpoints.h, but for what scene.c has --- */
 
 enum error_code http_endpoints_create(const struct http_endpoints_options *options,
                                       struct http_endpoints **ret_endpoints, struct error *error) {

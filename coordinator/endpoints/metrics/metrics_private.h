@@ -8,9 +8,9 @@
 void metrics_family(struct buffer *out, const char *name, const char *type, const char *help);
 void metrics_append_seconds(struct buffer *out, uint64_t ms);
 
-/* metrics_mongo.c */
+/* mongo.c */
 void metrics_render_sets(const struct api_facts *facts, struct buffer *out);
-/* metrics_nodes.c */
+/* nodes.c */
 void metrics_render_nodes(const struct api_facts *facts, struct buffer *out);
 
 #endif

@@ -12,23 +12,23 @@
 
 typedef bool concern_test(const struct api_facts *facts, uint32_t place, struct concern *concern);
 
-/* concerns_outage.c */
+/* outage.c */
 concern_test concern_blocked, concern_down, concern_approval, concern_suspect, concern_observed;
-/* concerns_errors.c */
+/* errors.c */
 concern_test concern_errors, concern_standby_errors;
-/* concerns_group.c */
+/* group.c */
 concern_test concern_no_quorum, concern_halted, concern_clocks_differ, concern_clock_wrong,
     concern_certificate, concern_few_observers, concern_pause_forgotten, concern_veto,
     concern_pause, concern_maintenance;
-/* concerns_moves.c */
+/* moves.c */
 concern_test concern_half_moved, concern_stopped, concern_switch_waits, concern_step_waits,
     concern_moving, concern_capacity;
-/* concerns_targets.c */
+/* targets.c */
 concern_test concern_records_elsewhere, concern_foreign_change, concern_immovable,
     concern_primary_elsewhere, concern_unwatched, concern_unprepared, concern_not_ready;
-/* concerns_runs.c */
+/* runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_backup_missing;
-/* concerns_writes.c */
+/* writes.c */
 concern_test concern_writes_fail;
 
 /* Appends to one of a concern's texts; what doesn't fit is left out. */

@@ -1,5 +1,5 @@
 /* What runs a service in each region, and is scaled with its moves. What is the same for every kind
- * is read here; each kind's own section is in target/KIND/section.c. */
+ * is read here; each kind's own section is in driver/KIND/section.c. */
 #include "reader.h"
 
 #include <stdio.h>

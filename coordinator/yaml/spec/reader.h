@@ -99,7 +99,7 @@ struct url {
 /* NULL, or what is wrong with the URL. */
 const char *url_parse(const char *text, struct url *ret);
 
-/* spec_check.c, spec_mongo.c, spec_dns.c, spec_policy.c: the value of the service's key; NULL: not
+/* check.c, mongo.c, dns.c, policy.c: the value of the service's key; NULL: not
  * given. */
 void read_checks(const struct service_reader *s, const struct yaml_node *node);
 void read_mongo(const struct service_reader *s, const struct yaml_node *node);
@@ -124,30 +124,30 @@ struct capacity_section {
 #undef CAPACITY_KINDS_ONLY
 void read_capacity(const struct service_reader *s, const struct yaml_node *node);
 
-/* spec_latch.c: of all zones, once they are read. */
+/* latch.c: of all zones, once they are read. */
 void read_latch(const struct service_reader *s);
 
-/* spec_runbooks.c; after the capacity, which its steps name. */
+/* runbooks.c; after the capacity, which its steps name. */
 void read_runbooks(const struct service_reader *s, const struct yaml_node *node);
 
-/* spec_check.c: the accepted statuses; node NULL: 200-399. */
+/* check.c: the accepted statuses; node NULL: 200-399. */
 void read_expect(const struct service_reader *s, const struct yaml_node *node,
                  struct status_range expect[STATUS_RANGE_MAX], uint32_t *count);
 
-/* spec_headers.c: of a check; NULL: not given. */
+/* headers.c: of a check; NULL: not given. */
 /* After the check's other keys. node: NULL where the check has no `errors`. */
 void read_errors(const struct service_reader *s, struct spec_check *check,
                  const struct yaml_node *node);
 void read_headers(const struct service_reader *s, struct spec_check *check,
                   const struct yaml_node *node);
 
-/* spec_sources.c: `node` is the check, which has that key. */
+/* sources.c: `node` is the check, which has that key. */
 void read_prometheus(const struct service_reader *s, struct spec_check *check,
                      const struct yaml_node *node);
 void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
                      const struct yaml_node *node);
 
-/* spec_cross.c: rules between the parts, once all is read. */
+/* cross.c: rules between the parts, once all is read. */
 void check_spec(const struct spec_reader *reader);
 
 #endif

@@ -1,4 +1,18 @@
-foreach name : ['advice', 'buffer', 'clock', 'entropy', 'error', 'file', 'guess', 'host', 'log', 'log_queue', 'saved_text', 'shell_words', 'text']
+foreach name : [
+  'advice',
+  'buffer',
+  'clock',
+  'entropy',
+  'error',
+  'file',
+  'guess',
+  'host',
+  'log',
+  'log_queue',
+  'saved_text',
+  'shell_words',
+  'text',
+]
   test(
     'base_' + name,
     executable(

@@ -1,6 +1,6 @@
 /* A blunt HTTP client for tests: bytes out, bytes in, each with a deadline. */
-#ifndef TEST_API_HTTP_CLIENT_H
-#define TEST_API_HTTP_CLIENT_H
+#ifndef TEST_ENDPOINTS_HTTP_CLIENT_H
+#define TEST_ENDPOINTS_HTTP_CLIENT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -31,9 +31,9 @@ foreach name : [
     executable(
       'test-explain-' + name,
       'test_' + name + '.c',
-      include_directories: [explain_test_include, operators_private_include],
+      include_directories: explain_test_include,
       link_with: explain_scene,
-      dependencies: [explain_test_deps, operators_dep],
+      dependencies: explain_test_deps,
     ),
     suite: 'unit',
     timeout: 120,

@@ -1,6 +1,6 @@
 /* What the api is shown in tests: core's test group as one node of it sees it. */
-#ifndef TEST_API_SCENE_H
-#define TEST_API_SCENE_H
+#ifndef TEST_EXPLAIN_SCENE_H
+#define TEST_EXPLAIN_SCENE_H
 
 #include "explain/facts.h"
 #include "group.h"

@@ -1,6 +1,6 @@
 /* The replica set of the service, as every node of a test's group tells of it. One at a time. */
-#ifndef TEST_API_SET_SCENE_H
-#define TEST_API_SET_SCENE_H
+#ifndef TEST_EXPLAIN_SET_SCENE_H
+#define TEST_EXPLAIN_SET_SCENE_H
 
 #include "scene.h"
 

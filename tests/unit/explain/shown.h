@@ -1,7 +1,7 @@
 /* Documents, on states that core's test group brings about: which of its nodes shows which, and
  * what stands in it. One at a time. */
-#ifndef TEST_API_SHOWN_H
-#define TEST_API_SHOWN_H
+#ifndef TEST_EXPLAIN_SHOWN_H
+#define TEST_EXPLAIN_SHOWN_H
 
 #include <jansson.h>
 

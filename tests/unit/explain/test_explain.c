@@ -9,7 +9,6 @@
 
 #include "base/text.h"
 #include "explain/document_parts.h"
-#include "outcome.h"
 #include "shown.h"
 
 /* --- explain --- */
@@ -262,17 +261,6 @@ static void test_gate_texts(void **state) {
     }
 }
 
-static void test_every_outcome_has_a_next_step(void **state) {
-    (void)state;
-    char text[512];
-    for (unsigned error = 0; error < CORE_ERROR_COUNT; error++) {
-        outcome_sentence((enum core_error)error, "nocturnal", text, sizeof text);
-        assert_non_null(strstr(text, ". "));
-        bool refused = outcome_exit_code((enum core_error)error) != EXIT_CODE_DONE;
-        assert_true(refused == (error != CORE_OK && error != CORE_DUPLICATE));
-    }
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_explain_headlines),
@@ -287,7 +275,6 @@ int main(void) {
         SHOWN(test_every_event_has_words),
         cmocka_unit_test(test_durations),
         cmocka_unit_test(test_gate_texts),
-        cmocka_unit_test(test_every_outcome_has_a_next_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,14 @@
-http_test_deps = [base_dep, core_dep, http_dep, uv_dep, jansson_dep, openssl_dep, cmocka_dep, thread_dep, cc.find_library('dl', required: false)]
+http_test_deps = [
+  base_dep,
+  core_dep,
+  http_dep,
+  uv_dep,
+  jansson_dep,
+  openssl_dep,
+  cmocka_dep,
+  thread_dep,
+  cc.find_library('dl', required: false),
+]
 # Servers that answer as a test says, for every module that sends requests.
 stub_include = include_directories('.')
 stub_servers = static_library(

@@ -33,3 +33,14 @@ foreach name : ['choices', 'declared', 'server', 'server_commands', 'server_pass
     timeout: 180,
   )
 endforeach
+
+test(
+  'operators-outcome',
+  executable(
+    'test-operators-outcome',
+    'test_outcome.c',
+    include_directories: operators_private_include,
+    dependencies: [operators_dep, cmocka_dep],
+  ),
+  suite: 'unit',
+)

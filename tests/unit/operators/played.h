@@ -1,8 +1,8 @@
 /* A client API server with a node behind it that the test plays: core's test group is the committed
  * state, and the test decides when and how proposals end. One at a time; certificates are made once
  * a run. */
-#ifndef TEST_API_PLAYED_H
-#define TEST_API_PLAYED_H
+#ifndef TEST_OPERATORS_PLAYED_H
+#define TEST_OPERATORS_PLAYED_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* noctuactl in the test's own process: a line is typed as in a shell, goes through its parser and
  * its commands, and what it asks is handed to the test. */
-#ifndef TEST_API_TYPED_H
-#define TEST_API_TYPED_H
+#ifndef TEST_OPERATORS_TYPED_H
+#define TEST_OPERATORS_TYPED_H
 
 #include <stdbool.h>
 

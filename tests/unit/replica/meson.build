@@ -12,7 +12,18 @@ replica_test_deps = [
 ]
 replica_scene = static_library('test_replica_scene', ['group.c', 'mesh.c'], dependencies: replica_test_deps)
 
-foreach name : ['wire', 'storage', 'proposals', 'snapshot', 'guards', 'votes', 'rollback', 'disk', 'kill', 'group']
+foreach name : [
+  'wire',
+  'storage',
+  'proposals',
+  'snapshot',
+  'guards',
+  'votes',
+  'rollback',
+  'disk',
+  'kill',
+  'group',
+]
   test(
     'replica-' + name,
     executable(

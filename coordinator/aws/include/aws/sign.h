@@ -1,5 +1,5 @@
 /* AWS Signature Version 4, in headers or in a URL. Pure: the date is an argument, because it isn't
- * always this machine's (aws_http.h), which is also why libcurl's own signer doesn't serve: it
+ * always this machine's (aws/http.h), which is also why libcurl's own signer doesn't serve: it
  * takes no date. Source: AWS General Reference, "Create a signed AWS API request"; for S3, whose
  * requests name the hash of their body and whose paths are encoded once, S3 API reference,
  * "Authenticating Requests: Using the Authorization Header". */
@@ -35,7 +35,7 @@ struct aws_signature {
 };
 
 /* Signs method, path, query, body, Host and every header of the request (each at most once). Its
- * query must be canonical already (aws_text.h); its path has no `//`, `.` or `..`. Their encoding
+ * query must be canonical already (aws/text.h); its path has no `//`, `.` or `..`. Their encoding
  * may be anything. INVALID, LIMIT. */
 enum error_code aws_sign(const struct http_request *request, const struct aws_keys *keys,
                          const char *service, const char *region, uint64_t wall_ms,
