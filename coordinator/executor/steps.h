@@ -1,4 +1,4 @@
-/* What the executor does for each effect of core/pending.h but INTEND (intents.h). */
+/* One function for each effect of core/pending.h but INTEND (intents.h). */
 #ifndef EXECUTOR_STEPS_H
 #define EXECUTOR_STEPS_H
 

@@ -1,4 +1,3 @@
-/* What changes targets outside: one driver for each kind, and what each needs kept fresh. */
 #include "drivers.h"
 
 #include "base/text.h"

@@ -1,4 +1,4 @@
-/* Creates the drivers, and keeps their credentials fresh. */
+/* Creates one driver for each kind of target, and keeps their credentials fresh. */
 #ifndef MAIN_DRIVERS_H
 #define MAIN_DRIVERS_H
 

@@ -112,7 +112,7 @@ void node_on_end_signal(uv_signal_t *signal, int number) {
     replica_read_status(node->replica, &status);
     node_facts(node, &facts);
     uint32_t heir = status.leads ? heir_choose(&facts) : NONE_INDEX;
-    /* What is on its way to a target ends there; its answer is for the next leader to read. */
+    /* A request that has left still reaches its target; the next leader reads the result. */
     node_lead(node, false, status.term);
     if (status.leads && status.peer_count > 1 && node->handing_over->transferred == NULL) {
         LOG_EVENT(LEADERSHIP_TRANSFER, LOG_TEXT("to", ""), LOG_TEXT("actor", ""),

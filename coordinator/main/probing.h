@@ -1,4 +1,4 @@
-/* From the committed spec to what this node probes. */
+/* Gives the probes the check addresses of the committed spec. */
 #ifndef MAIN_PROBING_H
 #define MAIN_PROBING_H
 

@@ -1,4 +1,4 @@
-/* What this node can reach, for its report. */
+/* Tests this node's links and routes, for its report. */
 #ifndef MAIN_REACHING_H
 #define MAIN_REACHING_H
 

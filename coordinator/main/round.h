@@ -1,4 +1,4 @@
-/* What a node does, and in which order. Start reading here. */
+/* The rounds of a node: what it does, and in which order. round.c is the place to start reading. */
 #ifndef MAIN_ROUND_H
 #define MAIN_ROUND_H
 

@@ -106,8 +106,8 @@ const char *gate_result_text(enum gate_result result);
 enum gate_unit gate_unit(enum gate gate);
 /* Whether an operator's move is held by it as well (unless skipped by name). */
 bool gate_is_manual(enum gate gate);
-/* Whether an operator may skip it by name. Nobody is promoted who isn't there, or whom no majority
- * would follow. */
+/* All gates but mongo_member and mongo_majority may be skipped by name. A promotion without those
+ * two has no member to promote, or no majority that follows the member. */
 bool gate_is_skippable(enum gate gate);
 /* Whether it is about the service's replica set; without one it doesn't apply. */
 bool gate_is_of_set(enum gate gate);

@@ -1,4 +1,4 @@
-/* What the executor is given. The other workers of the leader share its way into the log. */
+/* The executor's options. The leader's other workers use the same proposer. */
 #ifndef EXECUTOR_OPTIONS_H
 #define EXECUTOR_OPTIONS_H
 
