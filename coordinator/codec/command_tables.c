@@ -236,6 +236,7 @@ static const struct bind_table peak_table =
 static const struct bind_row told_command_rows[] = {
     ROW_NAME(struct command_told, service),
     ROW_MESSAGE(struct command_told, told, told_table),
+    ROW_INDEX(struct command_told, run),
 };
 static const struct bind_table told_command_table =
     BIND_TABLE(struct command_told, noctua__told_command__descriptor, told_command_rows);

@@ -260,6 +260,7 @@ static const struct bind_row run_rows[] = {
     ROW_TEXT(struct run, owner),
     ROW_BOOL(struct run, scheduled),
     ROW_TIME(struct run, ready_wall_ms),
+    ROW_COUNTED(struct run, told, told_count, told_table),
 };
 const struct bind_table run_table = BIND_TABLE(struct run, noctua__run__descriptor, run_rows);
 

@@ -24,18 +24,41 @@ bool message_has_move(const struct state *state, uint32_t service) {
             (execution->kind == EXECUTION_SWITCHOVER && has_left(execution)));
 }
 
-uint32_t message_told(const struct state *state, uint32_t service, const char *receiver) {
-    const struct service *s = &state->services[service];
-    for (uint32_t i = 0; i < s->told_count; i++) {
-        if (text_equal(s->told[i].receiver, receiver)) {
-            return s->told[i].epoch == s->execution.epoch ? s->told[i].number : MESSAGE_NONE;
+static uint32_t find_told(const struct told *told, uint32_t count, const char *receiver,
+                          uint64_t epoch) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (text_equal(told[i].receiver, receiver)) {
+            return told[i].epoch == epoch ? told[i].number : MESSAGE_NONE;
         }
     }
     return MESSAGE_NONE;
 }
 
+uint32_t message_told(const struct state *state, uint32_t service, const char *receiver) {
+    const struct service *s = &state->services[service];
+    return find_told(s->told, s->told_count, receiver, s->execution.epoch);
+}
+
+static uint64_t span_ms(uint64_t from_ms, uint64_t to_ms) {
+    return to_ms > from_ms ? to_ms - from_ms : 0;
+}
+
+static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
+                             const struct message_times *times) {
+    uint64_t open_ms = span_ms(start_wall_ms, times->wall_ms);
+    uint64_t number = times->every_ms == 0 ? 0 : MESSAGE_FIRST + open_ms / times->every_ms;
+    return number > told && number < MESSAGE_LAST ? (uint32_t)number : MESSAGE_NONE;
+}
+
+/* For users, a move that has stopped on its way still lasts. */
+static uint64_t lasted_ms(const struct execution *execution, uint64_t wall_ms) {
+    bool lasts = execution->phase != EXECUTION_ENDED || execution->result == RESULT_STOPPED ||
+                 execution->result == RESULT_HALF_MOVED;
+    return span_ms(execution->start_wall_ms, lasts ? wall_ms : execution->end_wall_ms);
+}
+
 uint32_t message_due(const struct state *state, uint32_t service, const char *receiver,
-                     uint64_t wall_ms, uint64_t every_ms) {
+                     const struct message_times *times) {
     const struct execution *execution = &state->services[service].execution;
     if (!message_has_move(state, service)) {
         return MESSAGE_NONE;
@@ -43,17 +66,15 @@ uint32_t message_due(const struct state *state, uint32_t service, const char *re
     uint32_t told = message_told(state, service, receiver);
     if (told == MESSAGE_NONE) {
         bool has_place = state->services[service].told_count < RECEIVER_MAX;
-        return execution->begun_index > state->spec_index ||
-                       (execution_is_open(execution) && has_place)
-                   ? MESSAGE_FIRST
-                   : MESSAGE_NONE;
+        bool is_news = execution->begun_index > state->spec_index ||
+                       (execution_is_open(execution) && has_place);
+        return is_news && lasted_ms(execution, times->wall_ms) >= times->delay_ms ? MESSAGE_FIRST
+                                                                                  : MESSAGE_NONE;
     }
     if (execution->phase == EXECUTION_ENDED) {
         return told < MESSAGE_LAST ? MESSAGE_LAST : MESSAGE_NONE;
     }
-    uint64_t open_ms = wall_ms > execution->start_wall_ms ? wall_ms - execution->start_wall_ms : 0;
-    uint64_t number = every_ms == 0 ? 0 : MESSAGE_FIRST + open_ms / every_ms;
-    return number > told && number < MESSAGE_LAST ? (uint32_t)number : MESSAGE_NONE;
+    return progress_due(told, execution->start_wall_ms, times);
 }
 
 enum message_kind message_kind_of(const struct state *state, uint32_t service, uint32_t number) {
@@ -65,24 +86,101 @@ enum message_kind message_kind_of(const struct state *state, uint32_t service, u
                                                               : MESSAGE_STOPPED;
 }
 
-/* Its own place; else a free one; else that of the oldest move. */
-static struct told *find_slot(struct service *service, const char *receiver) {
-    struct told *oldest = &service->told[0];
-    for (uint32_t i = 0; i < service->told_count; i++) {
-        if (text_equal(service->told[i].receiver, receiver)) {
-            return &service->told[i];
-        }
-        if (service->told[i].epoch < oldest->epoch) {
-            oldest = &service->told[i];
+const struct run *message_run_of_move(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        for (uint32_t step = 0; step < run->step_count; step++) {
+            if (run->steps[step].epoch == s->execution.epoch && text_equal(run->service, s->name)) {
+                return run;
+            }
         }
     }
-    return service->told_count < RECEIVER_MAX ? &service->told[service->told_count++] : oldest;
+    return NULL;
+}
+
+/* --- runs --- */
+
+enum message_kind message_kind_of_step(const struct spec_run_step *step) {
+    return step->kind != RUN_NOTIFY               ? MESSAGE_KIND_COUNT
+           : text_equal(step->text, "initial")    ? MESSAGE_INITIAL
+           : text_equal(step->text, "progress")   ? MESSAGE_PROGRESS
+           : text_equal(step->text, "resolution") ? MESSAGE_RESOLUTION
+                                                  : MESSAGE_KIND_COUNT;
+}
+
+struct run_incident message_incident_of(const struct run *run) {
+    struct run_incident incident = {0};
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        const struct run_step *step = &run->steps[i];
+        enum message_kind kind =
+            step->started_wall_ms == 0 ? MESSAGE_KIND_COUNT : message_kind_of_step(&step->what);
+        if (kind == MESSAGE_INITIAL) {
+            incident = (struct run_incident){.id = i + 1, .start_wall_ms = step->started_wall_ms};
+        } else if (kind == MESSAGE_RESOLUTION) {
+            incident.is_resolved = true;
+        }
+    }
+    return incident;
+}
+
+uint32_t message_told_of_run(const struct run *run, const char *receiver) {
+    return find_told(run->told, run->told_count, receiver, message_incident_of(run).id);
+}
+
+uint32_t message_due_of_run(const struct run *run, const char *receiver,
+                            const struct message_times *times) {
+    const struct run_step *step = &run->steps[run->step];
+    const struct run_incident incident = message_incident_of(run);
+    if (incident.id == 0 || (step->what.kind == RUN_NOTIFY && step->phase == RUN_STEP_STARTED)) {
+        return MESSAGE_NONE;
+    }
+    uint32_t told = message_told_of_run(run, receiver);
+    if (incident.is_resolved || !run_is_open(run)) {
+        return told != MESSAGE_NONE && told < MESSAGE_LAST ? MESSAGE_LAST : MESSAGE_NONE;
+    }
+    if (told != MESSAGE_NONE) {
+        return progress_due(told, incident.start_wall_ms, times);
+    }
+    return span_ms(incident.start_wall_ms, times->wall_ms) >= times->delay_ms ? MESSAGE_FIRST
+                                                                              : MESSAGE_NONE;
+}
+
+/* --- TOLD --- */
+
+/* The receiver's own place; else a free one; else that of the oldest epoch. */
+static struct told *find_slot(struct told told[RECEIVER_MAX], uint32_t *count,
+                              const char *receiver) {
+    struct told *oldest = &told[0];
+    for (uint32_t i = 0; i < *count; i++) {
+        if (text_equal(told[i].receiver, receiver)) {
+            return &told[i];
+        }
+        if (told[i].epoch < oldest->epoch) {
+            oldest = &told[i];
+        }
+    }
+    return *count < RECEIVER_MAX ? &told[(*count)++] : oldest;
+}
+
+static enum core_error apply_told_of_run(struct state *state, const struct command_told *c) {
+    const struct run *found = state_find_run(state, c->run);
+    if (found == NULL) {
+        return CORE_NO_RUN;
+    }
+    struct run *run = &state->runs[found - state->runs];
+    if (c->told.epoch == 0 || c->told.epoch != message_incident_of(run).id ||
+        c->told.number <= message_told_of_run(run, c->told.receiver)) {
+        return CORE_CHANGED;
+    }
+    *find_slot(run->told, &run->told_count, c->told.receiver) = c->told;
+    return CORE_OK;
 }
 
 enum core_error apply_told(struct apply *a) {
     const struct command_told *c = &a->command->told;
     struct state *state = a->state;
-    if (state->feature_level < 2) {
+    if (state->feature_level < (c->run == 0 ? 2 : 3)) {
         return CORE_NOT_SUPPORTED;
     }
     uint32_t service = state_find_service(state, c->service);
@@ -92,11 +190,14 @@ enum core_error apply_told(struct apply *a) {
     if (c->told.number == MESSAGE_NONE || c->told.number > MESSAGE_LAST) {
         return CORE_MALFORMED;
     }
-    if (!message_has_move(state, service) ||
-        c->told.epoch != state->services[service].execution.epoch ||
+    if (c->run != 0) {
+        return apply_told_of_run(state, c);
+    }
+    struct service *s = &state->services[service];
+    if (!message_has_move(state, service) || c->told.epoch != s->execution.epoch ||
         c->told.number <= message_told(state, service, c->told.receiver)) {
         return CORE_CHANGED;
     }
-    *find_slot(&state->services[service], c->told.receiver) = c->told;
+    *find_slot(s->told, &s->told_count, c->told.receiver) = c->told;
     return CORE_OK;
 }

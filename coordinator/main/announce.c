@@ -8,75 +8,69 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "notify/messenger.h"
+#include "notify/compose.h"
+#include "errands.h"
 #include "messages.h"
 
 #define RUN_TRIES_FOR_MS 10000
 
+/* Gathers what the receivers answer. The callback fires once, with the last answer. */
 struct announcement {
     struct noctuad *node;
     struct receiver_answer answers[RECEIVER_MAX];
-    uint32_t count, open;
+    struct announced {
+        struct announcement *all;
+        struct receiver_answer *answer;
+    } each[RECEIVER_MAX];
+    uint32_t count;
+    uint32_t open; /* answers, and one more while receivers are added */
     api_tried_cb callback;
     void *context;
 };
 
-/* To one receiver. */
-struct announced {
-    struct announcement *announcement;
-    struct receiver_answer *answer;
-};
-
-static void on_outcome(void *context, enum message_outcome outcome, const char *words) {
-    struct announced *one = context;
-    struct announcement *all = one->announcement;
-    if (outcome == MESSAGE_LATE) {
-        return;
+/* NULL: no memory. */
+static struct announcement *announcement_create(struct noctuad *node, api_tried_cb callback,
+                                                void *context) {
+    struct announcement *all = malloc(sizeof *all);
+    if (all != NULL) {
+        *all = (struct announcement){
+            .node = node, .open = 1, .callback = callback, .context = context};
     }
-    one->answer->is_good = outcome == MESSAGE_SENT;
-    (void)TEXT_COPY(one->answer->words, words);
-    node_note_receiver(all->node, one->answer->receiver, outcome == MESSAGE_SENT ? "" : words);
-    free(one);
+    return all;
+}
+
+/* The receiver owes an answer from now on. */
+static struct announced *announcement_add(struct announcement *all,
+                                          const struct notify_receiver *receiver) {
+    struct announced *one = &all->each[all->count];
+    *one = (struct announced){all, &all->answers[all->count++]};
+    (void)TEXT_COPY(one->answer->receiver, receiver->name);
+    one->answer->kind = receiver_kind_text(receiver->kind);
+    all->open++;
+    return one;
+}
+
+static void announcement_release(struct announcement *all) {
     if (--all->open == 0) {
         all->callback(all->context, all->answers, all->count);
         free(all);
     }
 }
 
-/* The callback fires once, when every receiver has answered or was given up. False, and no
- * callback: there is nobody to tell, or no memory. */
-static bool announce(struct noctuad *node, const struct message *message, uint64_t within_ms,
-                     api_tried_cb callback, void *context) {
-    struct announcement *all =
-        node->messages->notify->receiver_count > 0 ? calloc(1, sizeof *all) : NULL;
-    if (all == NULL) {
-        return false;
+static void on_answer(void *context, enum message_outcome outcome, const char *words) {
+    struct announced *one = context;
+    one->answer->is_good = outcome == MESSAGE_SENT;
+    (void)TEXT_COPY(one->answer->words, words);
+    announcement_release(one->all);
+}
+
+static void on_outcome(void *context, enum message_outcome outcome, const char *words) {
+    struct announced *one = context;
+    if (message_outcome_is_final(outcome)) {
+        node_note_receiver(one->all->node, one->answer->receiver,
+                           outcome == MESSAGE_SENT ? "" : words);
+        on_answer(one, outcome, words);
     }
-    *all = (struct announcement){.node = node, .callback = callback, .context = context};
-    for (uint32_t i = 0; i < node->messages->notify->receiver_count; i++) {
-        const struct notify_receiver *receiver = &node->messages->notify->receivers[i];
-        struct receiver_answer *answer = &all->answers[all->count];
-        struct announced *one = message->severity <= receiver->severity || message->test
-                                    ? calloc(1, sizeof *one)
-                                    : NULL;
-        if (one == NULL) {
-            continue;
-        }
-        *one = (struct announced){all, answer};
-        (void)TEXT_COPY(answer->receiver, receiver->name);
-        answer->kind = receiver_kind_text(receiver->kind);
-        if (messenger_send(node->messenger, receiver, message, within_ms, on_outcome, one)) {
-            all->count++;
-            all->open++;
-        } else {
-            free(one);
-        }
-    }
-    if (all->open == 0) {
-        free(all);
-        return false;
-    }
-    return true;
 }
 
 /* --- tests by people --- */
@@ -94,7 +88,25 @@ bool node_try_messages(void *context, const char *service, api_tried_cb callback
     (void)snprintf(message.text, sizeof message.text,
                    "This is a test of Noctua's messages. Nothing has happened, and nobody has to "
                    "do anything.");
-    return node_read_notify(node) && announce(node, &message, 0, callback, callback_context);
+    bool has_receivers = node_read_notify(node) && node->messages->notify->receiver_count > 0;
+    struct announcement *all =
+        has_receivers ? announcement_create(node, callback, callback_context) : NULL;
+    if (all == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < node->messages->notify->receiver_count; i++) {
+        const struct notify_receiver *receiver = &node->messages->notify->receivers[i];
+        struct announced *one = announcement_add(all, receiver);
+        if (!messenger_send(node->messenger, receiver, &message, 0, on_outcome, one)) {
+            on_answer(one, MESSAGE_FAILED, "this node can't send now");
+        }
+    }
+    if (all->open == 1) { /* the caller takes no answer from inside this call */
+        free(all);
+        return false;
+    }
+    announcement_release(all);
+    return true;
 }
 
 /* --- steps of runbooks --- */
@@ -110,91 +122,83 @@ static void on_all_told(void *context, const struct receiver_answer *answers, ui
     char words[REASON_SIZE] = "";
     size_t length = 0;
     for (uint32_t i = 0; i < count && length < sizeof words - 1; i++) {
-        (void)snprintf(words + length, sizeof words - length, "%s%.63s%s%.80s", i == 0 ? "" : "; ",
+        (void)snprintf(words + length, sizeof words - length, "%s%.63s%s%.120s", i == 0 ? "" : "; ",
                        answers[i].receiver, answers[i].is_good ? " told" : ": ",
                        answers[i].is_good ? "" : answers[i].words);
         length = strlen(words);
     }
-    told->on_told(told->context, words);
+    told->on_told(told->context, count == 0 ? "the spec has nobody to tell" : words);
     free(told);
 }
 
-/* "initial", "progress" and "resolution" stand for the service's own texts. */
-static void write_text(const struct notify_service *own, const struct state *state,
-                       const struct run *run, struct message *message) {
-    static const char *const kinds[] = {
-        [MESSAGE_INITIAL] = "initial",
-        [MESSAGE_PROGRESS] = "progress",
-        [MESSAGE_RESOLUTION] = "resolution",
-    };
-    const char *wanted = run->steps[run->step].what.text;
-    const struct service *service = &state->services[state_find_service(state, run->service)];
-    const char *region = state->spec.regions[service->active].name;
-    char status[64], every[TEXT_DURATION_SIZE];
-    struct buffer text;
-    message->kind = MESSAGE_PROGRESS;
-    message->joins = true;
-    (void)TEXT_COPY(message->text, wanted);
-    (void)snprintf(status, sizeof status, "step %" PRIu32 " of %" PRIu32, run->step + 1,
-                   run->step_count);
-    const struct notify_values values = {
-        .service = run->service,
-        .region = region,
-        .from = region,
-        .to = region,
-        .severity = severity_text(message->severity),
-        .cause = run->reason[0] == '\0' ? "not known yet" : run->reason,
-        .reason = run->reason[0] == '\0' ? run->runbook : run->reason,
-        .status = status,
-        .eta = "not known yet",
-        .every = text_from_duration_ms(own->every_ms, every),
-    };
-    for (unsigned kind = 0; kind < ARRAY_LENGTH(kinds); kind++) {
-        if (text_equal(kinds[kind], wanted)) {
-            message->kind = (enum message_kind)kind;
-            message->joins = false;
-            buffer_init(&text, 0);
-            notify_write(own, message->kind, false, &values, &text);
-            (void)snprintf(message->text, sizeof message->text, "%s",
-                           text.data == NULL ? wanted : text.data);
-            buffer_finish(&text);
-        }
+/* The beginning and the end of an incident are committed, so that later leaders go on from there.
+ */
+static uint32_t number_of_step(const struct subject *subject, const struct message *message) {
+    if (subject->state->feature_level < 3 || message_incident_of(subject->run).id == 0) {
+        return MESSAGE_NONE;
     }
-    (void)text_clean(message->text); /* perhaps cut within a character */
+    return message->kind == MESSAGE_INITIAL      ? MESSAGE_FIRST
+           : message->kind == MESSAGE_RESOLUTION ? MESSAGE_LAST
+                                                 : MESSAGE_NONE;
 }
 
-static bool is_drill(const struct state *state, const struct run *run) {
-    const struct spec_service *service =
-        &state->spec.services[state_find_service(state, run->service)];
-    uint32_t runbook = spec_find_runbook(service, run->runbook);
-    return runbook != NONE_INDEX && service->runbooks[runbook].counts_as == COUNTS_AS_DRILL;
+/* A receiver with a delay gets the incident's `initial` when the delay is over (messages.c), and
+ * the messages of steps from then on. */
+static bool is_held_back(const struct subject *subject, uint32_t delay_ms, uint32_t known) {
+    const struct run *run = subject->run;
+    return delay_ms > 0 &&
+           (message_incident_of(run).id != 0 ? known == MESSAGE_NONE
+                                             : subject->wall_ms < run->begun_wall_ms + delay_ms);
+}
+
+static void tell_step(struct announcement *all, const struct subject *subject,
+                      const struct message *message, const struct notify_receiver *receiver) {
+    const struct run *run = subject->run;
+    struct announced *one = announcement_add(all, receiver);
+    uint32_t known = message_told_of_run(run, receiver->name);
+    uint32_t number = number_of_step(subject, message);
+    struct command_told told = {.told = {.epoch = message_incident_of(run).id, .number = number},
+                                .run = run->number};
+    (void)TEXT_COPY(told.service, run->service);
+    (void)TEXT_COPY(told.told.receiver, receiver->name);
+    if (is_held_back(subject, receiver->delay_ms[message->severity], known)) {
+        on_answer(one, MESSAGE_DROPPED, "its delay isn't over");
+    } else if (number != MESSAGE_NONE && known >= number) {
+        on_answer(one, MESSAGE_SENT, "");
+    } else if (number != MESSAGE_NONE
+                   ? !errand_send(all->node, receiver, message, &told, on_answer, one)
+                   : !messenger_send(all->node->messenger, receiver, message, RUN_TRIES_FOR_MS,
+                                     on_outcome, one)) {
+        on_answer(one, MESSAGE_FAILED, "this node can't send now");
+    }
 }
 
 bool node_tell_for_run(void *context, const struct run *run, runs_told_cb on_told,
                        void *told_context) {
     struct noctuad *node = context;
-    const struct state *state = replica_state(node->replica);
-    const struct notify_service *own = NULL;
-    struct message message = {.epoch = run->number};
-    for (uint32_t i = 0; node_read_notify(node) && i < node->messages->notify->service_count; i++) {
-        if (text_equal(node->messages->notify->services[i].name, run->service)) {
-            own = &node->messages->notify->services[i];
+    const struct notify *notify = node_read_notify(node) ? node->messages->notify : NULL;
+    struct subject subject = {
+        .state = replica_state(node->replica), .run = run, .wall_ms = clock_wall_ms(node->clock)};
+    for (uint32_t i = 0; notify != NULL && i < notify->service_count; i++) {
+        if (text_equal(notify->services[i].name, run->service)) {
+            subject.own = &notify->services[i];
         }
     }
-    struct run_message *told = own == NULL ? NULL : malloc(sizeof *told);
-    if (told == NULL) {
-        return false;
-    }
-    *told = (struct run_message){on_told, told_context};
-    message.severity = is_drill(state, run) ? SEVERITY_P3 : own->severity;
-    (void)TEXT_COPY(message.cluster, node->config.cluster);
-    (void)TEXT_COPY(message.service, run->service);
-    (void)snprintf(message.title, sizeof message.title, "%s: %s", run->service, run->runbook);
-    run_step_eid(run, state->incarnation, message.id);
-    write_text(own, state, run, &message);
-    if (!announce(node, &message, RUN_TRIES_FOR_MS, on_all_told, told)) {
+    struct run_message *told = subject.own == NULL ? NULL : malloc(sizeof *told);
+    struct announcement *all = told == NULL ? NULL : announcement_create(node, on_all_told, told);
+    if (all == NULL) {
         free(told);
         return false;
     }
+    struct message message;
+    *told = (struct run_message){on_told, told_context};
+    subject.service = state_find_service(subject.state, run->service);
+    compose_step(&subject, &message);
+    for (uint32_t i = 0; i < notify->receiver_count; i++) {
+        if (message.severity <= notify->receivers[i].severity) {
+            tell_step(all, &subject, &message, &notify->receivers[i]);
+        }
+    }
+    announcement_release(all);
     return true;
 }

@@ -28,6 +28,7 @@ noctuad_simulated_sources = files(
 noctuad_process_sources = files(
   'announce.c',
   'bound.c',
+  'errands.c',
   'incident_file.c',
   'last_word.c',
   'main.c',

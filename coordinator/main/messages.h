@@ -1,4 +1,4 @@
-/* Tells people of moves. */
+/* Tells people of moves and runs. */
 #ifndef MAIN_MESSAGES_H
 #define MAIN_MESSAGES_H
 
@@ -8,7 +8,7 @@ struct errand;
 struct notify;
 
 struct messages {
-    struct errand *errands; /* who is being told of moves */
+    struct errand *errands; /* who is being told */
     struct notify *notify;  /* as the spec of notify_spec_index says; NULL: not read yet */
     uint64_t notify_spec_index;
     struct receiver_trouble troubles[RECEIVER_MAX];

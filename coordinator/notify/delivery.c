@@ -3,7 +3,11 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
+#include "base/text.h"
+
+#define PAGE_BEGINS_WITHIN 1024 /* bytes */
 #define FIRST_DELAY_MS 1000
 #define LONGEST_DELAY_MS 60000
 
@@ -18,6 +22,82 @@ enum delivery_result delivery_judge(const struct http_response *response) {
     }
     return status / 100 == 4 && status != 408 && status != 420 && status != 429 ? DELIVERY_REFUSED
                                                                                 : DELIVERY_AGAIN;
+}
+
+/* The body without blanks around it, and without a byte order mark. */
+static const char *trim_body(const struct http_response *response, size_t *ret_size) {
+    const char *body = response->body;
+    size_t size = response->body_size_bytes;
+    while (size > 0 && strchr(" \t\r\n\xef\xbb\xbf", body[0]) != NULL) {
+        body++;
+        size--;
+    }
+    while (size > 0 && strchr(" \t\r\n", body[size - 1]) != NULL) {
+        size--;
+    }
+    *ret_size = size;
+    return body;
+}
+
+static bool is_web_page(const char *body, size_t size) {
+    static const char *const tags[] = {"<!doctype html", "<html",  "<head>", "<body ",
+                                       "<title>",        "<form ", "<meta ", "<script"};
+    for (size_t at = 0; at < size && at < PAGE_BEGINS_WITHIN && body[0] == '<'; at++) {
+        for (size_t i = 0; i < ARRAY_LENGTH(tags); i++) {
+            size_t length = strlen(tags[i]);
+            if (length <= size - at && strncasecmp(body + at, tags[i], length) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Services that stand in for Slack or PagerDuty say so in JSON. */
+static bool says_success(const json_t *answer) {
+    const char *status = json_string_value(json_object_get(answer, "status"));
+    return json_is_true(json_object_get(answer, "ok")) ||
+           json_is_true(json_object_get(answer, "success")) ||
+           (status != NULL && text_equal(status, "success"));
+}
+
+/* NULL: the answer has the proof. */
+static const char *missing_proof(long status, const char *body, size_t size,
+                                 enum delivery_proof proof) {
+    json_t *answer = size == 0 ? NULL : json_loadb(body, size, 0, NULL);
+    const char *missing = NULL;
+    if (proof == PROOF_SLACK && !(size == 2 && memcmp(body, "ok", 2) == 0) &&
+        !says_success(answer)) {
+        missing = "the answer isn't Slack's `ok`; check the URL";
+    } else if (proof == PROOF_PAGERDUTY && status != 202 && !says_success(answer)) {
+        missing = "the answer isn't PagerDuty's 202; check the URL";
+    } else if ((proof == PROOF_LIST && !json_is_array(answer)) ||
+               (proof == PROOF_INCIDENT && !json_is_string(json_object_get(answer, "id")))) {
+        missing = "the answer isn't Statuspage's; check `server`";
+    }
+    json_decref(answer);
+    return missing;
+}
+
+enum delivery_result delivery_prove(const struct http_response *response, enum delivery_proof proof,
+                                    const char **ret_why) {
+    enum delivery_result result = delivery_judge(response);
+    *ret_why = NULL;
+    if (result != DELIVERY_DONE) {
+        return result;
+    }
+    size_t size;
+    const char *body = trim_body(response, &size);
+    bool is_page = is_web_page(body, size);
+    *ret_why = is_page ? "a web page answers, perhaps to sign in; check the URL and the proxy"
+                       : missing_proof(response->status, body, size, proof);
+    /* An unknown service may have taken the message, and would show each repeat. Statuspage is
+     * asked before each repeat, and neither Slack nor PagerDuty answers with a web page. */
+    bool is_repeat_harmless =
+        proof == PROOF_LIST || proof == PROOF_INCIDENT || (is_page && proof != PROOF_WEBHOOK);
+    return *ret_why == NULL     ? DELIVERY_DONE
+           : is_repeat_harmless ? DELIVERY_AGAIN
+                                : DELIVERY_REFUSED;
 }
 
 uint32_t delivery_longer_ms(uint32_t last_ms, const struct http_response *response) {

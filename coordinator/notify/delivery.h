@@ -20,6 +20,20 @@ enum delivery_result {
 /* 2xx: done. 4xx of HTTP, other than 408, 420 and 429, and 5xx of SMTP: refused. */
 enum delivery_result delivery_judge(const struct http_response *response);
 
+/* Proxies and sign-in pages answer 200 as well, so each service has to answer in its own way. */
+enum delivery_proof {
+    PROOF_WEBHOOK,   /* anything but a web page */
+    PROOF_SLACK,     /* the body `ok` */
+    PROOF_PAGERDUTY, /* the status 202 */
+    PROOF_LIST,      /* Statuspage: a JSON array */
+    PROOF_INCIDENT,  /* Statuspage: a JSON object with an `id` */
+};
+
+/* Like delivery_judge, but a 2xx without the proof isn't done. *ret_why then says so, and never
+ * quotes the answer, which may repeat a secret URL; otherwise it is NULL. */
+enum delivery_result delivery_prove(const struct http_response *response, enum delivery_proof proof,
+                                    const char **ret_why);
+
 /* How long to wait after this failure: a second, then twice the last wait, at most a minute; longer
  * where the receiver says so. */
 uint32_t delivery_longer_ms(uint32_t last_ms, const struct http_response *response);

@@ -2,6 +2,7 @@
 
 #include <curl/curl.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +22,9 @@ struct mail_call {
     long answer; /* to the whole message; what the server says later changes nothing. 0: none yet */
     char curl_text[CURL_ERROR_SIZE];
     struct http_response response;
-    http_response_cb on_response;
+    struct mail_answer answers[NOTIFY_EMAIL_MAX];
+    size_t asked_count; /* addresses that the server was asked about */
+    mail_cb on_end;
     void *context;
 };
 
@@ -39,10 +42,30 @@ static size_t on_read(char *to, size_t unit_size, size_t unit_count, void *conte
 static size_t on_line(char *line, size_t unit_size, size_t unit_count, void *context) {
     struct mail_call *call = context;
     size_t size = unit_size * unit_count;
-    if (call->sent_bytes == call->size_bytes && call->answer == 0 && size > 3 && line[3] != '-') {
-        call->answer = strtol((const char[]){line[0], line[1], line[2], '\0'}, NULL, 10);
+    if (size <= 3 || line[3] == '-') { /* not the last line of an answer */
+        return size;
+    }
+    long code = strtol((const char[]){line[0], line[1], line[2], '\0'}, NULL, 10);
+    struct mail_answer *last = call->asked_count > 0 ? &call->answers[call->asked_count - 1] : NULL;
+    if (last != NULL && last->code == 0) {
+        last->code = code;
+        memcpy(last->line, line, size < sizeof last->line ? size : sizeof last->line - 1);
+        last->line[strcspn(last->line, "\r\n")] = '\0';
+    } else if (call->sent_bytes == call->size_bytes && call->answer == 0) {
+        call->answer = code;
     }
     return size;
+}
+
+/* Only libcurl's trace shows which command an answer belongs to. It sends one command at a time. */
+static int on_trace(CURL *easy, curl_infotype type, char *data, size_t size, void *context) {
+    struct mail_call *call = context;
+    (void)easy;
+    if (type == CURLINFO_HEADER_OUT && size > 8 && memcmp(data, "RCPT TO:", 8) == 0 &&
+        call->asked_count < NOTIFY_EMAIL_MAX) {
+        call->asked_count++;
+    }
+    return 0;
 }
 
 /* Also ends the wait for the answer to QUIT. */
@@ -89,8 +112,48 @@ static void on_ended(uv_async_t *async) {
     struct mail_call *call = async->data;
     (void)uv_thread_join(&call->thread); /* it has nothing left to do */
     call->response.body = "";
-    call->on_response(call->context, &call->response);
+    call->on_end(call->context, &call->response, call->answers);
     uv_close((uv_handle_t *)async, on_closed);
+}
+
+/* RFC 5321, 4.1.4: a client greets with its full name, or else with its address in brackets. Strict
+ * servers refuse the bare name of a cloud machine. The name is written as a part of a URL. */
+static void write_own_name(const char *from, char name[DNS_NAME_SIZE]) {
+    size_t size = DNS_NAME_SIZE;
+    if (uv_os_gethostname(name, &size) == 0 && strchr(name, '.') != NULL &&
+        !text_starts_with(name, "localhost")) {
+        return;
+    }
+    const char *domain = strrchr(from, '@');
+    (void)text_copy(name, DNS_NAME_SIZE, domain == NULL ? "" : domain + 1); /* without IPv4 */
+    uv_interface_address_t *interfaces = NULL;
+    int count = 0;
+    if (uv_interface_addresses(&interfaces, &count) != 0) {
+        return;
+    }
+    for (int i = 0; i < count; i++) {
+        const struct sockaddr_in *address = &interfaces[i].address.address4;
+        char text[INET_ADDRSTRLEN];
+        if (!interfaces[i].is_internal && address->sin_family == AF_INET &&
+            uv_ip4_name(address, text, sizeof text) == 0) {
+            (void)snprintf(name, DNS_NAME_SIZE, "%%5B%s%%5D", text);
+            break;
+        }
+    }
+    uv_free_interface_addresses(interfaces, count);
+}
+
+/* libcurl greets with the path of the URL. A path that the spec gives stays. */
+static bool set_url(CURL *easy, const struct mail *mail) {
+    char name[DNS_NAME_SIZE] = "";
+    char url[URL_SIZE + DNS_NAME_SIZE + 1];
+    const char *host = strstr(mail->url, "://");
+    const char *path = host == NULL ? NULL : strchr(host + 3, '/');
+    if (path == NULL || path[1] == '\0') {
+        write_own_name(mail->from, name);
+    }
+    (void)snprintf(url, sizeof url, "%s%s%s", mail->url, path == NULL ? "/" : "", name);
+    return curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK;
 }
 
 static bool set_options(struct mail_call *call, const struct mail *mail) {
@@ -121,10 +184,13 @@ static bool set_options(struct mail_call *call, const struct mail *mail) {
     curl_easy_setopt(easy, CURLOPT_READDATA, call);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_line);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
+    curl_easy_setopt(easy, CURLOPT_DEBUGFUNCTION, on_trace);
+    curl_easy_setopt(easy, CURLOPT_DEBUGDATA, call);
+    curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L); /* goes to on_trace alone */
     curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_progress);
     curl_easy_setopt(easy, CURLOPT_XFERINFODATA, call);
-    return ok && curl_easy_setopt(easy, CURLOPT_URL, mail->url) == CURLE_OK &&
+    return ok && set_url(easy, mail) &&
            curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps") == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_USE_SSL, tls) == CURLE_OK &&
@@ -133,13 +199,13 @@ static bool set_options(struct mail_call *call, const struct mail *mail) {
            curl_easy_setopt(easy, CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L) == CURLE_OK;
 }
 
-struct mail_call *mail_send(uv_loop_t *loop, const struct mail *mail, http_response_cb on_response,
+struct mail_call *mail_send(uv_loop_t *loop, const struct mail *mail, mail_cb on_end,
                             void *context) {
     struct mail_call *call = calloc(1, sizeof *call);
     if (call == NULL) {
         return NULL;
     }
-    call->on_response = on_response;
+    call->on_end = on_end;
     call->context = context;
     call->text = strdup(mail->text);
     call->size_bytes = strlen(mail->text);

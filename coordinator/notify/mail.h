@@ -6,21 +6,33 @@
 #include <uv.h>
 
 #include "http/client.h"
+#include "yaml/notify.h"
 
 struct mail {
     const char *url; /* smtps://, or smtp://, where anything but loopback must offer STARTTLS */
     const char *from;
-    const char *const *to; /* NULL ends them; one that is refused doesn't hold up the others */
+    const char *const
+        *to; /* up to NOTIFY_EMAIL_MAX, then NULL; a refused one doesn't stop the others */
     const char *user, *password; /* NULL: no login */
     const char *text;            /* with its headers */
     uint32_t timeout_ms;
 };
 
+/* What the server said to one address. */
+struct mail_answer {
+    long code; /* 0: the server wasn't asked */
+    char line[96];
+};
+
+/* The response's status is the server's last SMTP code, also beside an error. Without an error, the
+ * server has taken the mail for the addresses with a 2xx. `answers` has the order of `to`. */
+typedef void (*mail_cb)(void *context, const struct http_response *response,
+                        const struct mail_answer *answers);
+
 struct mail_call;
 
-/* Copies all. The response's status is the server's last SMTP code, also beside an error. Fires
- * once, never from inside the call. NULL: no memory, and no callback. */
-struct mail_call *mail_send(uv_loop_t *loop, const struct mail *mail, http_response_cb on_response,
+/* Copies all. on_end fires once, never from inside the call. NULL: no memory, and no callback. */
+struct mail_call *mail_send(uv_loop_t *loop, const struct mail *mail, mail_cb on_end,
                             void *context);
 /* It ends as CANCELLED within about a second, if it isn't over. */
 void mail_cancel(struct mail_call *call);

@@ -1,7 +1,10 @@
 notify_dep = declare_dependency(
   link_with: static_library(
     'notify',
+    'compose.c',
     'delivery.c',
+    'letter_mail.c',
+    'letter_statuspage.c',
     'mail.c',
     'messenger.c',
     'messenger_body.c',

@@ -61,17 +61,49 @@ json_t *message_for_webhook(const struct message *message, uint64_t wall_ms) {
     return body;
 }
 
+/* The end of a drill must not close the incident of a real outage. */
 static void incident_key(const struct message *message, char key[MESSENGER_ID_SIZE]) {
-    (void)snprintf(key, MESSENGER_ID_SIZE, "%s/%s", message->cluster, message->service);
+    (void)snprintf(key, MESSENGER_ID_SIZE, "%s/%s%s", message->cluster, message->service,
+                   message->occasion == OCCASION_DRILL ? "/drill" : "");
 }
 
-json_t *message_for_statuspage(const struct message *message) {
-    static const char *const statuses[MESSAGE_KIND_COUNT] = {
-        [MESSAGE_INITIAL] = "investigating",
-        [MESSAGE_PROGRESS] = "identified",
-        [MESSAGE_RESOLUTION] = "resolved",
-        [MESSAGE_STOPPED] = "identified",
-    };
+/* NULL: the components keep their status. */
+static const char *component_status(const struct message *message) {
+    static const char *const outages[SEVERITY_COUNT] = {
+        "major_outage", "partial_outage", "degraded_performance", "degraded_performance"};
+    if (message->closes) { /* a switchover may be what ends an outage */
+        return message->occasion == OCCASION_DRILL ? NULL : "operational";
+    }
+    return message->occasion == OCCASION_OUTAGE ? outages[message->severity] : NULL;
+}
+
+static void set_components(json_t *incident, const struct message *message,
+                           const struct notify_receiver *receiver, uint64_t kept) {
+    const char *status = component_status(message);
+    json_t *ids = json_array();
+    json_t *statuses = json_object();
+    for (uint32_t i = 0; i < receiver->component_count; i++) {
+        const struct notify_component *component = &receiver->components[i];
+        if (component->service[0] != '\0' && !text_equal(component->service, message->service)) {
+            continue;
+        }
+        (void)json_array_append_new(ids, json_string(component->id));
+        if (status != NULL && (kept >> i & 1) == 0) {
+            set(statuses, component->id, status);
+        }
+    }
+    if (json_array_size(ids) > 0) {
+        (void)json_object_set(incident, "component_ids", ids);
+    }
+    if (json_object_size(statuses) > 0) {
+        (void)json_object_set(incident, "components", statuses);
+    }
+    json_decref(ids);
+    json_decref(statuses);
+}
+
+json_t *message_for_statuspage(const struct message *message,
+                               const struct notify_receiver *receiver, uint64_t shared) {
     char key[MESSENGER_ID_SIZE];
     incident_key(message, key);
     json_t *ours = json_object();
@@ -80,8 +112,17 @@ json_t *message_for_statuspage(const struct message *message) {
     json_t *metadata = json_object();
     (void)json_object_set_new(metadata, "noctua", ours);
     json_t *incident = json_object();
-    set(incident, "name", message->title);
-    set(incident, "status", statuses[message->kind]);
+    /* An update leaves alone what people may have changed meanwhile. */
+    if (message->opens) {
+        set(incident, "name", message->title);
+    }
+    if (message->opens || message->closes) {
+        set_components(incident, message, receiver, message->closes ? shared : 0);
+    }
+    set(incident, "status",
+        message->closes                    ? "resolved"
+        : message->kind == MESSAGE_INITIAL ? "investigating"
+                                           : "identified");
     (void)json_object_set_new(incident, "body", escaped(message->text));
     (void)json_object_set_new(incident, "metadata", metadata);
     json_t *body = json_object();
@@ -89,8 +130,8 @@ json_t *message_for_statuspage(const struct message *message) {
     return body;
 }
 
-const char *message_find_incident(const struct message *message, const json_t *incidents,
-                                  bool *ret_told) {
+const json_t *message_find_incident(const struct message *message, const json_t *incidents,
+                                    bool *ret_told) {
     char key[MESSENGER_ID_SIZE];
     incident_key(message, key);
     for (size_t i = 0; i < json_array_size(incidents); i++) {
@@ -101,7 +142,7 @@ const char *message_find_incident(const struct message *message, const json_t *i
         const char *id = json_string_value(json_object_get(incident, "id"));
         if (found != NULL && id != NULL && text_equal(found, key)) {
             *ret_told = told != NULL && text_equal(told, message->id);
-            return id;
+            return incident;
         }
     }
     return NULL;

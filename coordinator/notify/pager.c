@@ -172,7 +172,7 @@ static bool is_owed(const struct delivery *delivery) {
 }
 
 static void log_answer(const struct delivery *delivery, const struct http_response *response,
-                       enum delivery_result result) {
+                       enum delivery_result result, const char *unproven) {
     const struct incident_key *key = &delivery->page->incident.key;
     if (result == DELIVERY_DONE) {
         LOG_EVENT(ALARM_SENT, LOG_TEXT("alarm", alarm_word(key->alarm)),
@@ -184,6 +184,7 @@ static void log_answer(const struct delivery *delivery, const struct http_respon
               LOG_TEXT("service", key->subject), LOG_TEXT("to", receiver_words[delivery->receiver]),
               LOG_U64("status", (uint64_t)response->status),
               LOG_TEXT("why", response->error.code != ERROR_OK ? response->error.message
+                              : unproven != NULL               ? unproven
                               : result == DELIVERY_REFUSED     ? "refused: check the key or the URL"
                                                                : "answered with an error"),
               LOG_U64("again_ms", delivery->delay_ms));
@@ -194,7 +195,10 @@ static void on_answer(void *context, const struct http_response *response) {
     struct delivery *delivery = context;
     struct page *page = delivery->page;
     enum incident_known *known = &page->incident.known[delivery->receiver];
-    enum delivery_result result = delivery_judge(response);
+    const char *unproven;
+    enum delivery_result result = delivery_prove(
+        response, delivery->receiver == INCIDENT_PAGERDUTY ? PROOF_PAGERDUTY : PROOF_WEBHOOK,
+        &unproven);
     delivery->sending = false;
     page->pager->sending_count[delivery->receiver]--;
     if (result == DELIVERY_AGAIN) {
@@ -209,7 +213,7 @@ static void on_answer(void *context, const struct http_response *response) {
                                                            : INCIDENT_MAYBE_TOLD;
         delivery->delay_ms = 0;
     }
-    log_answer(delivery, response, result);
+    log_answer(delivery, response, result, unproven);
 }
 
 static void send_if_due(struct delivery *delivery, uint64_t now_ms) {

@@ -156,16 +156,17 @@ void api_command_check_spec(struct api_request *request, const struct api_facts 
     }
 }
 
-/* It stands in the text alone (yaml/notify.h). */
-static bool has_notify(const struct api_request *request) {
+/* Like spec_beyond_level, of `notify`, which stands in the text alone (yaml/notify.h). */
+static const char *notify_beyond_level(const struct api_request *request, uint32_t level) {
     const Noctua__SpecApplyRequest *apply = request->message->spec_apply;
-    struct notify *notify = calloc(1, sizeof *notify);
-    bool found =
-        notify != NULL &&
-        notify_parse((const char *)apply->text.data, apply->text.len, notify) == ERROR_OK &&
-        notify->receiver_count > 0;
+    struct notify *notify = level < 3 ? calloc(1, sizeof *notify) : NULL;
+    const char *beyond = NULL;
+    if (notify != NULL &&
+        notify_parse((const char *)apply->text.data, apply->text.len, notify) == ERROR_OK) {
+        beyond = level < 2 && notify->receiver_count > 0 ? "`notify`" : notify->of_level_3;
+    }
     free(notify);
-    return found;
+    return beyond;
 }
 
 bool api_spec_build(struct api_request *request, const struct api_facts *facts) {
@@ -173,8 +174,8 @@ bool api_spec_build(struct api_request *request, const struct api_facts *facts) 
         return false;
     }
     const char *beyond = spec_beyond_level(request->spec, facts->state->feature_level);
-    if (beyond == NULL && facts->state->feature_level < 2 && has_notify(request)) {
-        beyond = "`notify`";
+    if (beyond == NULL) {
+        beyond = notify_beyond_level(request, facts->state->feature_level);
     }
     if (beyond != NULL) {
         char why[REASON_SIZE];

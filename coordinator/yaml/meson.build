@@ -7,6 +7,7 @@ yaml_dep = declare_dependency(
     'findings.c',
     'mongo_uri.c',
     'notify.c',
+    'notify_lists.c',
     'notify_text.c',
     'schedule_text.c',
     'secret.c',

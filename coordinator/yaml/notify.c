@@ -9,18 +9,33 @@
 #define STATUSPAGE_URL "https://api.statuspage.io"
 #define EVERY_MIN_MS 60000
 #define EVERY_MAX_MS (UINT64_C(24) * 3600 * 1000)
+#define DELAY_MAX_MS (UINT64_C(24) * 3600 * 1000)
+#define SCHEMA_TEXTS "{\"type\": [\"string\", \"number\", \"array\"]}"
 
 static const char *const severity_words[] = {"P0", "P1", "P2", "P3", NULL};
 
 #define AT(member) VALUE_AT(struct notify_receiver, member)
+#define DELAY_ROW(severity, words)                                                                 \
+    {                                                                                              \
+        "delay." #severity, VALUE_DURATION, AT(delay_ms[SEVERITY_##severity]),                     \
+            .high = DELAY_MAX_MS, .standard = "0s", .doc = (words)                                 \
+    }
 static const struct value_row receiver_rows[] = {
     {"slack", VALUE_TEXT, AT(slack),
      .doc = "the secret that holds the URL of an incoming webhook, as `file:NAME` or `env:NAME`"},
     {"statuspage", VALUE_TEXT, AT(statuspage), .doc = "the secret that holds the API key"},
-    {"email", VALUE_TEXT, AT(email), .doc = "addresses, with commas between them"},
+    {"email", VALUE_OTHER,
+     .doc = "up to 16 addresses: a list, or a text with commas or semicolons between them",
+     .schema = SCHEMA_TEXTS},
     {"webhook", VALUE_TEXT, AT(webhook),
      .doc = "a URL that gets JSON by POST, or the secret that holds it"},
     {"page", VALUE_TEXT, AT(page), .doc = "with `statuspage`: the page's id"},
+    {"components", VALUE_OTHER,
+     .doc =
+         "with `statuspage`: the ids of the components that an incident affects, as a list or as "
+         "`SERVICE: [ID]`. Subscribers hear only of incidents with components",
+     .schema = "{\"anyOf\": [" SCHEMA_TEXTS
+               ", {\"type\": \"object\", \"additionalProperties\": " SCHEMA_TEXTS "}]}"},
     {"server", VALUE_TEXT, AT(server),
      .doc = "with `email`: `smtps://HOST`, or `smtp://HOST:587` for STARTTLS. With `statuspage`: "
             "another URL than " STATUSPAGE_URL},
@@ -31,6 +46,10 @@ static const struct value_row receiver_rows[] = {
      .doc = "hears of moves of this severity and of worse ones, `P0` to `P3`; default: `P3`, and "
             "`P2` for `statuspage`",
      .schema = "{\"enum\": [\"P0\", \"P1\", \"P2\", \"P3\"]}"},
+    DELAY_ROW(P0, "hears of a `P0` incident only when the incident has lasted so long"),
+    DELAY_ROW(P1, "likewise for `P1`"),
+    DELAY_ROW(P2, "likewise for `P2`"),
+    DELAY_ROW(P3, "likewise for `P3`"),
 };
 #undef AT
 const struct value_table notify_receiver_keys = {receiver_rows, ARRAY_LENGTH(receiver_rows),
@@ -63,38 +82,6 @@ static void check_secret(const struct yaml_node *node, const char *key,
     }
 }
 
-/* What can stand in a header and in an SMTP command as it is. */
-static bool is_address(const char *text, size_t length) {
-    const char *at = memchr(text, '@', length);
-    bool good = at != NULL && at != text && (size_t)(at - text) + 1 < length;
-    for (size_t i = 0; i < length; i++) {
-        good = good && text[i] > ' ' && text[i] < 0x7f && strchr("<>()[]\\,;:\"", text[i]) == NULL;
-    }
-    return good;
-}
-
-static void check_addresses(const struct yaml_node *node, const char *key, uint32_t most,
-                            struct spec_findings *findings) {
-    const struct yaml_node *value = yaml_find(node, key);
-    const char *at = value != NULL && value->kind == YAML_SCALAR ? value->text : NULL;
-    uint32_t count = 0;
-    while (at != NULL) {
-        at += strspn(at, " ");
-        size_t length = strcspn(at, ", ");
-        const char *next = at + length + strspn(at + length, " ");
-        if (!is_address(at, length) || (*next != ',' && *next != '\0')) {
-            find_error(findings, value, "%s: '%.64s' is no e-mail address, as in ops@example.org",
-                       key, at);
-            return;
-        }
-        count++;
-        at = *next == ',' ? next + 1 : NULL;
-    }
-    if (count > most) {
-        find_error(findings, value, "%s: %u address%s at most", key, most, most == 1 ? "" : "es");
-    }
-}
-
 /* The keys that mean something with this kind only. */
 static void check_keys(const struct yaml_node *node, enum receiver_kind kind,
                        struct spec_findings *findings) {
@@ -103,9 +90,8 @@ static void check_keys(const struct yaml_node *node, enum receiver_kind kind,
         enum receiver_kind kind;
         bool required;
     } rows[] = {
-        {"page", RECEIVER_STATUSPAGE, true},
-        {"from", RECEIVER_EMAIL, true},
-        {"server", RECEIVER_EMAIL, true},
+        {"page", RECEIVER_STATUSPAGE, true}, {"components", RECEIVER_STATUSPAGE, false},
+        {"from", RECEIVER_EMAIL, true},      {"server", RECEIVER_EMAIL, true},
         {"login", RECEIVER_EMAIL, false},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
@@ -130,8 +116,6 @@ static void check_values(const struct yaml_node *node, struct notify_receiver *r
     check_secret(node, "slack", findings);
     check_secret(node, "statuspage", findings);
     check_secret(node, "login", findings);
-    check_addresses(node, "email", NOTIFY_EMAIL_MAX, findings);
-    check_addresses(node, "from", 1, findings);
     if (hook[0] != '\0' && !config_is_private_url(hook) &&
         secret_reference_parse(hook, &reference, NULL) != ERROR_OK) {
         find_error(findings, yaml_find(node, "webhook"),
@@ -165,6 +149,25 @@ static void read_severity(const struct yaml_node *node, struct notify_receiver *
     }
 }
 
+static void check_delays(const struct yaml_node *node, struct notify *notify,
+                         const struct notify_receiver *receiver, struct spec_findings *findings) {
+    const struct yaml_node *delays = yaml_find_entry(node, "delay");
+    if (delays == NULL) {
+        return;
+    }
+    notify->of_level_3 = "`delay` of a receiver";
+    for (unsigned severity = receiver->severity + 1; severity < SEVERITY_COUNT; severity++) {
+        const char *word = severity_words[severity];
+        const struct yaml_node *delay = yaml_find(delays, word);
+        if (delay != NULL) {
+            find_warning(findings, delay->key,
+                         "delay: '%s' hears nothing of %s, since its severity is %s; write "
+                         "`severity: %s`, or delete this delay",
+                         receiver->name, word, severity_text(receiver->severity), word);
+        }
+    }
+}
+
 static void read_receiver(const struct yaml_node *node, struct notify *notify,
                           struct spec_findings *findings) {
     struct notify_receiver *receiver = &notify->receivers[notify->receiver_count++];
@@ -195,7 +198,10 @@ static void read_receiver(const struct yaml_node *node, struct notify *notify,
     }
     check_keys(node, receiver->kind, findings);
     check_values(node, receiver, findings);
+    read_addresses(node, notify, receiver, findings);
+    read_components(node, notify, receiver, findings);
     read_severity(node, receiver, findings);
+    check_delays(node, notify, receiver, findings);
     if (receiver->kind == RECEIVER_STATUSPAGE && receiver->server[0] == '\0') {
         (void)TEXT_COPY(receiver->server, STATUSPAGE_URL);
     }
@@ -256,12 +262,12 @@ enum error_code notify_parse(const char *text, size_t size_bytes, struct notify 
     findings_init(findings, "spec");
     enum error_code code = yaml_tree_read(text, size_bytes, SPEC_TEXT_MAX, &tree, findings);
     if (code == ERROR_OK) {
-        read_receivers(yaml_find(tree.root, "notify"), ret, findings);
         const struct yaml_node *services = yaml_find(tree.root, "services");
         const struct yaml_node *service = services == NULL ? NULL : services->first;
         for (; service != NULL; service = service->next) {
             read_service_notify(service->key->text, yaml_find(service, "notify"), ret, findings);
         }
+        read_receivers(yaml_find(tree.root, "notify"), ret, findings);
         yaml_tree_finish(&tree);
         code = findings->error_count == 0 ? ERROR_OK : ERROR_INVALID;
     }

@@ -7,13 +7,20 @@
 
 extern const struct value_table notify_receiver_keys, notify_service_keys;
 
-/* NULL: not given. */
+/* NULL: not given. After the services, which receivers may name. */
 void read_receivers(const struct yaml_node *node, struct notify *notify,
                     struct spec_findings *findings);
 /* service: its name; every service gets a row. */
 void read_service_notify(const char *service, const struct yaml_node *node, struct notify *notify,
                          struct spec_findings *findings);
 
+/* notify_lists.c: the keys of a receiver that hold several values. `node` is the receiver. */
+void read_addresses(const struct yaml_node *node, struct notify *notify,
+                    struct notify_receiver *receiver, struct spec_findings *findings);
+void read_components(const struct yaml_node *node, struct notify *notify,
+                     struct notify_receiver *receiver, struct spec_findings *findings);
+
+bool notify_is_variable(const char *name);
 /* The first name behind a `$` that is no variable of a message; NULL: there is none. */
 const char *notify_unknown_variable(const char *text, size_t *ret_length);
 

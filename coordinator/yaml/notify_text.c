@@ -8,22 +8,27 @@
 
 /* A failover's texts are those of the usual disaster-recovery plan. What is planned is no outage.
  */
-static const char *const standard[MESSAGE_KIND_COUNT][2] = {
+static const char *const standard[MESSAGE_KIND_COUNT][OCCASION_COUNT] = {
     [MESSAGE_INITIAL] =
         {"We are currently experiencing issues with $service. Our team is investigating and "
          "working on a resolution. We will provide updates every $every.",
-         "Planned maintenance: $service is moving from $from to $to."},
-    [MESSAGE_PROGRESS] = {"Update: We have identified the issue as $cause. Expected resolution "
-                          "time: $eta. Current status: $status.",
-                          "Update: The maintenance of $service is still under way. Current status: "
-                          "$status."},
+         "Planned maintenance: $service is moving from $from to $to.",
+         "This is a drill: we are practising the recovery of $service. There is no outage."},
+    [MESSAGE_PROGRESS] =
+        {"Update: We have identified the issue as $cause. Expected resolution "
+         "time: $eta. Current status: $status.",
+         "Update: The maintenance of $service is still under way. Current status: "
+         "$status.",
+         "Update: The drill with $service is still under way. Current status: $status."},
     [MESSAGE_RESOLUTION] = {"Resolved: Services have been fully restored. Root cause: $cause. We "
                             "apologize for the inconvenience.",
-                            "The maintenance of $service is complete. It is running in $region."},
+                            "The maintenance of $service is complete. It is running in $region.",
+                            "The drill with $service is over. It is running in $region."},
     [MESSAGE_STOPPED] = {"Update: The recovery of $service has stopped: $status. Our team is "
                          "working on it.",
                          "Update: The maintenance of $service has stopped: $status. Our team is "
-                         "working on it."},
+                         "working on it.",
+                         "Update: The drill with $service has stopped: $status."},
 };
 
 static const struct {
@@ -59,6 +64,10 @@ static size_t name_length(const char *text) {
     return strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_");
 }
 
+bool notify_is_variable(const char *name) {
+    return find_variable(name, strlen(name)) >= 0;
+}
+
 const char *notify_unknown_variable(const char *text, size_t *ret_length) {
     for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
         size_t length = name_length(at + 1);
@@ -70,10 +79,13 @@ const char *notify_unknown_variable(const char *text, size_t *ret_length) {
     return NULL;
 }
 
-void notify_write(const struct notify_service *service, enum message_kind kind, bool planned,
-                  const struct notify_values *values, struct buffer *out) {
-    const char *text =
-        service->texts[kind][0] != '\0' ? service->texts[kind] : standard[kind][planned];
+const char *notify_text(const struct notify_service *service, enum message_kind kind,
+                        enum occasion occasion) {
+    bool has_own = service->texts[kind][0] != '\0' && occasion != OCCASION_DRILL;
+    return has_own ? service->texts[kind] : standard[kind][occasion];
+}
+
+void notify_write(const char *text, const struct notify_values *values, struct buffer *out) {
     while (*text != '\0') {
         size_t plain = strcspn(text, "$");
         (void)buffer_append(out, text, plain);

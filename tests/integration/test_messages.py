@@ -76,3 +76,55 @@ def test_a_receiver_that_is_down_hears_it_later(bare_group, receiver):
     receiver.statuses = [503, 429]
     move(bare_group, "--wait", "30")
     wait_for_kinds(receiver, "initial", "resolution")
+
+
+def delayed(receiver, severity):
+    """`late` hears of what lasts 5 s, `never` of what lasts an hour."""
+    return notify(receiver, f"  late: {{webhook: '{receiver.url}/late', delay: {{{severity}: 5s}}}}\n"
+                            f"  never: {{webhook: '{receiver.url}/never', delay: {{{severity}: 1h}}}}\n")
+
+
+def kinds(receiver, path):
+    """Without the one repeat that a change of leader allows: it has the same id."""
+    return list({body["id"]: body["kind"] for body in receiver.bodies(path)}.values())
+
+
+def wait_until_both_know(receiver, *wanted):
+    noctua.wait_until(lambda: kinds(receiver, "/hook") == kinds(receiver, "/late") == list(wanted), 40, f"{wanted}")
+
+
+def replace_leader(group):
+    leader = group.wait_for_leader()
+    leader.kill()
+    group.wait_for_leader(30, besides=[leader.name])
+    leader.start()
+
+
+@pytest.mark.slow
+def test_a_delay_outlasts_the_leader(bare_group, world, receiver):
+    bare_group.wait_for_level()
+    serve(bare_group, extra=delayed(receiver, "P3"))
+    hung = world.fault(kind="hang", operation="change", count=0)
+    move(bare_group)
+    noctua.wait_until(lambda: told(receiver), 20, "the move has begun")
+    replace_leader(bare_group)
+    wait_until_both_know(receiver, "initial")
+    world.remove_fault(hung)
+    wait_until_both_know(receiver, "initial", "resolution")
+    assert told(receiver, "/never") == []
+
+
+@pytest.mark.slow
+def test_a_new_leader_closes_the_incident_of_an_aborted_run(bare_group, receiver):
+    bare_group.wait_for_level()
+    serve(bare_group, extra="    runbooks: {breach: [notify: initial, wait: 1h, notify: resolution]}\n"
+                            + delayed(receiver, "P0"))
+    bare_group.ctl("run", "nocturnal", "breach", "--yes", "--reason", "a laptop was stolen")
+    noctua.wait_until(lambda: told(receiver), 20, "the incident has begun")
+    replace_leader(bare_group)
+    wait_until_both_know(receiver, "initial")
+    bare_group.ctl("runs", "abort", told(receiver)[0][0])
+    wait_until_both_know(receiver, "initial", "stopped")
+    assert "closing this incident" in receiver.bodies("/late")[-1]["text"]
+    assert told(receiver, "/never") == []
+    assert "stolen" not in str(receiver.got) and "breach" not in str(receiver.got)

@@ -153,6 +153,14 @@ static bool read_group(const struct value_table *table, const char *prefix,
     if (mapping == NULL || yaml_is_null(mapping) || said_none) {
         return true;
     }
+    if (mapping->kind != YAML_MAPPING && prefix[0] != '\0') {
+        char names[SIBLING_MAX][KEY_PATH_SIZE];
+        const char *keys[SIBLING_MAX] = {NULL};
+        (void)list_siblings(table, prefix, names, keys);
+        find_error(findings, mapping, "%s: keys and values are wanted here, as in %s: ...",
+                   mapping->key->text, keys[0]);
+        return false;
+    }
     if (mapping->kind != YAML_MAPPING) {
         find_error(findings, mapping, "%s%s: keys and values are wanted here",
                    mapping->key != NULL ? mapping->key->text : table->what,

@@ -7,8 +7,16 @@
 
 #define EVERY_MS 60000
 
+#define DELAY_MS 90000
+
+static uint32_t due_to(const struct group *group, const char *receiver, uint64_t every_ms,
+                       uint64_t delay_ms) {
+    const struct message_times times = {group->wall_ms, every_ms, delay_ms};
+    return message_due(group->state, 0, receiver, &times);
+}
+
 static uint32_t due(const struct group *group) {
-    return message_due(group->state, 0, "chat", group->wall_ms, EVERY_MS);
+    return due_to(group, "chat", EVERY_MS, 0);
 }
 
 static enum core_error tell_of(struct group *group, const char *receiver, uint64_t epoch,
@@ -43,7 +51,7 @@ static void test_beginning_progress_and_end_are_told_once(void **state) {
     group->wall_ms += (uint64_t)3 * EVERY_MS; /* two were missed: one tells all */
     assert_int_equal(due(group), 4);
     assert_int_equal(message_kind_of(group->state, 0, 4), MESSAGE_PROGRESS);
-    assert_int_equal(message_due(group->state, 0, "chat", group->wall_ms, 0), MESSAGE_NONE);
+    assert_int_equal(due_to(group, "chat", 0, 0), MESSAGE_NONE);
     assert_int_equal(tell(group, 4), CORE_OK);
     assert_int_equal(due(group), MESSAGE_NONE);
     group_carry_out(group);
@@ -73,7 +81,7 @@ static void test_new_spec_tells_nothing_of_an_old_move(void **state) {
     spec->services[0].rto_ms++;
     assert_int_equal(group_spec(group, spec), CORE_OK);
     free(spec);
-    assert_int_equal(message_due(group->state, 0, "new", group->wall_ms, EVERY_MS), MESSAGE_NONE);
+    assert_int_equal(due_to(group, "new", EVERY_MS, 0), MESSAGE_NONE);
     assert_int_equal(due(group), MESSAGE_LAST); /* who knows the beginning hears the end */
 }
 
@@ -140,6 +148,136 @@ static void test_new_receiver_hears_of_an_open_move(void **state) {
     group_service(group)->told_count = 0;
 }
 
+static void test_delayed_receiver_hears_of_what_lasts(void **state) {
+    struct group *group = *state;
+    begin_move(group);
+    group->wall_ms = group_execution(group)->start_wall_ms + DELAY_MS - 1;
+    assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_NONE);
+    group->wall_ms++;
+    assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_FIRST);
+    group_carry_out(group); /* no leader was there to tell in time */
+    assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_FIRST);
+    assert_int_equal(tell(group, MESSAGE_FIRST), CORE_OK);
+    assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_LAST);
+}
+
+static void test_delayed_receiver_hears_nothing_of_a_short_move(void **state) {
+    struct group *group = *state;
+    begin_move(group);
+    group_carry_out(group);
+    group->wall_ms += DELAY_MS;
+    assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_NONE);
+    group_service(group)->execution.result = RESULT_HALF_MOVED; /* users still suffer */
+    assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_FIRST);
+    group_service(group)->execution.result = RESULT_STOPPED;
+    assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_FIRST);
+}
+
+/* --- runs --- */
+
+enum { INITIAL = 1, WORK, PROGRESS, TEXT, RESOLUTION, AGAIN, STEP_COUNT };
+
+static struct run *add_run(struct group *group) {
+    static const char *const texts[STEP_COUNT] = {[INITIAL] = "initial",
+                                                  [PROGRESS] = "progress",
+                                                  [TEXT] = "Nearly there.",
+                                                  [RESOLUTION] = "resolution",
+                                                  [AGAIN] = "initial"};
+    struct run *run = &group->state->runs[group->state->run_count++];
+    *run = (struct run){.number = 1,
+                        .service = "nocturnal",
+                        .runbook = "r",
+                        .phase = RUN_OPEN,
+                        .step_count = STEP_COUNT};
+    for (uint32_t i = 0; i < STEP_COUNT; i++) {
+        run->steps[i].what.kind = texts[i] == NULL ? RUN_WAIT : RUN_NOTIFY;
+        (void)TEXT_COPY(run->steps[i].what.text, texts[i] == NULL ? "" : texts[i]);
+    }
+    return run;
+}
+
+/* The step has started, and the steps before it are done. */
+static void go_to(const struct group *group, struct run *run, uint32_t step) {
+    for (uint32_t i = run->step; i <= step; i++) {
+        run->steps[i].phase = i == step ? RUN_STEP_STARTED : RUN_STEP_DONE;
+        run->steps[i].started_wall_ms = group->wall_ms;
+    }
+    run->step = step;
+}
+
+static uint32_t due_of(const struct group *group, const struct run *run, uint64_t delay_ms) {
+    const struct message_times times = {group->wall_ms, EVERY_MS, delay_ms};
+    return message_due_of_run(run, "chat", &times);
+}
+
+static enum core_error tell_of_run(struct group *group, uint64_t run, uint64_t incident,
+                                   uint32_t number) {
+    struct command *command = group_new(COMMAND_TOLD);
+    command->told = (struct command_told){"nocturnal", {"chat", incident, number}, run};
+    return group_do(group, command);
+}
+
+static void test_incident_of_a_run_gets_updates_and_an_end(void **state) {
+    struct group *group = *state;
+    struct run *run = add_run(group);
+    assert_int_equal(due_of(group, run, 0), MESSAGE_NONE);
+    go_to(group, run, INITIAL);
+    assert_int_equal(due_of(group, run, 0), MESSAGE_NONE); /* the step itself sends */
+    go_to(group, run, WORK);
+    assert_int_equal(due_of(group, run, 0), MESSAGE_FIRST); /* the step didn't reach it */
+    assert_int_equal(tell_of_run(group, 1, INITIAL + 1, MESSAGE_FIRST), CORE_OK);
+    assert_int_equal(due_of(group, run, 0), MESSAGE_NONE);
+    group->wall_ms += EVERY_MS;
+    assert_int_equal(due_of(group, run, 0), 2);
+    run->phase = RUN_ABORTED;
+    assert_int_equal(due_of(group, run, 0), MESSAGE_LAST);
+    assert_int_equal(tell_of_run(group, 1, INITIAL + 1, MESSAGE_LAST), CORE_OK);
+    assert_int_equal(due_of(group, run, 0), MESSAGE_NONE);
+}
+
+static void test_delay_counts_from_each_incident_of_a_run(void **state) {
+    struct group *group = *state;
+    struct run *run = add_run(group);
+    go_to(group, run, WORK);
+    assert_int_equal(due_of(group, run, DELAY_MS), MESSAGE_NONE);
+    go_to(group, run, RESOLUTION);
+    run->steps[RESOLUTION].phase = RUN_STEP_DONE;
+    group->wall_ms += DELAY_MS;
+    assert_true(message_incident_of(run).is_resolved);
+    assert_int_equal(due_of(group, run, DELAY_MS), MESSAGE_NONE);
+    assert_int_equal(tell_of_run(group, 1, INITIAL + 1, MESSAGE_LAST), CORE_OK);
+    go_to(group, run, AGAIN);
+    run->steps[AGAIN].phase = RUN_STEP_DONE;
+    assert_int_equal(due_of(group, run, DELAY_MS), MESSAGE_NONE);
+    group->wall_ms += DELAY_MS;
+    assert_int_equal(due_of(group, run, DELAY_MS), MESSAGE_FIRST);
+}
+
+static void test_wrong_entries_about_runs_change_nothing(void **state) {
+    struct group *group = *state;
+    struct run *run = add_run(group);
+    assert_int_equal(tell_of_run(group, 1, 0, MESSAGE_FIRST), CORE_CHANGED);
+    go_to(group, run, WORK);
+    assert_int_equal(tell_of_run(group, 2, INITIAL + 1, MESSAGE_FIRST), CORE_NO_RUN);
+    assert_int_equal(tell_of_run(group, 1, AGAIN + 1, MESSAGE_FIRST), CORE_CHANGED);
+    assert_int_equal(tell_of_run(group, 1, INITIAL + 1, 3), CORE_OK);
+    assert_int_equal(tell_of_run(group, 1, INITIAL + 1, 2), CORE_CHANGED);
+    group->state->feature_level = 2;
+    assert_int_equal(tell_of_run(group, 1, INITIAL + 1, 4), CORE_NOT_SUPPORTED);
+    assert_int_equal(message_told_of_run(run, "chat"), 3);
+}
+
+static void test_move_knows_its_run(void **state) {
+    struct group *group = *state;
+    begin_move(group);
+    struct run *run = add_run(group);
+    assert_null(message_run_of_move(group->state, 0));
+    run->steps[WORK].epoch = group_execution(group)->epoch;
+    assert_ptr_equal(message_run_of_move(group->state, 0), run);
+    (void)TEXT_COPY(run->service, "other");
+    assert_null(message_run_of_move(group->state, 0));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         ADOPTED(test_beginning_progress_and_end_are_told_once),
@@ -150,6 +288,12 @@ int main(void) {
         ADOPTED(test_names_of_older_moves_make_room),
         ADOPTED(test_preparing_is_no_news),
         ADOPTED(test_new_receiver_hears_of_an_open_move),
+        ADOPTED(test_delayed_receiver_hears_of_what_lasts),
+        ADOPTED(test_delayed_receiver_hears_nothing_of_a_short_move),
+        ADOPTED(test_incident_of_a_run_gets_updates_and_an_end),
+        ADOPTED(test_delay_counts_from_each_incident_of_a_run),
+        ADOPTED(test_wrong_entries_about_runs_change_nothing),
+        ADOPTED(test_move_knows_its_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,14 @@
-foreach name : ['messenger', 'pager']
+foreach name : ['compose', 'messenger', 'pager']
   test(
     'notify-' + name,
     executable(
       'test-notify-' + name,
       'test_' + name + '.c',
-      include_directories: stub_include,
+      include_directories: [stub_include, include_directories('../../../coordinator/notify')],
       link_with: stub_servers,
       dependencies: [http_test_deps, notify_dep],
     ),
     suite: 'unit',
-    timeout: 60,
+    timeout: 120,
   )
 endforeach

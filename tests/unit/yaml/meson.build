@@ -10,6 +10,7 @@ foreach name : [
   'spec_findings',
   'spec_kubernetes',
   'spec_mongo',
+  'spec_notify',
   'spec_sources',
   'yaml',
 ]

@@ -62,6 +62,7 @@ struct command_roster {
 struct command_told {
     char service[NAME_SIZE];
     struct told told;
+    uint64_t run; /* the message is about this run instead; 0: about the move */
 };
 
 struct command_note {

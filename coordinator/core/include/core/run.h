@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "core/spec.h"
+#include "core/told.h"
 
 enum run_step_phase {
     RUN_STEP_WAITING,
@@ -64,6 +65,8 @@ struct run {
     bool scheduled;
     struct run_step steps[RUN_STEP_MAX];
     uint32_t step_count;
+    uint32_t told_count;
+    struct told told[RECEIVER_MAX];
 };
 
 /* What became of a runbook of the spec. */

@@ -21,6 +21,7 @@
  *      runbooks; records of all services at once; the latch
  *   3  ROSTER: the members of replica sets
  *      reports tell of a full disk, where control hosts stand, and whom members don't hear
+ *      TOLD about runs; `delay`, `components` and lists of addresses in `notify`
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
  *      `role` of a Deployment or StatefulSet
  *      checks that ask Prometheus or CloudWatch; reports tell of those, and of certificates
@@ -98,13 +99,6 @@ struct debt {
     bool of_set;           /* on the service's replica set, else on: */
     bool of_latch;         /* ... the latch's bucket, else a zone: */
     struct spec_zone zone; /* as it was when the step was sent */
-};
-
-/* What a receiver of messages knows of a move (core/message.h). */
-struct told {
-    char receiver[NAME_SIZE];
-    uint64_t epoch;
-    uint32_t number;
 };
 
 #define STEADY_DOWN TIME_MAX_MS          /* in back_ms: it hasn't come back */

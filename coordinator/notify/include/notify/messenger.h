@@ -25,8 +25,11 @@
 
 struct message {
     enum message_kind kind;
-    bool test;  /* nobody outside sees it: Statuspage is only asked whether it would take one */
-    bool joins; /* it opens no incident: a Statuspage hears it only where one is open */
+    enum occasion occasion;
+    bool test; /* nobody outside sees it: Statuspage is only asked whether it would take one */
+    /* Of a Statuspage. A message that doesn't open an incident is published only while one is open.
+     */
+    bool opens, closes;
     enum severity severity;
     char cluster[NAME_SIZE], service[NAME_SIZE], from[NAME_SIZE], to[NAME_SIZE];
     uint64_t epoch;
@@ -39,12 +42,17 @@ enum message_outcome {
     MESSAGE_SENT,
     MESSAGE_FAILED, /* refused, or given up */
     MESSAGE_LATE,   /* not now; it is tried again, and another outcome follows */
+    MESSAGE_PARTLY, /* likewise, but some addresses have the mail, and later ones don't wait */
     MESSAGE_DROPPED /* by messenger_drop, or since the messenger closes */
 };
 
-/* `words`: what the receiver said. Fires until the outcome isn't MESSAGE_LATE; never from inside
+/* `words`: what the receiver said. Fires until the outcome is final; never from inside
  * messenger_send. */
 typedef void (*message_cb)(void *context, enum message_outcome outcome, const char *words);
+
+static inline bool message_outcome_is_final(enum message_outcome outcome) {
+    return outcome != MESSAGE_LATE && outcome != MESSAGE_PARTLY;
+}
 
 struct messenger;
 

@@ -13,8 +13,9 @@
 #include "core/message.h"
 
 #define NOTIFY_TEXT_SIZE 1024
-#define NOTIFY_EMAIL_SIZE 512
-#define NOTIFY_EMAIL_MAX 16 /* addresses of one receiver */
+#define NOTIFY_EMAIL_SIZE 544   /* 512, and a blank behind each comma */
+#define NOTIFY_EMAIL_MAX 16     /* addresses of one receiver */
+#define NOTIFY_COMPONENT_MAX 64 /* of one Statuspage */
 
 enum receiver_kind {
     RECEIVER_SLACK,
@@ -27,6 +28,11 @@ enum receiver_kind {
 /* As disaster-recovery plans rank incidents; P0 is the worst. */
 enum severity { SEVERITY_P0, SEVERITY_P1, SEVERITY_P2, SEVERITY_P3, SEVERITY_COUNT };
 
+struct notify_component {
+    char service[NAME_SIZE]; /* whose incidents name the component; "": those of every service */
+    char id[32];
+};
+
 struct notify_receiver {
     char name[NAME_SIZE];
     enum receiver_kind kind;
@@ -38,6 +44,9 @@ struct notify_receiver {
     char from[DNS_NAME_SIZE];
     char login[URL_SIZE];   /* USER:PASSWORD; "": none */
     enum severity severity; /* hears of moves of this one and worse ones */
+    uint32_t delay_ms[SEVERITY_COUNT];
+    struct notify_component components[NOTIFY_COMPONENT_MAX];
+    uint32_t component_count;
 };
 
 struct notify_service {
@@ -52,6 +61,9 @@ struct notify {
     uint32_t receiver_count;
     struct notify_service services[SERVICE_MAX];
     uint32_t service_count;
+    /* What nodes below feature level 3 can't read: such a leader would tell nobody. NULL: nothing.
+     */
+    const char *of_level_3;
 };
 
 /* From the text of a good spec. `ret` (large: on the heap) is empty on failure. ERROR_INVALID,
@@ -80,8 +92,13 @@ struct notify_values {
 #undef X
 };
 
-/* The text of a message: the service's own or the standard one, with its variables replaced. */
-void notify_write(const struct notify_service *service, enum message_kind kind, bool planned,
-                  const struct notify_values *values, struct buffer *out);
+enum occasion { OCCASION_OUTAGE, OCCASION_PLANNED, OCCASION_DRILL, OCCASION_COUNT };
+
+/* The service's own text or the standard one. A service's own texts tell of real trouble, so a
+ * drill never uses them. */
+const char *notify_text(const struct notify_service *service, enum message_kind kind,
+                        enum occasion occasion);
+/* Appends the text with its variables replaced. */
+void notify_write(const char *text, const struct notify_values *values, struct buffer *out);
 
 #endif

@@ -1,0 +1,15 @@
+/* The last message that a receiver has of a move, or of a run's incident (core/message.h). */
+#ifndef CORE_TOLD_H
+#define CORE_TOLD_H
+
+#include <stdint.h>
+
+#include "core/limits.h"
+
+struct told {
+    char receiver[NAME_SIZE];
+    uint64_t epoch; /* of the move; in a run, the id of the incident */
+    uint32_t number;
+};
+
+#endif

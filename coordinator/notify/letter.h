@@ -1,0 +1,68 @@
+/* One message on its way to one receiver. messenger.c says when a letter is tried; letter_mail.c
+ * and letter_statuspage.c make the tries of the two kinds that need more than one POST. */
+#ifndef NOTIFY_LETTER_H
+#define NOTIFY_LETTER_H
+
+#include "http/client.h"
+#include "notify/messenger.h"
+#include "yaml/config.h"
+#include "delivery.h"
+
+struct letter {
+    struct letter *next;
+    struct messenger *messenger;
+    message_cb on_outcome;
+    void *context;
+    uint64_t begun_ms, end_ms, next_ms;
+    struct message message;
+    struct {
+        /* Bits of the receiver's components that another open incident names, too. */
+        uint64_t shared;
+        char incident[NAME_SIZE]; /* the id of the open one; "": none */
+        bool has_looked;          /* both are known */
+    } page;
+    struct {
+        struct mail_call *call; /* on its way */
+        /* Bits of the receiver's addresses: in this try; have the mail; are refused for good. */
+        uint32_t asked, reached, refused;
+        char refusals[REASON_SIZE];
+    } mail;
+    struct notify_receiver receiver;
+    uint32_t delay_ms;
+    bool sending;
+    bool is_partly; /* MESSAGE_PARTLY was told */
+};
+
+struct messenger {
+    struct http_client *http;
+    struct clock clock;
+    uv_timer_t timer;
+    char secrets[CONFIG_PATH_SIZE];
+    struct letter *letters; /* oldest first */
+    struct pace {
+        char secret[URL_SIZE];
+        uint64_t next_ms;
+    } paces[2 * RECEIVER_MAX];
+    struct delivery_end end;
+};
+
+#define LETTER_TEST_TIMEOUT_MS 15000 /* somebody waits */
+
+/* messenger.c. Both may free the letter. */
+void letter_end(struct letter *letter, enum message_outcome outcome, const char *words);
+/* Once more later, or never. */
+void letter_fail(struct letter *letter, enum delivery_result result,
+                 const struct http_response *response, const char *words);
+/* Judges the answer to a try, and words it for people. */
+enum delivery_result letter_judge(const struct letter *letter, const struct http_response *response,
+                                  enum delivery_proof proof, char words[REASON_SIZE]);
+/* Whether `older` has to reach the receiver before `letter`. */
+bool letter_follows(const struct letter *letter, const struct letter *older);
+
+/* Each begins a try. False: no memory or no thread. */
+bool letter_send_to_statuspage(struct letter *letter, const char *key);
+bool letter_send_mail(struct letter *letter, char *login);
+/* Bits of the addresses that lack this mail, and wait for no older one. */
+uint32_t letter_free_addresses(const struct letter *letter);
+
+#endif

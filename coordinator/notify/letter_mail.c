@@ -1,0 +1,156 @@
+/* A mail server answers for each address. A mail is tried again for the addresses that were refused
+ * for now, and for no others. Each address gets its mails in order, and holds up no other one. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "letter.h"
+#include "mail.h"
+#include "messenger_body.h"
+
+#define MAIL_TIMEOUT_MS (11 * 60 * 1000) /* the answer to the last dot may take ten minutes */
+
+struct addresses {
+    const char *items[NOTIFY_EMAIL_MAX];
+    uint32_t count;
+    char text[NOTIFY_EMAIL_SIZE];
+};
+
+static void split_addresses(const struct notify_receiver *receiver, struct addresses *ret) {
+    char *rest = NULL;
+    ret->count = 0;
+    (void)TEXT_COPY(ret->text, receiver->email);
+    for (const char *address = strtok_r(ret->text, ", ", &rest);
+         address != NULL && ret->count < NOTIFY_EMAIL_MAX; address = strtok_r(NULL, ", ", &rest)) {
+        ret->items[ret->count++] = address;
+    }
+}
+
+static uint32_t owed_addresses(const struct letter *letter) {
+    struct addresses addresses;
+    split_addresses(&letter->receiver, &addresses);
+    return ((1u << addresses.count) - 1) & ~letter->mail.reached & ~letter->mail.refused;
+}
+
+uint32_t letter_free_addresses(const struct letter *letter) {
+    uint32_t bits = owed_addresses(letter);
+    for (const struct letter *at = letter->messenger->letters; at != letter; at = at->next) {
+        if (letter_follows(letter, at)) {
+            bits &= ~owed_addresses(at);
+        }
+    }
+    return bits;
+}
+
+static void append_words(char words[REASON_SIZE], const char *more) {
+    size_t used = strlen(words);
+    if (more[0] != '\0') {
+        (void)snprintf(words + used, REASON_SIZE - used, "%s%s", used == 0 ? "" : "; ", more);
+    }
+}
+
+/* Notes what became of each address of this try. False: the try failed for another reason than its
+ * addresses. `deferrals` gets the refusals for now. */
+static bool take_answers(struct letter *letter, bool is_taken, const struct mail_answer *answer,
+                         char deferrals[REASON_SIZE]) {
+    struct addresses addresses;
+    bool are_all_refused = true;
+    split_addresses(&letter->receiver, &addresses);
+    for (uint32_t i = 0; i < addresses.count; i++) {
+        if ((letter->mail.asked >> i & 1) == 0) {
+            continue;
+        }
+        long class = answer->code / 100;
+        char words[REASON_SIZE];
+        (void)snprintf(words, sizeof words, "%.100s is refused: %s", addresses.items[i],
+                       answer->line);
+        if (class == 5) {
+            letter->mail.refused |= 1u << i;
+            append_words(letter->mail.refusals, words);
+        } else if (class == 4) {
+            append_words(deferrals, words);
+        } else {
+            letter->mail.reached |= is_taken ? 1u << i : 0;
+            are_all_refused = false;
+        }
+        answer++;
+    }
+    return is_taken || are_all_refused;
+}
+
+/* "the server took the mail for 1 of 2 addresses; b@x.org is refused: 550 User unknown" */
+static void describe(const struct letter *letter, const char *trouble, char words[REASON_SIZE]) {
+    const uint32_t all = letter->mail.reached | letter->mail.refused | owed_addresses(letter);
+    words[0] = '\0';
+    if (letter->mail.reached != 0) {
+        (void)snprintf(words, REASON_SIZE, "the server took the mail for %d of %d addresses",
+                       __builtin_popcount(letter->mail.reached), __builtin_popcount(all));
+    }
+    append_words(words, letter->mail.refusals);
+    append_words(words, trouble);
+    (void)text_make_line(text_clean(words));
+}
+
+static void on_mail(void *context, const struct http_response *response,
+                    const struct mail_answer *answers) {
+    struct letter *letter = context;
+    struct messenger *messenger = letter->messenger;
+    char trouble[REASON_SIZE] = "";
+    char words[REASON_SIZE];
+    enum delivery_result result = delivery_judge(response);
+    letter->mail.call = NULL;
+    letter->sending = false;
+    if (take_answers(letter, result == DELIVERY_DONE, answers, trouble)) {
+        result = owed_addresses(letter) != 0 ? DELIVERY_AGAIN
+                 : letter->mail.refused != 0 ? DELIVERY_REFUSED
+                                             : DELIVERY_DONE;
+    } else {
+        append_words(trouble, response->error.message);
+    }
+    if (result == DELIVERY_AGAIN && trouble[0] == '\0') {
+        append_words(trouble, "the others wait for an earlier mail");
+    }
+    describe(letter, trouble, words);
+    letter->is_partly = letter->mail.reached != 0;
+    if (result == DELIVERY_DONE) {
+        letter_end(letter, MESSAGE_SENT, words);
+    } else {
+        letter_fail(letter, result, response, words);
+    }
+    delivery_end_part(&messenger->end);
+}
+
+bool letter_send_mail(struct letter *letter, char *login) {
+    const struct notify_receiver *receiver = &letter->receiver;
+    struct messenger *messenger = letter->messenger;
+    const char *to[NOTIFY_EMAIL_MAX + 1] = {NULL};
+    struct addresses addresses;
+    split_addresses(receiver, &addresses);
+    letter->mail.asked = letter_free_addresses(letter);
+    for (uint32_t i = 0, count = 0; i < addresses.count; i++) {
+        if ((letter->mail.asked >> i & 1) != 0) {
+            to[count++] = addresses.items[i];
+        }
+    }
+    char *colon = strchr(login, ':');
+    if (colon != NULL) {
+        *colon = '\0';
+    }
+    struct buffer body;
+    buffer_init(&body, 0);
+    message_for_mail(&letter->message, receiver, clock_wall_ms(&messenger->clock), &body);
+    const struct mail mail = {
+        .url = receiver->server,
+        .from = receiver->from,
+        .to = to,
+        .user = colon == NULL ? NULL : login,
+        .password = colon == NULL ? NULL : colon + 1,
+        .text = body.data,
+        .timeout_ms = letter->message.test ? LETTER_TEST_TIMEOUT_MS : MAIL_TIMEOUT_MS,
+    };
+    letter->mail.call =
+        body.failed ? NULL : mail_send(messenger->timer.loop, &mail, on_mail, letter);
+    messenger->end.open_parts += letter->mail.call != NULL;
+    buffer_finish(&body);
+    return letter->mail.call != NULL;
+}

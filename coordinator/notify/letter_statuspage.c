@@ -1,0 +1,156 @@
+/* Statuspage has no key against doubles, and people work on its incidents, too. So each try first
+ * reads the open incidents, and then writes what is left to say. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "letter.h"
+#include "messenger_body.h"
+
+#define SETTLE_MS 10000       /* a new incident isn't listed at once */
+#define COMPONENTS_A_PAGE 100 /* of the API's list */
+
+static bool has_id(const json_t *list, const char *id) {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *found = json_string_value(json_object_get(json_array_get(list, i), "id"));
+        if (found != NULL && text_equal(found, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The list that the answer holds. NULL: there is none, and the try has failed. */
+static json_t *take_list(struct letter *letter, const struct http_response *response) {
+    char words[REASON_SIZE];
+    enum delivery_result result = letter_judge(letter, response, PROOF_LIST, words);
+    json_t *list = result != DELIVERY_DONE
+                       ? NULL
+                       : json_loadb(response->body, response->body_size_bytes, 0, NULL);
+    letter->sending = false;
+    if (list == NULL) {
+        letter_fail(letter, result, response, words);
+    }
+    return list;
+}
+
+/* --- a test reads, and publishes nothing --- */
+
+static void on_components(void *context, const struct http_response *response) {
+    struct letter *letter = context;
+    const struct notify_receiver *receiver = &letter->receiver;
+    json_t *components = take_list(letter, response);
+    if (components == NULL) {
+        return;
+    }
+    const char *missing = NULL;
+    for (uint32_t i = 0; i < receiver->component_count && missing == NULL; i++) {
+        missing =
+            has_id(components, receiver->components[i].id) ? NULL : receiver->components[i].id;
+    }
+    bool is_whole = json_array_size(components) < COMPONENTS_A_PAGE;
+    json_decref(components);
+    char words[REASON_SIZE] =
+        "the key, the page and the components are right; nothing was published";
+    if (missing != NULL) {
+        (void)snprintf(
+            words, sizeof words,
+            is_whole
+                ? "the page has no component %s; mend `components`"
+                : "the key and the page are right; the page has too many components to check %s",
+            missing);
+    }
+    letter_end(letter, missing != NULL && is_whole ? MESSAGE_FAILED : MESSAGE_SENT, words);
+}
+
+/* --- first the look --- */
+
+static uint64_t shared_components(const struct notify_receiver *receiver, const json_t *incidents,
+                                  const json_t *ours) {
+    uint64_t bits = 0;
+    for (size_t i = 0; i < json_array_size(incidents); i++) {
+        const json_t *incident = json_array_get(incidents, i);
+        for (uint32_t c = 0; c < receiver->component_count && incident != ours; c++) {
+            if (has_id(json_object_get(incident, "components"), receiver->components[c].id)) {
+                bits |= UINT64_C(1) << c;
+            }
+        }
+    }
+    return bits;
+}
+
+static void on_incidents(void *context, const struct http_response *response) {
+    struct letter *letter = context;
+    const struct message *message = &letter->message;
+    json_t *incidents = take_list(letter, response);
+    if (incidents == NULL) {
+        return;
+    }
+    bool is_told = false;
+    const json_t *ours = message_find_incident(message, incidents, &is_told);
+    bool is_open = ours != NULL &&
+                   TEXT_COPY(letter->page.incident, json_string_value(json_object_get(ours, "id")));
+    letter->page.shared = shared_components(&letter->receiver, incidents, ours);
+    json_decref(incidents);
+    bool may_be_new = clock_boottime_ms(&letter->messenger->clock) < letter->begun_ms + SETTLE_MS;
+    if (message->test && letter->receiver.component_count == 0) {
+        letter_end(letter, MESSAGE_SENT,
+                   "the key and the page are right; nothing was published. Add `components`, or "
+                   "subscribers hear of no incident");
+    } else if (is_told) {
+        letter_end(letter, MESSAGE_SENT, "it was there already");
+    } else if (is_open || message->opens || message->test) {
+        letter->page.has_looked = true; /* the next try writes */
+    } else if (may_be_new && (message->closes || message->kind == MESSAGE_STOPPED)) {
+        letter_fail(letter, DELIVERY_AGAIN, response, "the incident isn't listed yet");
+    } else {
+        letter_end(letter, MESSAGE_SENT, "no incident is open");
+    }
+}
+
+/* --- then the change --- */
+
+static void on_written(void *context, const struct http_response *response) {
+    struct letter *letter = context;
+    char words[REASON_SIZE];
+    enum delivery_result result = letter_judge(letter, response, PROOF_INCIDENT, words);
+    letter->sending = false;
+    if (result == DELIVERY_DONE) {
+        letter_end(letter, MESSAGE_SENT, words);
+        return;
+    }
+    /* The change may have arrived all the same, and the next look must find it. */
+    memset(&letter->page, 0, sizeof letter->page);
+    if (response->sent && letter->delay_ms < SETTLE_MS / 2) {
+        letter->delay_ms = SETTLE_MS / 2;
+    }
+    letter_fail(letter, result, response, words);
+}
+
+static bool ask(struct letter *letter, const char *key, const char *method, const char *path,
+                json_t *body, http_response_cb on_response) {
+    char authorization[MESSENGER_SECRET_SIZE + 32];
+    char url[2 * URL_SIZE];
+    (void)snprintf(authorization, sizeof authorization, "Authorization: OAuth %s", key);
+    (void)snprintf(url, sizeof url, "%s/v1/pages/%s/%s", letter->receiver.server,
+                   letter->receiver.page, path);
+    bool is_sent = delivery_send(letter->messenger->http, method, url, authorization, body,
+                                 on_response, letter);
+    explicit_bzero(authorization, sizeof authorization);
+    return is_sent;
+}
+
+bool letter_send_to_statuspage(struct letter *letter, const char *key) {
+    if (!letter->page.has_looked) {
+        return ask(letter, key, "GET", "incidents/unresolved", NULL, on_incidents);
+    }
+    if (letter->message.test) {
+        return ask(letter, key, "GET", "components", NULL, on_components);
+    }
+    char path[NAME_SIZE + 16];
+    bool is_new = letter->page.incident[0] == '\0';
+    (void)snprintf(path, sizeof path, "incidents%s%s", is_new ? "" : "/", letter->page.incident);
+    return ask(letter, key, is_new ? "POST" : "PATCH", path,
+               message_for_statuspage(&letter->message, &letter->receiver, letter->page.shared),
+               on_written);
+}

@@ -1,0 +1,70 @@
+/* The lists and the delays of receivers. */
+#include "spec_scene.h"
+
+#include "yaml/notify.h"
+
+#define MAIL(addresses) "notify:\n  a: {from: d@e, server: 'smtps://f', email: " addresses "}\n"
+#define PAGE(components) "notify:\n  a: {statuspage: file:a, page: b, components: " components "}\n"
+#define HOOK(more) "notify:\n  a: {webhook: file:a, " more "}\n"
+#define FOUR "a@b, a@b, a@b, a@b, "
+
+static const struct notify *read_notify(const char *added) {
+    static struct notify notify;
+    char *text = change(&(const struct row){.from = "", .to = added});
+    assert_int_equal(notify_parse(text, strlen(text), &notify), ERROR_OK);
+    free(text);
+    return &notify;
+}
+
+/* A leader of feature level 2 would tell nobody under a spec that it can't read. */
+static void addresses_are_read_as_people_write_them(void **state) {
+    static const char *const old[] = {MAIL("'a@b, c@d'"), MAIL("'a@b,c@d'"), MAIL("' a@b , c@d '")};
+    static const char *const new[] = {MAIL("a@b; c@d"),   MAIL("'a@b;c@d;'"), MAIL("'a@b, c@d,'"),
+                                      MAIL("',a@b c@d'"), MAIL("[a@b, c@d]"), MAIL("\"a@b\\nc@d\""),
+                                      MAIL("a@b c@d")};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(old) + ARRAY_LENGTH(new); i++) {
+        bool is_new = i >= ARRAY_LENGTH(old);
+        const struct notify *notify = read_notify(is_new ? new[i - ARRAY_LENGTH(old)] : old[i]);
+        assert_string_equal(notify->receivers[0].email, "a@b, c@d");
+        assert_int_equal(notify->of_level_3 != NULL, is_new);
+    }
+}
+
+static void new_keys_wait_for_feature_level_3(void **state) {
+    (void)state;
+    assert_null(read_notify(HOOK("severity: P1"))->of_level_3);
+    assert_non_null(read_notify(HOOK("delay: {P1: 30m}"))->of_level_3);
+    assert_non_null(read_notify(PAGE("c1"))->of_level_3);
+}
+
+static void mistakes_are_told(void **state) {
+    static const struct row rows[] = {
+        {"", MAIL("[]"), 40, 39, "email has no value"},
+        {"", MAIL("{a: b}"), 40, 46, "a text or a list of texts"},
+        {"", MAIL("Jo <a@b>"), 40, 46, "'Jo' is no e-mail address; write the address alone"},
+        {"", MAIL("'" FOUR FOUR FOUR FOUR "a@b'"), 40, 46, "16 addresses at most"},
+        {"", PAGE("[Public API]"), 40, 49, "'Public' is no id"},
+        {"", PAGE("{shop: c1}"), 40, 49, "the spec has no service 'shop'"},
+        {"", HOOK("components: c1"), 40, 24, "belongs to the kind statuspage only"},
+        {"", HOOK("delay: {P1: 2d}"), 40, 36, "out of range: 0s to 1d"},
+        {"", HOOK("delay: 5m"), 40, 31, "keys and values are wanted here, as in P0: ..."},
+    };
+    static const struct row unheard = {"", HOOK("severity: P1, delay: {P2: 1h}"), 40, 46,
+                                       "'a' hears nothing of P2"};
+    bool fine = is_told(&unheard, FINDING_WARNING);
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        fine = is_told(&rows[i], FINDING_ERROR) && fine;
+    }
+    assert_true(fine);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(addresses_are_read_as_people_write_them),
+        cmocka_unit_test(new_keys_wait_for_feature_level_3),
+        cmocka_unit_test(mistakes_are_told),
+    };
+    return cmocka_run_group_tests(tests, make_spec, free_spec);
+}
