@@ -44,6 +44,7 @@ client_commands = static_library(
   'spec_commands.c',
   'spec_diff.c',
   'spec_needs.c',
+  'spec_directory.c',
   'spec_source.c',
   'streams.c',
   dependencies: client_command_deps,

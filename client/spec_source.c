@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #include "base/saved_text.h"
@@ -14,6 +13,7 @@
 #include "yaml/tree.h"
 #include "commands.h"
 #include "core/limits.h"
+#include "spec_directory.h"
 
 #define INDENT_DEFAULT 2
 
@@ -325,34 +325,9 @@ static int find_main(const struct spec_source *source, const struct part *parts,
     return found == 1 ? EXIT_DONE : EXIT_USAGE;
 }
 
-static bool ends_in(const struct dirent *entry, const char *ending) {
-    const char *dot = strrchr(entry->d_name, '.');
-    return entry->d_name[0] != '.' && dot != NULL && strcasecmp(dot, ending) == 0;
-}
-
-static int is_spec_file(const struct dirent *entry) {
-    return ends_in(entry, ".yaml") || ends_in(entry, ".yml");
-}
-
-static int is_json_file(const struct dirent *entry) {
-    return ends_in(entry, ".json");
-}
-
-/* One may be a service that somebody misses, or anything else. */
-static void tell_left_out(const char *path) {
-    struct dirent **entries = NULL;
-    int count = scandir(path, &entries, is_json_file, alphasort);
-    for (int i = 0; i < count; i++) {
-        (void)fprintf(stderr, "%s/%s: warning: left out: only .yaml files are read\n", path,
-                      entries[i]->d_name);
-        free(entries[i]);
-    }
-    free((void *)entries);
-}
-
 static int list(const char *path, struct spec_source *source) {
     struct dirent **entries = NULL;
-    int count = scandir(path, &entries, is_spec_file, alphasort);
+    int count = scandir(path, &entries, spec_directory_reads, alphasort);
     int status = EXIT_DONE;
     if (count < 0) {
         (void)fprintf(stderr, "noctuactl: %s: %s\n", path, strerror(errno));
@@ -377,7 +352,7 @@ static int read_directory(const char *path, struct spec_source *source) {
     struct part *parts = calloc(SPEC_FILE_MAX, sizeof *parts);
     uint32_t main = 0;
     int status = parts == NULL ? EXIT_INTERNAL : list(path, source);
-    tell_left_out(path);
+    spec_directory_tell_left_out(path);
     for (uint32_t i = 0; status == EXIT_DONE && i < source->file_count; i++) {
         status = read_part(source->names[i], &parts[i]);
     }

@@ -15,6 +15,8 @@ yaml_dep = declare_dependency(
     'spec/check.c',
     'spec/cross.c',
     'spec/dns.c',
+    'spec/doubts.c',
+    'spec/doubts_program.c',
     'spec/errors.c',
     'spec/headers.c',
     'spec/latch.c',

@@ -102,6 +102,20 @@ def test_files_as_tools_write_them(tmp_path, form):
         assert same.returncode == 0, (name, same)
 
 
+def test_what_is_left_out_is_named(tmp_path):
+    split = write(tmp_path / "split", main=MAIN, web="services:\n" + service("web"))
+    named = ["api.yaml.txt", "api.json", "api.ymal", "more/deeper/search.yml"]
+    for name in named + ["README.md", "web.yaml~", ".git/a.yaml"]:
+        (split / name).parent.mkdir(parents=True, exist_ok=True)
+        (split / name).write_text("services:\n" + service("api"))
+    (split / "programs").mkdir()
+    (split / "programs" / "backup.sh").write_text("true\n")
+    done = ctl("spec", "validate", split)
+    assert done.returncode == 0, done
+    assert {line.split(":")[0] for line in done.stderr.splitlines() if "warning: left out" in line} == {
+        str(split / name.split("/")[0]) for name in named}
+
+
 def test_an_error_in_json_is_told_where_it_was_written(tmp_path):
     split = write(tmp_path / "split", main=MAIN)
     text = as_json("services:\n" + service("web", confirm="soon"))

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "doubts.h"
 #include "reader.h"
 
 #define SPEC_VERSION "1"
@@ -303,6 +304,7 @@ static void read_spec(struct spec_reader *reader, const struct yaml_node *root) 
     read_services(reader, yaml_find(root, "services"));
     read_receivers(yaml_find(root, "notify"), &reader->notify, reader->findings);
     check_spec(reader);
+    doubt_spec(root, reader->findings);
 }
 
 enum error_code spec_parse(const char *text, size_t size_bytes, const char *file_name,

@@ -128,6 +128,32 @@ static void take_key(struct builder *b, struct yaml_node *key) {
     }
 }
 
+static const char *keep(struct builder *b, const char *text, size_t length) {
+    char *copy = arena_alloc(b->arena, length + 1);
+    if (copy == NULL) {
+        b->failed = true;
+        return NULL;
+    }
+    return memcpy(copy, text, length);
+}
+
+static void keep_what_is_dropped(struct builder *b, const yaml_event_t *event, const char *begin,
+                                 struct yaml_node *node) {
+    yaml_place_advance(&b->place, event->end_mark.index);
+    const char *end = b->place.next;
+    const char *sign = end;
+    if (event->end_mark.line > event->start_mark.line) {
+        node->typed = keep(b, begin, (size_t)(end - begin));
+    }
+    while (sign < b->place.end && (*sign == ' ' || *sign == '\t')) {
+        sign++;
+    }
+    if (!node->quoted && sign < b->place.end && *sign == '#') {
+        const char *line_end = memchr(sign, '\n', (size_t)(b->place.end - sign));
+        node->comment = keep(b, end, (size_t)((line_end != NULL ? line_end : b->place.end) - end));
+    }
+}
+
 static void on_scalar(struct builder *b, const yaml_event_t *event) {
     const char *text = (const char *)event->data.scalar.value;
     size_t length = event->data.scalar.length;
@@ -136,6 +162,8 @@ static void on_scalar(struct builder *b, const yaml_event_t *event) {
         fail_at(b, &event->start_mark, "a control character in a value");
         return;
     }
+    yaml_place_advance(&b->place, event->start_mark.index);
+    const char *begin = b->place.next;
     if (!b->is_ascii) {
         yaml_warn_of_lookalike(&b->place, event, b->findings);
     }
@@ -145,14 +173,13 @@ static void on_scalar(struct builder *b, const yaml_event_t *event) {
         length--;
     }
     struct yaml_node *node = new_node(b, event, YAML_SCALAR);
-    char *copy = node == NULL ? NULL : arena_alloc(b->arena, length + 1);
+    const char *copy = node == NULL ? NULL : keep(b, text, length);
     if (copy == NULL) {
-        b->failed = true;
         return;
     }
-    memcpy(copy, text, length);
     node->text = copy;
     node->quoted = style != YAML_PLAIN_SCALAR_STYLE;
+    keep_what_is_dropped(b, event, begin, node);
     if (waits_for_key(b)) {
         take_key(b, node);
     } else {

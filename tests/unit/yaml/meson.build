@@ -7,6 +7,7 @@ foreach name : [
   'secret',
   'spec',
   'spec_aws',
+  'spec_doubts',
   'spec_findings',
   'spec_kubernetes',
   'spec_mongo',

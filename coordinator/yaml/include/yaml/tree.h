@@ -21,6 +21,9 @@ struct yaml_node {
     enum yaml_kind kind;
     uint32_t line, column; /* from 1 */
     const char *text;      /* scalar: UTF-8 without control characters but tab and newline */
+    /* Of a scalar, what YAML drops: the text as typed, if it has several lines; the comment behind
+     * unquoted text, from the blank before its `#`. NULL: there is none. */
+    const char *typed, *comment;
     bool quoted;           /* scalar: 'x' or "x" or a block, so never null, true or a number */
     struct yaml_node *key; /* of a mapping's entry: a scalar; NULL elsewhere */
     struct yaml_node *first, *next; /* children in order; siblings */

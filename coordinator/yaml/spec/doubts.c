@@ -1,0 +1,285 @@
+#include "doubts.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/guess.h"
+#include "base/saved_text.h"
+#include "notify_reader.h"
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_"
+
+/* The keys above a value. */
+struct path {
+    const struct yaml_node *root;
+    const char *section; /* of its service: "checks"; "": the value is outside of the services */
+    const char *key;     /* the nearest one */
+    bool has_region;     /* $region and $service are replaced in the value */
+};
+
+static bool is_one_of(const char *word, const char *const *words) {
+    while (*words != NULL && !text_equal(*words, word)) {
+        words++;
+    }
+    return *words != NULL;
+}
+#define IS_ONE_OF(word, ...) is_one_of((word), (const char *const[]){__VA_ARGS__, NULL})
+
+static bool is_message(const struct path *path) {
+    return text_equal(path->section, "notify") && !IS_ONE_OF(path->key, "severity", "every");
+}
+
+static bool is_step(const struct path *path, const char *key) {
+    return text_equal(path->section, "runbooks") && text_equal(path->key, key);
+}
+
+static bool is_prose(const struct path *path) {
+    return is_message(path) || is_step(path, "approve") || is_step(path, "notify");
+}
+
+static void copy_in_lower_case(char to[NAME_SIZE], const char *text, size_t length) {
+    (void)snprintf(to, NAME_SIZE, "%.*s", (int)length, text);
+    for (; *to != '\0'; to++) {
+        *to = (char)tolower((unsigned char)*to);
+    }
+}
+
+/* --- variables as other tools write them --- */
+
+static const struct placeholder {
+    const char *open, *close;
+    bool is_always_one; /* whatever name stands in it */
+} placeholders[] = {
+    {"${{", "}}", true}, {"${", "}", true}, {"{{", "}}", true}, {"$(", ")", false},
+    {"{", "}", false},   {"<", ">", false}, {"[", "]", false},  {"%", "%", false},
+};
+
+/* The length of the placeholder that begins the text, and its name; 0: there is none. */
+static size_t read_placeholder(const char *text, const struct placeholder *form,
+                               char name[NAME_SIZE]) {
+    if (!text_starts_with(text, form->open)) {
+        return 0;
+    }
+    const char *begin = text + strlen(form->open);
+    begin += strspn(begin, " .");
+    size_t length = strspn(begin, LETTERS) == 0 ? 0 : strspn(begin, LETTERS "0123456789.:-");
+    const char *end = begin + length + strspn(begin + length, " ");
+    if (length == 0 || length >= NAME_SIZE || !text_starts_with(end, form->close)) {
+        return 0;
+    }
+    copy_in_lower_case(name, begin, length);
+    return (size_t)(end - text) + strlen(form->close);
+}
+
+/* False: the placeholder may well be meant as it stands. */
+static bool tell_placeholder(const struct yaml_node *node, const struct path *path, const char *at,
+                             size_t length, const char *name, bool is_always_one,
+                             struct spec_findings *findings) {
+    bool is_regional = IS_ONE_OF(name, "region", "service");
+    bool works = is_message(path) ? notify_is_variable(name) : path->has_region && is_regional;
+    /* Answers and PromQL have braces of their own. */
+    bool is_foreign = IS_ONE_OF(path->key, "match", "query");
+    char cure[160] = "write the value itself, or render the template first";
+    if (is_foreign ? !is_regional || !is_always_one : !works && !is_regional && !is_always_one) {
+        return false;
+    }
+    if (works) {
+        (void)snprintf(cure, sizeof cure, "write $%s", name);
+    } else if (is_step(path, "run") && is_regional) {
+        (void)snprintf(cure, sizeof cure, "let the program read %s from its environment",
+                       text_equal(name, "region") ? "NOCTUA_FROM" : "NOCTUA_SERVICE");
+    }
+    find_warning(findings, node, "%.64s: %.*s isn't replaced, and stays as it is; %s", path->key,
+                 length < 80 ? (int)length : 80, at, cure);
+    return true;
+}
+
+static void doubt_placeholders(const struct yaml_node *node, const struct path *path,
+                               struct spec_findings *findings) {
+    for (const char *at = node->text; (at = strpbrk(at, "${<[%")) != NULL; at++) {
+        for (size_t i = 0; i < ARRAY_LENGTH(placeholders); i++) {
+            char name[NAME_SIZE];
+            size_t length = read_placeholder(at, &placeholders[i], name);
+            if (length > 0 && tell_placeholder(node, path, at, length, name,
+                                               placeholders[i].is_always_one, findings)) {
+                return;
+            }
+        }
+    }
+}
+
+/* --- text that YAML has cut --- */
+
+/* People begin a comment with "# ". Text goes on as in "backup #12", "#incidents" or "# 12". */
+static void doubt_comment(const struct yaml_node *node, const struct path *path,
+                          struct spec_findings *findings) {
+    const char *sign = strchr(node->comment, '#');
+    bool is_text = is_prose(path) || is_step(path, "run") || text_equal(path->key, "match");
+    bool is_close = sign == node->comment + 1;
+    bool goes_on =
+        strchr(" \t#", sign[1]) == NULL ||
+        (is_prose(path) && is_close && sign[1] == ' ' && isdigit((unsigned char)sign[2]));
+    if (is_text && goes_on) {
+        find_warning(findings, node,
+                     "%s: the text ends before '%.60s', which YAML takes for a comment; put the "
+                     "whole text in quotes, or begin a comment with '  # '",
+                     path->key, sign);
+    }
+}
+
+/* --- quotes and dashes of a word processor --- */
+
+/* The tree warns of those in a single word and at the beginning, since prose may have others. */
+static void doubt_typography(const struct yaml_node *node, const struct path *path,
+                             struct spec_findings *findings) {
+    size_t length = strlen(node->text);
+    for (size_t i = 0; i < length && strchr(node->text, ' ') != NULL; i++) {
+        enum lookalike kind;
+        const char *words = text_lookalike(node->text + i, length - i, &kind);
+        if (words == NULL || kind == LOOKALIKE_BLANK || kind == LOOKALIKE_HIDDEN) {
+            continue;
+        }
+        if (i > 0) {
+            find_warning(findings, node, "%s: %s is plain text here; type %s", path->key, words,
+                         kind == LOOKALIKE_QUOTE ? "\" or '" : "the one on the keyboard");
+        }
+        return;
+    }
+}
+
+/* --- messages --- */
+
+/* One word is more likely a name than a message. */
+static void doubt_message_name(const struct yaml_node *node, const struct path *path,
+                               struct spec_findings *findings) {
+    static const char *const names[] = {"initial", "progress", "resolution"};
+    const struct yaml_node *receivers = yaml_find(path->root, "notify");
+    const char *text = node->text + strspn(node->text, " ");
+    size_t length = strcspn(text, " .!");
+    char word[NAME_SIZE];
+    if (length >= NAME_SIZE || text[length + strspn(text + length, " .!")] != '\0' ||
+        IS_ONE_OF(node->text, names[0], names[1], names[2])) {
+        return;
+    }
+    copy_in_lower_case(word, text, length);
+    const char *meant = IS_ONE_OF(word, "resolved", "resolve") ? "resolution"
+                        : text_equal(word, "update")           ? "progress"
+                                                     : guess_word(word, names, ARRAY_LENGTH(names));
+    if (meant != NULL) {
+        find_warning(findings, node,
+                     "notify: sends just the word '%.64s'; for the service's message, write "
+                     "`notify: %s`",
+                     text, meant);
+    } else if (text_equal(word, "stopped")) {
+        find_warning(findings, node,
+                     "notify: sends just the word '%.64s'; Noctua sends the service's message "
+                     "`stopped` itself when a run stops, so write a whole sentence here",
+                     text);
+    } else if (receivers != NULL && yaml_find(receivers, word) != NULL) {
+        find_warning(findings, node,
+                     "notify: sends the word '%.64s' to all receivers, and chooses none; write "
+                     "initial, progress, resolution or a whole sentence",
+                     text);
+    }
+}
+
+static void doubt_reason(const struct yaml_node *node, const struct path *path,
+                         struct spec_findings *findings) {
+    const struct yaml_node *receivers = yaml_find(path->root, "notify");
+    for (const struct yaml_node *one = receivers == NULL ? NULL : receivers->first; one != NULL;
+         one = one->next) {
+        if (one->key != NULL && yaml_find(one, "statuspage") != NULL) {
+            find_warning(
+                findings, node,
+                "%s: $reason has an operator's own words, and the Statuspage '%.64s' shows "
+                "them to customers; write $cause",
+                path->key, one->key->text);
+            return;
+        }
+    }
+}
+
+/* Whether a key anywhere below has this text; NULL: any text. */
+static bool has_below(const struct yaml_node *node, const char *key, const char *text) {
+    bool has = node->kind == YAML_SCALAR && node->key != NULL && text_equal(node->key->text, key) &&
+               (text == NULL || text_equal(node->text, text));
+    for (const struct yaml_node *child = node->first; child != NULL && !has; child = child->next) {
+        has = has_below(child, key, text);
+    }
+    return has;
+}
+
+/* A drill and a failover tell of their own end. */
+static void doubt_open_incidents(const struct yaml_node *runbooks, struct spec_findings *findings) {
+    if (runbooks == NULL || has_below(runbooks, "notify", "resolution")) {
+        return;
+    }
+    for (const struct yaml_node *one = runbooks->first; one != NULL; one = one->next) {
+        if (one->key != NULL && has_below(one, "notify", "initial") &&
+            !has_below(one, "counts_as", "drill") && !has_below(one, "failover", NULL)) {
+            find_warning(findings, one->key,
+                         "'%.64s' opens an incident and promises updates, and no runbook closes "
+                         "it; add the step `notify: resolution`",
+                         one->key->text);
+        }
+    }
+}
+
+/* --- the walk --- */
+
+static void doubt_value(const struct yaml_node *node, const struct path *path,
+                        struct spec_findings *findings) {
+    doubt_placeholders(node, path, findings);
+    if (node->comment != NULL) {
+        doubt_comment(node, path, findings);
+    }
+    if (is_step(path, "run") || text_equal(path->key, "query")) {
+        doubt_typography(node, path, findings);
+    }
+    if (is_step(path, "run")) {
+        doubt_program(node, findings);
+    } else if (is_step(path, "notify")) {
+        doubt_message_name(node, path, findings);
+    } else if (is_message(path) && strstr(node->text, "$reason") != NULL) {
+        doubt_reason(node, path, findings);
+    }
+}
+
+/* Recurses as deep as the tree is: YAML_DEPTH_MAX. */
+static void walk(const struct yaml_node *node, struct path path, struct spec_findings *findings) {
+    if (node->key != NULL) {
+        path.key = node->key->text;
+        path.has_region = path.has_region || text_equal(path.section, "capacity") ||
+                          (IS_ONE_OF(path.section, "checks", "dns") &&
+                           IS_ONE_OF(path.key, "url", "query", "alarm", "fence"));
+    }
+    if (node->kind == YAML_SCALAR) {
+        doubt_value(node, &path, findings);
+    }
+    for (const struct yaml_node *child = node->first; child != NULL; child = child->next) {
+        walk(child, path, findings);
+    }
+}
+
+static void walk_service(const struct yaml_node *root, const struct yaml_node *service,
+                         struct spec_findings *findings) {
+    for (const struct yaml_node *section = service->first; section != NULL && section->key != NULL;
+         section = section->next) {
+        walk(section, (struct path){root, section->key->text, "", false}, findings);
+    }
+    doubt_open_incidents(yaml_find(service, "runbooks"), findings);
+}
+
+void doubt_spec(const struct yaml_node *root, struct spec_findings *findings) {
+    for (const struct yaml_node *top = root->first; top != NULL; top = top->next) {
+        if (!text_equal(top->key->text, "services")) {
+            walk(top, (struct path){root, "", "", false}, findings);
+            continue;
+        }
+        for (const struct yaml_node *service = top->first; service != NULL;
+             service = service->next) {
+            walk_service(root, service, findings);
+        }
+    }
+}
