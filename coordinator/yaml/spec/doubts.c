@@ -38,11 +38,18 @@ static bool is_prose(const struct path *path) {
     return is_message(path) || is_step(path, "approve") || is_step(path, "notify");
 }
 
+/* Also of the full-width letters of East Asian keyboards, U+FF21 to U+FF5A. length < NAME_SIZE. */
 static void copy_in_lower_case(char to[NAME_SIZE], const char *text, size_t length) {
-    (void)snprintf(to, NAME_SIZE, "%.*s", (int)length, text);
-    for (; *to != '\0'; to++) {
-        *to = (char)tolower((unsigned char)*to);
+    const unsigned char *at = (const unsigned char *)text;
+    for (const unsigned char *end = at + length; at < end; at++) {
+        int letter = *at;
+        if (end - at >= 3 && at[0] == 0xef && (at[1] == 0xbc || at[1] == 0xbd)) {
+            letter = ' ' + ((at[1] & 1) << 6 | (at[2] & 0x3f));
+            at += 2;
+        }
+        *to++ = (char)tolower(letter);
     }
+    *to = '\0';
 }
 
 /* --- variables as other tools write them --- */

@@ -124,6 +124,7 @@ static void a_word_is_no_message(void **state) {
         {"", STEP("notify: resolved"), "write `notify: resolution`"},
         {"", STEP("notify: inital"), "write `notify: initial`"},
         {"", STEP("notify: PROGRESS."), "write `notify: progress`"},
+        {"", STEP("notify: \xef\xbc\xa9\xef\xbd\x8eitial"), "write `notify: initial`"},
         {"", STEP("notify: stopped"), "sends just the word 'stopped'"},
         {"", STEP("notify: ops") "notify: {ops: {slack: file:s}}\n", "to all receivers"},
         {"", MESSAGE("Because of $reason") "notify: {a: {statuspage: file:s, page: p}}\n",
