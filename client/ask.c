@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/advice.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "commands.h"
 #include "views.h"
@@ -310,6 +311,34 @@ static int result_of_epoch(const struct options *options, struct connection *con
     return status;
 }
 
+#define ANSWERS_WITHIN_MS 10000
+#define ANSWERS_EVERY_MS 250
+
+/* The leader asks the name servers as soon as a move has ended. Their answer changes no exit
+ * status.
+ */
+static void tell_dns_answers(const struct options *options, struct connection *connection,
+                             const char *service, uint64_t epoch) {
+    uint64_t end_ms = clock_boottime_ms(&clock_system) + ANSWERS_WITHIN_MS;
+    for (bool waits = true; waits;) {
+        int status;
+        json_t *document = ask_on(connection, "service", service, 0, &status);
+        const json_t *answers = json_object_get(document, "dns_answers");
+        const char *result = field_text(answers, "result");
+        bool counts = json_is_object(answers) && field_u64(document, "epoch") == epoch;
+        waits =
+            counts && text_equal(result, "pending") && clock_boottime_ms(&clock_system) < end_ms;
+        if (waits) {
+            (void)usleep(ANSWERS_EVERY_MS * 1000);
+        } else if (counts) {
+            (void)fprintf(output_for_words(options), "%sDNS: %s\n",
+                          text_equal(result, "elsewhere") ? "WARNING: " : "",
+                          field_text(answers, "text"));
+        }
+        json_decref(document);
+    }
+}
+
 static int wait_for_move(const struct options *options, struct connection *connection,
                          const char *service, uint64_t epoch, uint64_t index) {
     struct error error = {ERROR_OK, ""};
@@ -320,8 +349,14 @@ static int wait_for_move(const struct options *options, struct connection *conne
         (void)fprintf(stderr, "still running; %s shows how far it is\n", ADVICE(status, service));
         return EXIT_STILL_RUNNING;
     }
-    return code == ERROR_OK ? result_of_epoch(options, connection, service, epoch)
-                            : complain(&error);
+    if (code != ERROR_OK) {
+        return complain(&error);
+    }
+    int status = result_of_epoch(options, connection, service, epoch);
+    if (status == EXIT_DONE) {
+        tell_dns_answers(options, connection, service, epoch);
+    }
+    return status;
 }
 
 bool ask_to_type(const struct options *options, const char *word, const char *purpose) {

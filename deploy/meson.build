@@ -12,6 +12,7 @@ install_data(
   'aws/autoscaling.json',
   'aws/ecs.json',
   'aws/eks.json',
+  'aws/health-checks.json',
   'aws/latch.json',
   'aws/route53.json',
   'examples/noctuad.yaml',

@@ -12,6 +12,7 @@ driver_dep = declare_dependency(
       net_dep,
       mongo_dep,
       aws_dep,
+      cares_dep,
       expat_dep,
       jansson_dep,
       openssl_dep,

@@ -2,6 +2,7 @@ executor_sources = files(
   'attempt.c',
   'capacity_steps.c',
   'capacity_watch.c',
+  'dns_watch.c',
   'executor.c',
   'inspector.c',
   'intents.c',

@@ -1,7 +1,61 @@
 #include "dns.h"
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "explain/document_parts.h"
+
+struct dns_facts dns_find_facts(const struct api_facts *facts, uint32_t service) {
+    struct dns_facts dns = {.answers.result = ANSWERS_OFF};
+    if (facts->dns != NULL) {
+        facts->dns(facts->trouble_context, service, &dns);
+    }
+    return dns;
+}
+
+const struct set_check *dns_find_failing_check(const struct api_facts *facts, uint32_t service,
+                                               uint32_t region) {
+    const struct set_checks *checks = dns_find_facts(facts, service).checks;
+    bool fails = checks != NULL && region < REGION_MAX &&
+                 checks->regions[region].result == SET_CHECK_FAILS &&
+                 !capacity_is_cold(facts->state, service, region);
+    return fails ? &checks->regions[region] : NULL;
+}
+
+json_t *dns_describe_answers(const struct api_facts *facts, uint32_t service) {
+    const struct dns_answers answers = dns_find_facts(facts, service).answers;
+    const struct state *state = facts->state;
+    switch (answers.result) {
+    case ANSWERS_OFF:
+        return NULL;
+    case ANSWERS_NOT_YET:
+        return document_text("not verified yet");
+    case ANSWERS_RIGHT:
+        return document_text(answers.words);
+    case ANSWERS_ELSEWHERE:
+        return document_format("%s, but %s is active", answers.words,
+                               document_region_name(state, state->services[service].active));
+    default:
+        return document_format("not verified: %s", answers.words);
+    }
+}
+
+json_t *dns_document_answers(const struct api_facts *facts, uint32_t service) {
+    static const char *const words[] = {[ANSWERS_RIGHT] = "right",
+                                        [ANSWERS_PRIVATE] = "not-verified",
+                                        [ANSWERS_NOT_YET] = "pending",
+                                        [ANSWERS_UNVERIFIED] = "not-verified",
+                                        [ANSWERS_ELSEWHERE] = "elsewhere"};
+    const struct dns_answers answers = dns_find_facts(facts, service).answers;
+    if (answers.result == ANSWERS_OFF) {
+        return NULL;
+    }
+    json_t *object = json_object();
+    document_set(object, "result", document_text(words[answers.result]));
+    document_set(object, "text", dns_describe_answers(facts, service));
+    document_set(object, "age_ms",
+                 answers.asked_ms == 0 ? NULL : document_number(facts->now_ms - answers.asked_ms));
+    return object;
+}
 
 /* A move overwrites a foreign value. It can't write without an answer, a fence or the record. */
 static bool zone_takes_no_change(const struct api_facts *facts, const struct spec_service *spec,
@@ -37,7 +91,7 @@ bool dns_can_follow(const struct api_facts *facts, uint32_t service, uint32_t to
             return latch_moves_users(facts, service, to);
         }
     }
-    return true;
+    return dns_find_failing_check(facts, service, to) == NULL;
 }
 
 void dns_append_warnings(const struct api_facts *facts, const struct move_preview *preview,
@@ -46,6 +100,14 @@ void dns_append_warnings(const struct api_facts *facts, const struct move_previe
     struct target_facts target;
     if (!execution_kind_moves(preview->kind)) {
         return;
+    }
+    const struct set_check *check = dns_find_failing_check(facts, preview->service, preview->to);
+    if (check != NULL) {
+        document_append(warnings,
+                        document_format("Route 53 sends no users to %s while another region's "
+                                        "record set is healthy. %s.",
+                                        document_region_name(facts->state, preview->to),
+                                        check->words));
     }
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         if (zone_takes_no_change(facts, spec, z, &target)) {

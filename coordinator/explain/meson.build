@@ -38,6 +38,7 @@ explain_dep = declare_dependency(
     'documents/writes.c',
     'ready/capacity.c',
     'ready/checks.c',
+    'ready/dns.c',
     'ready/gates.c',
     'ready/reach.c',
     'ready/ready.c',

@@ -12,6 +12,7 @@ enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
         .entropy = node->entropy,
         .node = node->config.node,
         .region = node->config.region,
+        .name_server = node->config.inspect.name_server,
     };
     struct capacity_options capacity = {
         .loop = node->loop,

@@ -58,6 +58,7 @@ static void stop(struct noctuad *node) {
     executor_close(node->executor, on_part_closed, one_more(node));
     inspector_close(node->inspector, on_part_closed, one_more(node));
     capacity_watch_close(node->capacity_watch, on_part_closed, one_more(node));
+    dns_watch_close(node->dns_watch, on_part_closed, one_more(node));
     latch_watch_close(node->latch_watch, on_part_closed, one_more(node));
     runs_close(node->runs, on_part_closed, one_more(node));
     leader_close(node->leader, on_part_closed, one_more(node));

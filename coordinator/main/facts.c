@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "incidents.h"
 #include "latching.h"
+#include "verifying.h"
 #include "leasing.h"
 #include "messages.h"
 #include "reporting.h"
@@ -150,6 +151,7 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
         ret->copies = copies;
         ret->run_trouble = run_trouble;
         ret->latch = node_latch_facts;
+        ret->dns = node_dns_facts;
         ret->trouble_context = node;
     }
 }

@@ -21,6 +21,7 @@ noctuad_simulated_sources = files(
   'round.c',
   'soon.c',
   'supervisor.c',
+  'verifying.c',
   'waiting_steps.c',
   'watching.c',
   'wiring.c',

@@ -18,6 +18,7 @@
 #include "executor/capacity_watch.h"
 #include "executor/executor.h"
 #include "executor/inspector.h"
+#include "executor/dns_watch.h"
 #include "executor/latch_watch.h"
 #include "executor/leader.h"
 #include "executor/leases.h"
@@ -71,6 +72,7 @@ struct noctuad {
     struct runs *runs;
     struct capacity_watch *capacity_watch;
     struct latch_watch *latch_watch;
+    struct dns_watch *dns_watch;
     struct leases leases;
 
     /* The parts. */

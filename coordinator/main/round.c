@@ -53,6 +53,7 @@ void node_lead(struct noctuad *node, bool leads, uint64_t term) {
     inspector_lead(node->inspector, leads);
     capacity_watch_lead(node->capacity_watch, leads, term);
     latch_watch_lead(node->latch_watch, leads);
+    dns_watch_lead(node->dns_watch, leads);
     runs_lead(node->runs, leads, term);
 }
 

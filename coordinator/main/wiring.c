@@ -24,6 +24,7 @@
 #include "incidents.h"
 #include "last_word.h"
 #include "latching.h"
+#include "verifying.h"
 #include "leasing.h"
 #include "messages.h"
 #include "probing.h"
@@ -314,7 +315,8 @@ static enum error_code start_work(struct noctuad *node, struct error *error) {
     node->executor = executor_create(&executor);
     node->metrics = metrics_create();
     if (node->leader == NULL || node->executor == NULL || node->inspector == NULL ||
-        node->capacity_watch == NULL || node->metrics == NULL || !node_watch_latches(node)) {
+        node->capacity_watch == NULL || node->metrics == NULL || !node_watch_latches(node) ||
+        !node_watch_dns(node)) {
         return error_set(error, ERROR_NO_MEMORY, "out of memory");
     }
     return runs_create(&runs, &node->runs, error);

@@ -1,5 +1,6 @@
 #include "yaml/config.h"
 
+#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -66,6 +67,10 @@ static const struct value_row config_rows[] = {
      .standard = "60s",
      .doc = "how often the leader reads the records and fences of services that aren't moving, to "
             "find foreign changes, and how often each node tests what it can reach"},
+    {"inspect.name_server", VALUE_TEXT, AT(inspect.name_server), .standard = "zone",
+     .doc = "whom the leader asks where the records lead: `zone` for each zone's own name servers, "
+            "`IP:port` for one server, or `none`. With another endpoint for Route 53 "
+            "(`AWS_ENDPOINT_URL`, `AWS_ENDPOINT_URL_ROUTE_53`), `zone` asks nobody"},
     {"control", VALUE_OTHER, .standard = "none",
      .doc = "`[host:port, ...]` in regions where no service runs, best in two. A node that reaches "
             "fewer than half of them considers itself cut off and votes unknown"},
@@ -300,6 +305,21 @@ static void check_alarm(const struct yaml_node *root, const struct node_config *
     }
 }
 
+static void check_name_server(const struct yaml_node *root, const struct node_config *config,
+                              struct spec_findings *findings) {
+    const char *text = config->inspect.name_server;
+    struct config_address address;
+    struct in6_addr bytes;
+    bool is_address =
+        value_parse_address(text, &address) && (inet_pton(AF_INET, address.host, &bytes) == 1 ||
+                                                inet_pton(AF_INET6, address.host, &bytes) == 1);
+    if (!is_address && !is_none(text) && !text_equal(text, "zone")) {
+        find_error(findings, find_in(root, "inspect", "name_server"),
+                   "name_server: write zone, none, or an IP address with its port, as in "
+                   "10.0.0.2:53");
+    }
+}
+
 enum error_code config_parse(const char *text, size_t size_bytes, const char *file_name,
                              struct node_config *ret, struct spec_findings *findings) {
     findings_init(findings, file_name);
@@ -323,6 +343,7 @@ enum error_code config_parse(const char *text, size_t size_bytes, const char *fi
         check_raft(tree.root, config, findings);
         check_listeners(tree.root, config, findings);
         check_alarm(tree.root, config, findings);
+        check_name_server(tree.root, config, findings);
     }
     findings_sort(findings);
     code = findings->error_count == 0 ? ERROR_OK : ERROR_INVALID;

@@ -32,6 +32,13 @@ EVERYTHING = EXAMPLE.replace("    dns:\n", """\
       web: {autoscaling: {group: nocturnal-web-$region}}
     runbooks:
       look: [{http: "http://admin.example.com/state"}]
+  shop:
+    home: us-east-1
+    checks: {api: {url: "https://$region.shop.example.com/"}}
+    dns:
+      zone: Z1234567890ABC
+      records:
+        shop.example.com: {type: A, routing: weighted, values: {us-east-1: 192.0.2.1, us-west-2: 192.0.2.2}}
 notify:
   incidents: {slack: "file:slack"}
   customers: {statuspage: "file:statuspage", page: abc}

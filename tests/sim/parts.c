@@ -14,6 +14,7 @@
 #include "main/last_word.h"
 #include "main/messages.h"
 #include "main/reload.h"
+#include "name_query.h"
 #include "world.h"
 
 struct api_server {
@@ -201,6 +202,19 @@ bool node_try_messages(void *context, const char *service, api_tried_cb callback
     (void)callback;
     (void)callback_context;
     return false;
+}
+
+/* --- the driver's name_query.h: no node has a name server, and no socket may open --- */
+
+struct name_query *name_query_start(uv_loop_t *loop, const char *server, const char *name,
+                                    const char *type, name_query_cb on_reply, void *context) {
+    (void)loop, (void)server, (void)name, (void)type, (void)on_reply, (void)context;
+    abort();
+}
+
+void name_query_cancel(struct name_query *query) {
+    (void)query;
+    abort();
 }
 
 /* --- main's bound.c, last_word.c and reload.c --- */

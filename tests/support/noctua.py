@@ -299,7 +299,8 @@ class Node:
         }
         peers = "\n".join(f"  {name}: {address}" for name, address in addresses.items())
         settings = {"heartbeat": "50ms", "election": "500ms", "threshold": 1024,
-                    "inspect": "60s", "more": "", **changes}
+                    "inspect": "60s", "asks_dns": False, "more": "", **changes}
+        name_server = f", name_server: '{self.group.world.addresses['dns']}'" if settings["asks_dns"] else ""
         self.config.write_text(
             f"""cluster: {self.group.cluster}
 node: {self.name}
@@ -318,7 +319,7 @@ raft:
   heartbeat: {settings["heartbeat"]}
   election: {settings["election"]}
   snapshot_threshold: {settings["threshold"]}
-inspect: {{every: {settings["inspect"]}}}
+inspect: {{every: {settings["inspect"]}{name_server}}}
 log: {{level: info, format: json}}
 """
         )

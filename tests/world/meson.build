@@ -151,6 +151,21 @@ foreach name : [
   )
 endforeach
 
+# The driver's queries, against the world's name server.
+test(
+  'driver-in_force',
+  executable(
+    'test-driver-in_force',
+    '..' / 'unit' / 'driver' / 'test_in_force.c',
+    '..' / 'unit' / 'driver' / 'world_names.c',
+    include_directories: driver_test_include,
+    link_with: driver_scene,
+    dependencies: [driver_test_deps, world_dep],
+  ),
+  suite: 'unit',
+  timeout: 60,
+)
+
 # What a real kube-apiserver answered, against the rules of the cluster.
 test(
   'world-kubernetes',

@@ -3,6 +3,21 @@
 
 #include <stdio.h>
 
+/* Only weighted and failover record sets go by their health checks. */
+static void need_health_checks(const struct needs *needs, const struct spec_service *spec) {
+    char arn[ARN_SIZE];
+    (void)snprintf(arn, sizeof arn, "arn:%s:route53:::healthcheck/*", needs_partition(needs));
+    for (uint32_t i = 0; i < spec->record_count; i++) {
+        const struct spec_zone *zone = &spec->zones[spec->records[i].zone];
+        if (spec->records[i].routing != ROUTING_SIMPLE) {
+            needs_aws(needs, &(struct aws_need){zone->role, zone->external_id,
+                                                .actions = {"route53:GetHealthCheck",
+                                                            "route53:GetHealthCheckStatus"},
+                                                .resource = arn});
+        }
+    }
+}
+
 void route53_needs(const struct needs *needs, uint32_t service) {
     const struct spec_service *spec = &needs->spec->services[service];
     char arn[ARN_SIZE];
@@ -18,5 +33,8 @@ void route53_needs(const struct needs *needs, uint32_t service) {
         needs_aws(needs, &(struct aws_need){zone->role, zone->external_id,
                                             .actions = {"route53:GetChange"}, .resource = arn});
         needs_route53_host(needs, "dns");
+        needs->on_host(needs->context,
+                       &(struct host_need){NULL, 53, "dns", "the zones' name servers, by UDP too"});
     }
+    need_health_checks(needs, spec);
 }

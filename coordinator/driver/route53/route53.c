@@ -52,6 +52,9 @@ static void tell_end(struct route53_call *call) {
             (void)snprintf(call->sent.message, sizeof call->sent.message, "%s", call->end.message);
         }
         call->on_sent(call->context, &call->sent);
+    } else if (call->kind == CALL_GET) {
+        bool failed = call->end.code != ERROR_OK;
+        call->on_got(call->context, failed ? &call->end : NULL, failed ? NULL : &call->body);
     } else if (call->end.code != ERROR_OK) {
         call->on_read(call->context, &call->end, NULL);
     } else {
@@ -78,14 +81,14 @@ void route53_call_again(struct route53_call *call, uint64_t delay_ms) {
 /* --- the line ------------------------------------------------------------------------------- */
 
 static enum route53_need need_of(const struct route53_call *call) {
-    return call->kind == CALL_SEND ? ROUTE53_CHANGE
-           : call->asks_for_sync   ? ROUTE53_QUESTION
-                                   : ROUTE53_READING;
+    return call->kind == CALL_SEND                         ? ROUTE53_CHANGE
+           : call->kind == CALL_GET || call->asks_for_sync ? ROUTE53_QUESTION
+                                                           : ROUTE53_READING;
 }
 
 /* One change and one listing at a time; whether a change is in sync can be asked any time. */
 static bool zone_is_busy(const struct route53_call *other) {
-    if (other->kind == CALL_READ && other->change_id[0] != '\0') {
+    if (other->kind == CALL_GET || (other->kind == CALL_READ && other->change_id[0] != '\0')) {
         return false;
     }
     for (const struct route53_call *call = other->owner->first; call != NULL; call = call->next) {
@@ -242,6 +245,14 @@ static void route53_send(struct driver *driver, const struct driver_target *targ
     }
 }
 
+void route53_get(struct route53 *route53, const struct driver_target *zone, const char *path,
+                 route53_get_cb on_got, void *context) {
+    struct route53_call *call = add_call(route53, CALL_GET, zone, context);
+    call->on_got = on_got;
+    call->deadline_ms = route53_now_ms(route53) + route53->options.request_timeout_ms;
+    (void)TEXT_COPY(call->path, path);
+}
+
 static void ignore_keys(void *context, const struct error *error, const struct aws_keys *keys) {
     (void)context;
     (void)error; /* the credentials have logged it */
@@ -252,6 +263,7 @@ static void route53_prepare(struct driver *driver, const struct driver_target *t
     struct route53 *route53 = (struct route53 *)driver;
     assert(!route53->closing);
     credentials_get(route53->credentials, target->role_arn, target->external_id, ignore_keys, NULL);
+    (void)route53_servers_learn(route53, target);
 }
 
 /* --- life ----------------------------------------------------------------------------------- */
@@ -261,6 +273,7 @@ static void on_timer_closed(uv_handle_t *handle) {
     driver_closed_cb on_closed = route53->on_closed;
     void *context = route53->close_context;
     assert(route53->first == NULL);
+    route53_servers_finish(&route53->servers);
     free(route53);
     if (on_closed != NULL) {
         on_closed(context);
@@ -331,6 +344,8 @@ enum error_code route53_create(const struct route53_options *options, struct dri
         free(route53);
         return code;
     }
+    route53_servers_init(&route53->servers, options->name_server,
+                         text_equal(route53->endpoint, route53->partition->route53_url));
     struct credentials_options credentials_options = {
         .loop = options->loop,
         .clock = options->clock,

@@ -9,9 +9,15 @@
 #include "aws/endpoint.h"
 #include "route53_budget.h"
 #include "route53_reader.h"
+#include "route53_servers.h"
 #include "driver/route53.h"
 
-enum route53_call_kind { CALL_READ, CALL_SEND };
+#define ROUTE53_PATH_SIZE 128
+
+/* error: NULL with status 200; body: NULL otherwise. Neither outlives the call. */
+typedef void (*route53_get_cb)(void *context, const struct error *error, const struct buffer *body);
+
+enum route53_call_kind { CALL_READ, CALL_SEND, CALL_GET };
 enum route53_call_state { CALL_WAITING, CALL_BUSY, CALL_OVER };
 
 struct route53_call {
@@ -36,8 +42,11 @@ struct route53_call {
     uint32_t backoffs;
     bool keys_renewed;
 
+    route53_get_cb on_got;
+    char path[ROUTE53_PATH_SIZE];
+
     driver_send_cb on_sent;
-    struct buffer body;
+    struct buffer body; /* of a change, or of the reply to a GET */
     struct driver_sent sent;
 };
 
@@ -50,12 +59,18 @@ struct route53 {
     struct route53_call *first;
     uint32_t call_count;
     struct route53_budget budget;
+    struct route53_servers servers;
     char endpoint[AWS_URL_SIZE];
     const struct aws_partition *partition;
     bool closing, ending;
     driver_closed_cb on_closed;
     void *close_context;
 };
+
+/* route53.c: one GET of a path below the API's version, with the zone's role. It waits behind
+ * changes and readings, and isn't repeated. */
+void route53_get(struct route53 *route53, const struct driver_target *zone, const char *path,
+                 route53_get_cb on_got, void *context);
 
 /* route53.c: the request is over. The call goes back into the line for its next one ... */
 void route53_call_again(struct route53_call *call, uint64_t delay_ms);

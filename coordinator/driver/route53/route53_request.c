@@ -157,6 +157,27 @@ static void on_change_reply(void *context, const struct http_response *response)
     route53_call_again(call, 0);
 }
 
+/* Health checks have a limit of their own, so their Throttling must not slow changes down. */
+static void on_get_reply(void *context, const struct http_response *response) {
+    struct route53_call *call = context;
+    struct error error = response->error;
+    struct aws_error refused;
+    if (error.code != ERROR_OK) {
+        read_unanswered(call, &error);
+    } else if (response->status != 200) {
+        aws_error_read(response->status, response->body, response->body_size_bytes, &refused);
+        describe_refusal(call, response, &refused, &error);
+        read_failed(call, &error);
+    } else {
+        buffer_init(&call->body, 0);
+        if (!buffer_append(&call->body, response->body, response->body_size_bytes) ||
+            call->body.data == NULL) {
+            error_set(&error, ERROR_UNAVAILABLE, "Route 53: a reply that is empty, or too long");
+        }
+        route53_call_end(call, &error);
+    }
+}
+
 static void take_page(struct route53_call *call, const struct route53_query *query,
                       const struct route53_page *page) {
     struct error error = {ERROR_OK, ""};
@@ -275,6 +296,9 @@ static void send_request(struct route53_call *call, const struct aws_keys *keys)
         request.headers[0] = "Content-Type: application/xml";
         request.effect = true;
         request.deadline_boottime_ms = deadline_ms;
+    } else if (call->kind == CALL_GET) {
+        on_reply = on_get_reply;
+        buffer_append_text(&url, call->path);
     } else if (call->change_id[0] != '\0') {
         on_reply = on_change_reply;
         buffer_append_format(&url, "change/%s", call->change_id);

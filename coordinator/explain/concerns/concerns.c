@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "dns.h"
 #include "rows.h"
 
 /* What a row's function is asked about, one at a time. */
@@ -39,6 +40,7 @@ static const struct row rows[] = {
     ROW("STEP WAITS",          SERVICE,  NOW,  MOVE_STOPPED,      step_waits,        "has an operation that makes no progress"),
     ROW("TOO LITTLE CAPACITY", SERVICE,  NOW,  CAPACITY,          capacity,          "runs fewer copies than its move wanted"),
     ROW("RECORDS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, records_elsewhere, "has DNS records that send users to another region"),
+    ROW("ANSWERS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, answers_elsewhere, "has name servers that send users to another region"),
     ROW("FOREIGN CHANGE",      SERVICE,  NOW,  FOREIGN_CHANGE,    foreign_change,    "has a record or a fence that somebody else changed"),
     ROW("RUNBOOK WAITS",       RUN,      NOW,  RUN_WAITS,         run_waits,         "has a runbook that waits for a person"),
     ROW("RUNBOOK FAILED",      RUN,      NOW,  RUN_FAILED,        run_failed,        "has a runbook that failed"),
@@ -157,6 +159,8 @@ static bool is_pending(const struct api_facts *facts, enum alarm alarm, uint32_t
     }
     switch (alarm) {
     case ALARM_RECORDS_ELSEWHERE:
+        return !concern_targets_are_read(facts, service) ||
+               dns_find_facts(facts, service).answers.result == ANSWERS_NOT_YET;
     case ALARM_FOREIGN_CHANGE:
     case ALARM_NOT_READY:
         return !concern_targets_are_read(facts, service);

@@ -8,6 +8,7 @@
 #include "core/steady.h"
 #include "documents/errors.h"
 #include "cure.h"
+#include "dns.h"
 #include "explain/document_parts.h"
 
 #define SYNC_LATE_MS 180000        /* for Route 53's proof: mostly there within 60 s */
@@ -88,11 +89,17 @@ static void say_why_it_waits(const struct api_facts *facts, const struct service
                              const struct step *step, const char *trouble,
                              struct concern *concern) {
     const struct override *pause = state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL);
+    const struct dns_answers answers =
+        dns_find_facts(facts, (uint32_t)(s - facts->state->services)).answers;
     concern_say(concern->text, "epoch %" PRIu64 ": step %s waits", s->execution.epoch, step->name);
     if (step->phase == STEP_WAITING && pause != NULL) {
         concern_say(concern->text, ", paused by %s", pause->actor);
         concern_advise(concern,
                        pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
+    } else if (moved_by_latch(s, step) && answers.result == ANSWERS_ELSEWHERE) {
+        concern_say(concern->text, "%s%s. The latch is written, but %s",
+                    trouble[0] == '\0' ? "" : ": ", trouble, answers.words);
+        concern_advise(concern, ADVICE(ready, s->name));
     } else if (moved_by_latch(s, step)) {
         concern_say(concern->text,
                     "%s%s. Traffic moved by latch; records follow when Route 53 answers",

@@ -4,9 +4,11 @@
 #include "base/text.h"
 #include "rows.h"
 #include "cure.h"
+#include "dns.h"
 #include "documents/checks.h"
 #include "explain/document_parts.h"
 
+#define ANSWERS_PAGE_AFTER_MS 30000 /* Route 53's checkers may need so long to turn */
 #define UNWATCHED_PAGE_AFTER_MS 45000
 
 /* A service's zones, then its replica set. */
@@ -43,6 +45,26 @@ bool concern_records_elsewhere(const struct api_facts *facts, uint32_t service,
         return false;
     }
     cure_target(facts, service, &target, concern);
+    return true;
+}
+
+/* The records name the active region, or haven't been read yet, and Route 53 answers otherwise. */
+bool concern_answers_elsewhere(const struct api_facts *facts, uint32_t service,
+                               struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct dns_answers answers = dns_find_facts(facts, service).answers;
+    struct target_facts target;
+    if (answers.result != ANSWERS_ELSEWHERE || execution_is_moving(&s->execution) ||
+        cure_find_elsewhere(facts, service, &target)) {
+        return false;
+    }
+    const struct set_check *check = dns_find_failing_check(facts, service, s->active);
+    concern->page_after_ms = ANSWERS_PAGE_AFTER_MS;
+    concern_say(concern->text, "%s, but %s is active. %s", answers.words,
+                document_region_name(facts->state, s->active),
+                check != NULL ? check->words
+                              : "Look at the record's health check and EvaluateTargetHealth");
+    concern_advise(concern, ADVICE(ready, s->name));
     return true;
 }
 

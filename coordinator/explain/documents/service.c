@@ -5,6 +5,7 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "dns.h"
 #include "core/steady.h"
 #include "capacity.h"
 #include "checks.h"
@@ -390,6 +391,7 @@ json_t *document_service(const struct api_facts *facts, uint32_t service) {
     document_set(object, "errors", document_errors(facts, service));
     document_set(object, "mongo", document_set_of(facts, service));
     document_set(object, "capacity", document_capacities(facts, service));
+    document_set(object, "dns_answers", dns_document_answers(facts, service));
     document_set(object, "suspect", suspect_object(facts, service, &preview));
     document_set(object, "execution", document_execution(facts, service));
     document_set(object, "overrides", overrides_of(state, s->name));

@@ -177,6 +177,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     add_survivors(&ready);
     add_receivers(&ready);
     ready_add_records(&ready);
+    ready_add_dns(&ready);
     ready_add(&ready, "mode", document_text(mode_text(spec->mode)), "auto",
               ready_warn_unless(spec->mode == MODE_AUTO));
     failures.all = ready.failures;

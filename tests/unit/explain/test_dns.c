@@ -14,6 +14,8 @@ static struct api_facts facts;
 static struct move_preview preview;
 static struct target_facts zone, object;
 static struct latch_facts latch;
+static struct set_checks checks;
+static struct dns_answers answers;
 
 static void read_target(const void *context, const char *service, const char *id,
                         struct target_facts *ret) {
@@ -26,11 +28,19 @@ static void read_latch(const void *context, uint32_t service, struct latch_facts
     *ret = latch;
 }
 
+static void read_dns(const void *context, uint32_t service, struct dns_facts *ret) {
+    (void)context, (void)service;
+    *ret = (struct dns_facts){&checks, answers};
+}
+
 static void begin(void) {
     group_report(&group, EVERYBODY, all_up);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = read_target;
     facts.latch = read_latch;
+    facts.dns = read_dns;
+    checks = (struct set_checks){.read_ms = facts.now_ms};
+    answers = (struct dns_answers){.result = ANSWERS_RIGHT, .words = "what"};
     zone = object = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
     latch = (struct latch_facts){.write = "", .checks = "", .silence = ""};
 }
@@ -136,12 +146,102 @@ static void test_one_url_for_two_regions(void **state) {
     expect_row("check url", "warning", "the same URL for us-east-1 and us-west-2");
 }
 
+static void test_health_checks_of_record_sets(void **state) {
+    static const char *const results[] = {[SET_CHECK_PASSES] = "pass",
+                                          [SET_CHECK_OPAQUE] = "pass",
+                                          [SET_CHECK_UNREAD] = "warning",
+                                          [SET_CHECK_FAILS] = "warning"};
+    (void)state;
+    begin();
+    assert_null(ready_row("record health"));
+    for (enum set_check_result result = SET_CHECK_PASSES; result <= SET_CHECK_FAILS; result++) {
+        checks.regions[WEST] = (struct set_check){result, "why"};
+        expect_row("record health", results[result], "us-west-2, why");
+        show_plan(EXECUTION_SWITCHOVER, 0);
+        assert_int_equal(json_array_size(at("warnings")), result == SET_CHECK_FAILS);
+    }
+    group.state->spec.services[0].policy.switchover_needs_dns = true;
+    show_plan(EXECUTION_SWITCHOVER, 0);
+    assert_int_equal(preview.failing, GATE_BIT(GATE_TARGET_READY));
+    checks =
+        (struct set_checks){.read_ms = facts.now_ms, .regions[EAST] = {SET_CHECK_FAILS, "why"}};
+    expect_row("record health", "warning", "us-east-1, why");
+}
+
+static void count_page(void *context, const struct concern *concern) {
+    (void)concern;
+    ++*(unsigned *)context;
+}
+
+static unsigned count_pages(void) {
+    unsigned count = 0;
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), count_page, &count);
+    return count;
+}
+
+static void test_only_an_answer_for_another_region_pages(void **state) {
+    static const struct {
+        const char *result, *words;
+    } rows[] = {
+        [ANSWERS_RIGHT] = {"pass", "what"},
+        [ANSWERS_PRIVATE] = {"pass", "not verified: what"},
+        [ANSWERS_NOT_YET] = {"warning", "not verified yet"},
+        [ANSWERS_UNVERIFIED] = {"warning", "not verified: what"},
+        [ANSWERS_ELSEWHERE] = {"warning", "what, but us-east-1 is active"},
+    };
+    (void)state;
+    begin();
+    for (answers.result = ANSWERS_RIGHT; answers.result < ARRAY_LENGTH(rows); answers.result++) {
+        expect_row("dns answers", rows[answers.result].result, rows[answers.result].words);
+        assert_int_equal(count_pages(), answers.result == ANSWERS_ELSEWHERE);
+    }
+    answers.result = ANSWERS_OFF;
+    assert_null(ready_row("dns answers"));
+    answers.result = ANSWERS_ELSEWHERE;
+    zone.points_to = "us-west-2"; /* the records themselves: one page says so */
+    assert_int_equal(count_pages(), 1);
+    zone.points_to = NULL;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(count_pages(), 0);
+}
+
+static void test_the_latch_has_moved_users_only_if_dns_says_so(void **state) {
+    struct execution *execution = &group.state->services[0].execution;
+    (void)state;
+    begin();
+    spec_add_latch(&group.state->spec);
+    group.state->services[0].armed = true;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK); /* switch */
+    execution->steps[2].phase = STEP_DONE;
+    facts.waiting[0] = (struct waiting_facts){.step = 1, .for_ms = 60000};
+    keep(document_status(&facts));
+    expect_part(at("concerns.0.text"), "Traffic moved by latch");
+    answers.result = ANSWERS_ELSEWHERE;
+    keep(document_status(&facts));
+    expect_part(at("concerns.0.text"), "The latch is written, but what");
+}
+
+/* A new leader must not end the page before it has asked. */
+static void test_a_page_outlasts_an_election(void **state) {
+    (void)state;
+    begin();
+    facts.now_ms += 60000;
+    assert_true(concerns_can_tell(&facts, ALARM_RECORDS_ELSEWHERE, 0));
+    answers.result = ANSWERS_NOT_YET;
+    assert_false(concerns_can_tell(&facts, ALARM_RECORDS_ELSEWHERE, 0));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_a_preview_warns_of_records_that_cannot_follow),
         SHOWN(test_the_policy_makes_it_a_gate_of_switchovers),
         SHOWN(test_an_armed_latch_opens_the_gate),
         SHOWN(test_one_url_for_two_regions),
+        SHOWN(test_health_checks_of_record_sets),
+        SHOWN(test_only_an_answer_for_another_region_pages),
+        SHOWN(test_the_latch_has_moved_users_only_if_dns_says_so),
+        SHOWN(test_a_page_outlasts_an_election),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

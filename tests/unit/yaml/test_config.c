@@ -110,6 +110,24 @@ static void every_key_is_read(void **state) {
     assert_true(config_has_alarm(&config));
 }
 
+static void the_name_server_is_a_word_or_an_address(void **state) {
+    static const char *const texts[] = {"zone",     "none",          "10.0.0.2:53", "[::1]:5353",
+                                        "10.0.0.2", "ns.example:53", "zones"};
+    (void)state;
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        struct node_config config;
+        char text[256];
+        (void)snprintf(text, sizeof text,
+                       "cluster: c\nnode: a\nregion: r\npeers: {a: 127.0.0.1:1}\n"
+                       "inspect: {name_server: '%s'}\n",
+                       texts[i]);
+        assert_int_equal(parse(text, &config), i < 4 ? ERROR_OK : ERROR_INVALID);
+        if (i < 4) {
+            assert_string_equal(config.inspect.name_server, texts[i]);
+        }
+    }
+}
+
 static void a_group_may_be_none(void **state) {
     (void)state;
     struct node_config config;
@@ -512,6 +530,7 @@ int main(void) {
         cmocka_unit_test(a_short_file_gets_the_defaults),
         cmocka_unit_test(every_key_is_read),
         cmocka_unit_test(a_group_may_be_none),
+        cmocka_unit_test(the_name_server_is_a_word_or_an_address),
         cmocka_unit_test(each_mistake_is_told_once),
         cmocka_unit_test(many_mistakes_are_told_in_order),
         cmocka_unit_test(control_targets_stand_elsewhere),

@@ -24,8 +24,11 @@ struct route53_options {
     struct uv_loop_s *loop;
     const struct clock *clock;
     const struct entropy *entropy;
-    const char *node;            /* role sessions are called noctua-<node> */
-    const char *region;          /* whose STS is asked when the environment names none; or NULL */
+    const char *node;   /* role sessions are called noctua-<node> */
+    const char *region; /* whose STS is asked when the environment names none; or NULL */
+    /* Who is asked for the records: "IP:port", "zone" for each zone's own name servers, or nobody
+     * with "none", "" and NULL. With another endpoint than Route 53's own, "zone" asks nobody. */
+    const char *name_server;
     uint32_t request_timeout_ms; /* one HTTP request, from its start; 0: 15 s */
     uint32_t read_timeout_ms;    /* a whole read, with its retries; 0: 60 s */
 };

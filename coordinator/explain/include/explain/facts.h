@@ -9,6 +9,7 @@
 
 #include "base/alarm.h"
 #include "yaml/config.h"
+#include "core/dns.h"
 #include "core/policy.h"
 #include "core/state.h"
 
@@ -150,7 +151,9 @@ struct api_facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subje
     const char *(*run_trouble)(const void *context, uint64_t number);
     /* By the spec's place. The call NULL: this node reads nothing. */
     void (*latch)(const void *context, uint32_t service, struct latch_facts *ret);
-    const void *trouble_context; /* of all five */
+    /* Likewise. */
+    void (*dns)(const void *context, uint32_t service, struct dns_facts *ret);
+    const void *trouble_context; /* of all these calls */
     /* The alarms that hold on this node, as bits: of the group, and of each service by its place.
      * For what a view shows; elsewhere none. */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];

@@ -1,0 +1,168 @@
+#include "name_query.h"
+
+/* The successors of ares_query and its parsers are newer than Debian 12's c-ares. */
+#define CARES_NO_DEPRECATED
+#include <ares.h>
+#include <arpa/inet.h>
+#include <arpa/nameser.h>
+#include <netdb.h>
+#include <stdlib.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+
+#define TIMEOUT_MS 1500 /* for each server */
+#define TICK_MS 250
+
+struct watched_socket {
+    uv_poll_t poll;
+    struct watched_socket *next;
+    struct name_query *query;
+    ares_socket_t fd;
+};
+
+struct name_query {
+    uv_timer_t timer;
+    ares_channel channel; /* its own: a channel has one list of servers */
+    struct watched_socket *sockets;
+    name_query_cb on_reply;
+    void *context;
+    struct name_values values;
+    int type, status;
+    bool is_over;
+};
+
+static void free_data(uv_handle_t *handle) {
+    free(handle->data);
+}
+
+static void on_ready(uv_poll_t *poll, int status, int events) {
+    const struct watched_socket *socket = poll->data;
+    bool reads = status < 0 || (events & UV_READABLE) != 0; /* a read tells c-ares the error */
+    ares_process_fd(socket->query->channel, reads ? socket->fd : ARES_SOCKET_BAD,
+                    (events & UV_WRITABLE) != 0 ? socket->fd : ARES_SOCKET_BAD);
+}
+
+/* A socket that can't be watched gets no reply, and the query times out. */
+static void on_socket(void *context, ares_socket_t fd, int reads, int writes) {
+    struct name_query *query = context;
+    int events = (reads != 0 ? UV_READABLE : 0) | (writes != 0 ? UV_WRITABLE : 0);
+    struct watched_socket **at = &query->sockets;
+    while (*at != NULL && (*at)->fd != fd) {
+        at = &(*at)->next;
+    }
+    struct watched_socket *socket = *at;
+    if (events == 0) {
+        if (socket != NULL) {
+            *at = socket->next;
+            uv_close((uv_handle_t *)&socket->poll, free_data);
+        }
+        return;
+    }
+    if (socket == NULL) {
+        socket = allocate_zeroed(sizeof *socket);
+        if (uv_poll_init_socket(query->timer.loop, &socket->poll, fd) != 0) {
+            free(socket);
+            return;
+        }
+        socket->poll.data = socket;
+        socket->query = query;
+        socket->fd = fd;
+        *at = socket;
+    }
+    (void)uv_poll_start(&socket->poll, events, on_ready);
+}
+
+static int read_values(int type, const unsigned char *bytes, int size_bytes,
+                       struct name_values *ret) {
+    struct hostent *host = NULL;
+    int status = type == ns_t_aaaa ? ares_parse_aaaa_reply(bytes, size_bytes, &host, NULL, NULL)
+                                   : ares_parse_a_reply(bytes, size_bytes, &host, NULL, NULL);
+    if (status != ARES_SUCCESS) {
+        return status;
+    }
+    if (type == ns_t_cname) {
+        ret->count = host->h_aliases[0] != NULL && TEXT_COPY(ret->items[0], host->h_name);
+    }
+    for (char **address = host->h_addr_list;
+         type != ns_t_cname && *address != NULL && ret->count < NAME_VALUE_MAX; address++) {
+        (void)inet_ntop(host->h_addrtype, *address, ret->items[ret->count++], DNS_NAME_SIZE);
+    }
+    ares_free_hostent(host);
+    return ret->count > 0 ? ARES_SUCCESS : ARES_ENODATA;
+}
+
+static void on_timer(uv_timer_t *timer) {
+    struct name_query *query = timer->data;
+    struct error error;
+    if (!query->is_over) {
+        ares_process_fd(query->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
+        return;
+    }
+    name_query_cancel(query); /* frees it in a later turn of the loop */
+    if (query->status == ARES_SUCCESS) {
+        query->on_reply(query->context, NULL, &query->values);
+        return;
+    }
+    bool is_missing = query->status == ARES_ENODATA || query->status == ARES_ENOTFOUND;
+    (void)error_set(&error, is_missing ? ERROR_NOT_FOUND : ERROR_UNAVAILABLE, "%s",
+                    ares_strerror(query->status));
+    query->on_reply(query->context, &error, NULL);
+}
+
+/* The timer ends the query: c-ares can't be destroyed from inside its own callback. */
+static void end_soon(struct name_query *query, int status) {
+    query->is_over = true;
+    query->status = status;
+    (void)uv_timer_start(&query->timer, on_timer, 0, 0);
+}
+
+static void on_result(void *context, int status, int timeouts, unsigned char *bytes,
+                      int size_bytes) {
+    struct name_query *query = context;
+    (void)timeouts;
+    if (status != ARES_EDESTRUCTION) {
+        end_soon(query, status == ARES_SUCCESS
+                            ? read_values(query->type, bytes, size_bytes, &query->values)
+                            : status);
+    }
+}
+
+struct name_query *name_query_start(uv_loop_t *loop, const char *server, const char *name,
+                                    const char *type, name_query_cb on_reply, void *context) {
+    struct name_query *query = allocate_zeroed(sizeof *query);
+    struct ares_options options = {
+        .flags = server[0] == '\0' ? 0 : ARES_FLAG_NOCHECKRESP, /* tells a refusal as it is */
+        .timeout = TIMEOUT_MS,
+        .tries = 1,
+        .sock_state_cb = on_socket,
+        .sock_state_cb_data = query,
+    };
+    query->on_reply = on_reply;
+    query->context = context;
+    query->type = text_equal(type, "A")      ? ns_t_a
+                  : text_equal(type, "AAAA") ? ns_t_aaaa
+                                             : ns_t_cname;
+    (void)uv_timer_init(loop, &query->timer);
+    query->timer.data = query;
+    (void)uv_timer_start(&query->timer, on_timer, TICK_MS, TICK_MS);
+    int status = ares_init_options(&query->channel, &options,
+                                   ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES |
+                                       ARES_OPT_SOCK_STATE_CB);
+    if (status == ARES_SUCCESS && server[0] != '\0') {
+        status = ares_set_servers_ports_csv(query->channel, server);
+    }
+    if (status == ARES_SUCCESS) {
+        ares_query(query->channel, name, ns_c_in, query->type, on_result, query);
+    } else {
+        end_soon(query, status);
+    }
+    return query;
+}
+
+void name_query_cancel(struct name_query *query) {
+    if (query->channel != NULL) {
+        ares_destroy(query->channel); /* closes the sockets through on_socket */
+    }
+    uv_close((uv_handle_t *)&query->timer, free_data);
+}

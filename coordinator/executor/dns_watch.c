@@ -1,0 +1,400 @@
+/* Answers and health checks go their own ways: name servers answer while Route 53's API hangs. */
+#include "executor/dns_watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "driver/route53_in_force.h"
+#include "target.h"
+
+#define TICK_MS 500
+#define ASKING_MAX 16       /* services at once; each has one socket */
+#define WRONG_AGAIN_MS 5000 /* a wrong answer is asked for again so soon */
+#define WRONG_KEPT_MS 60000 /* and outlasts silence so long: a lost reply ends no page */
+#define CHECK_GAP_MS 1000   /* Route 53's limit for GetHealthCheckStatus */
+#define CHECK_BURST_MS 2000
+
+/* Answers count only for the moment of the service in which they were asked for. */
+struct moment {
+    uint64_t epoch;
+    uint32_t active;
+    bool is_moving;
+};
+
+struct watched {
+    struct dns_watch *watch;
+    struct route53_asking *asking;
+    struct moment moment;
+    struct dns_answers answers, gathered;
+    struct set_checks checks;
+    uint64_t answers_due_ms, checks_due_ms;
+    uint32_t service, record; /* places in the spec; the record that is asked for next */
+};
+
+/* The health checks of one service at a time, zone by zone. */
+struct check_round {
+    struct watched *watched; /* NULL: there is no round, or it was forgotten */
+    struct driver_target target;
+    struct set_checks gathered;
+    struct route53_checked_set sets[DRIVER_RECORD_MAX];
+    uint32_t zone; /* that is read next */
+    uint32_t set, set_count;
+};
+
+struct dns_watch {
+    struct dns_watch_options options;
+    uv_timer_t timer;
+    uint64_t spec_index;
+    struct watched *services[SERVICE_MAX]; /* NULL: not looked at under this spec */
+    struct check_round round;
+    uint64_t next_check_ms;
+    void (*on_closed)(void *context);
+    void *closed_context;
+    uint32_t asking_count;
+    bool is_reading, closing;
+};
+
+static const struct state *state_of(const struct dns_watch *watch) {
+    return watch->options.state(watch->options.context);
+}
+
+static uint64_t now_ms(const struct dns_watch *watch) {
+    return clock_boottime_ms(watch->options.clock);
+}
+
+static bool has_current_spec(const struct dns_watch *watch) {
+    return watch->spec_index == state_of(watch)->spec_index;
+}
+
+/* --- what the name servers answer --- */
+
+static struct moment moment_of(const struct service *service) {
+    return (struct moment){service->epoch, service->active,
+                           execution_is_moving(&service->execution)};
+}
+
+static bool is_current(const struct watched *watched) {
+    struct moment now = moment_of(&state_of(watched->watch)->services[watched->service]);
+    return now.epoch == watched->moment.epoch && now.active == watched->moment.active &&
+           now.is_moving == watched->moment.is_moving;
+}
+
+static bool leads_users(const struct spec_record *record) {
+    return !text_equal(record->type, "TXT");
+}
+
+static bool is_asked_for(const struct dns_watch *watch, uint32_t service) {
+    const struct state *state = state_of(watch);
+    const struct spec_service *spec = &state->spec.services[service];
+    bool any = false;
+    for (uint32_t i = 0; i < spec->record_count; i++) {
+        any = any || leads_users(&spec->records[i]);
+    }
+    return any && service_is_managed(&state->services[service]) &&
+           route53_asks_names(watch->options.route53);
+}
+
+static void gather_answers(struct watched *watched, const struct dns_answers *answers) {
+    if (answers->result > watched->gathered.result) {
+        watched->gathered = *answers;
+    }
+}
+
+static void keep_answers(struct watched *watched) {
+    uint64_t now = now_ms(watched->watch);
+    uint64_t every_ms = watched->watch->options.every_ms;
+    bool stays_wrong = watched->answers.result == ANSWERS_ELSEWHERE &&
+                       watched->gathered.result == ANSWERS_UNVERIFIED &&
+                       now - watched->answers.asked_ms < WRONG_KEPT_MS;
+    if (!stays_wrong) {
+        watched->answers = watched->gathered;
+        watched->answers.asked_ms = now;
+    }
+    enum answers_result result = watched->answers.result;
+    bool hurries = result == ANSWERS_ELSEWHERE && every_ms > WRONG_AGAIN_MS;
+    watched->answers_due_ms = now + (result == ANSWERS_NOT_YET ? 0
+                                     : hurries                 ? WRONG_AGAIN_MS
+                                                               : every_ms);
+}
+
+static void on_answered(void *context, const struct dns_answers *answers);
+
+static void ask_next_record(struct watched *watched) {
+    struct dns_watch *watch = watched->watch;
+    const struct state *state = state_of(watch);
+    const struct spec_service *spec = &state->spec.services[watched->service];
+    struct driver_target zone;
+    struct dns_answers why;
+    for (; watched->record < spec->record_count; watched->record++) {
+        const struct spec_record *record = &spec->records[watched->record];
+        if (!leads_users(record)) {
+            continue;
+        }
+        target_of_zone(state, watched->service, record->zone, &zone);
+        if (route53_can_ask(watch->options.route53, &zone, &why)) {
+            watch->asking_count++;
+            watched->asking =
+                route53_ask(watch->options.route53, &state->spec, watched->service,
+                            watched->record++, watched->moment.active, on_answered, watched);
+            return;
+        }
+        gather_answers(watched, &why);
+    }
+    keep_answers(watched);
+}
+
+static void on_answered(void *context, const struct dns_answers *answers) {
+    struct watched *watched = context;
+    watched->asking = NULL;
+    watched->watch->asking_count--;
+    if (has_current_spec(watched->watch) && is_current(watched)) {
+        gather_answers(watched, answers);
+        ask_next_record(watched);
+    }
+}
+
+static void stop_asking(struct watched *watched) {
+    if (watched->asking != NULL) {
+        route53_ask_cancel(watched->asking);
+        watched->asking = NULL;
+        watched->watch->asking_count--;
+    }
+}
+
+/* During a move only a latch changes the answers before the records do. */
+static void ask_if_due(struct watched *watched) {
+    struct dns_watch *watch = watched->watch;
+    const struct state *state = state_of(watch);
+    const struct service *service = &state->services[watched->service];
+    if (!is_current(watched)) {
+        stop_asking(watched);
+        watched->moment = moment_of(service);
+        watched->answers = (struct dns_answers){.result = ANSWERS_NOT_YET};
+        watched->answers_due_ms = 0;
+    }
+    bool by_latch = spec_has_latch(&state->spec.services[watched->service]) &&
+                    service->active == service->execution.to;
+    if (watched->asking == NULL && now_ms(watch) >= watched->answers_due_ms &&
+        watch->asking_count < ASKING_MAX && (!watched->moment.is_moving || by_latch)) {
+        watched->record = 0;
+        watched->gathered = (struct dns_answers){.result = ANSWERS_OFF};
+        ask_next_record(watched);
+    }
+}
+
+/* --- health checks of record sets --- */
+
+/* zone NONE_INDEX: in any. */
+static bool has_record_sets(const struct spec_service *spec, uint32_t zone) {
+    bool any = false;
+    for (uint32_t i = 0; i < spec->record_count; i++) {
+        any = any || (spec->records[i].routing != ROUTING_SIMPLE &&
+                      (zone == NONE_INDEX || spec->records[i].zone == zone));
+    }
+    return any;
+}
+
+static void finish_if_idle(struct dns_watch *watch);
+static void read_on(struct dns_watch *watch);
+
+static void end_round(struct dns_watch *watch) {
+    watch->round.watched->checks_due_ms = now_ms(watch) + watch->options.every_ms;
+    watch->round.watched = NULL;
+}
+
+/* False: the round is over. After a failed request, the last findings stay, with their age. */
+static bool take_reply(struct dns_watch *watch, bool failed) {
+    watch->is_reading = false;
+    if (watch->round.watched != NULL && (failed || !has_current_spec(watch))) {
+        end_round(watch);
+    }
+    finish_if_idle(watch);
+    return watch->round.watched != NULL;
+}
+
+static const struct spec_service *spec_of_round(const struct dns_watch *watch) {
+    return &state_of(watch)->spec.services[watch->round.watched->service];
+}
+
+static void on_zone(void *context, const struct error *error,
+                    const struct driver_reading *reading) {
+    struct dns_watch *watch = context;
+    struct check_round *round = &watch->round;
+    if (take_reply(watch, error != NULL)) {
+        round->set = 0;
+        round->set_count =
+            route53_find_checked_sets(spec_of_round(watch), &reading->state, round->sets);
+        read_on(watch);
+    }
+}
+
+static void on_check(void *context, const struct error *error, const struct set_check *check) {
+    struct dns_watch *watch = context;
+    struct check_round *round = &watch->round;
+    if (!take_reply(watch, error != NULL)) {
+        return;
+    }
+    const struct route53_checked_set *set = &round->sets[round->set++];
+    const struct spec_record *record = &spec_of_round(watch)->records[set->record];
+    struct set_check *worst = &round->gathered.regions[set->region];
+    if (check->result > worst->result) {
+        worst->result = check->result;
+        (void)snprintf(worst->words, sizeof worst->words, "%.80s %s: %.160s", record->name,
+                       record->type, check->words);
+        (void)text_clean(worst->words);
+    }
+    read_on(watch);
+}
+
+static void read_check(struct dns_watch *watch) {
+    struct check_round *round = &watch->round;
+    uint64_t now = now_ms(watch);
+    if (now + CHECK_BURST_MS < watch->next_check_ms) {
+        return; /* a later tick goes on */
+    }
+    watch->next_check_ms = (watch->next_check_ms > now ? watch->next_check_ms : now) + CHECK_GAP_MS;
+    watch->is_reading = true;
+    route53_read_check(watch->options.route53, &round->target, round->sets[round->set].check_id,
+                       on_check, watch);
+}
+
+static void read_on(struct dns_watch *watch) {
+    struct check_round *round = &watch->round;
+    const struct spec_service *spec = spec_of_round(watch);
+    if (round->set < round->set_count) {
+        read_check(watch);
+        return;
+    }
+    while (round->zone < spec->zone_count && !has_record_sets(spec, round->zone)) {
+        round->zone++;
+    }
+    if (round->zone < spec->zone_count) {
+        target_of_zone(state_of(watch), round->watched->service, round->zone++, &round->target);
+        watch->is_reading = true;
+        driver_read(watch->options.route53, &round->target, "", on_zone, watch);
+        return;
+    }
+    round->gathered.read_ms = now_ms(watch);
+    round->watched->checks = round->gathered;
+    end_round(watch);
+}
+
+/* due: the service whose checks have waited longest; NULL: none waits. */
+static void read_checks(struct dns_watch *watch, struct watched *due) {
+    struct check_round *round = &watch->round;
+    if (watch->is_reading) {
+        return;
+    }
+    if (round->watched == NULL && due != NULL) {
+        memset(round, 0, sizeof *round);
+        round->watched = due;
+    }
+    if (round->watched != NULL) {
+        read_on(watch);
+    }
+}
+
+/* --- the watch --- */
+
+static void forget(struct dns_watch *watch) {
+    watch->round.watched = NULL;
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        if (watch->services[s] != NULL) {
+            stop_asking(watch->services[s]);
+            free(watch->services[s]);
+            watch->services[s] = NULL;
+        }
+    }
+}
+
+static struct watched *watch_service(struct dns_watch *watch, uint32_t service) {
+    if (watch->services[service] == NULL) {
+        struct watched *watched = allocate_zeroed(sizeof *watched);
+        watched->watch = watch;
+        watched->service = service;
+        watched->answers.result = ANSWERS_NOT_YET;
+        watch->services[service] = watched;
+    }
+    return watch->services[service];
+}
+
+static void on_tick(uv_timer_t *timer) {
+    struct dns_watch *watch = timer->data;
+    const struct state *state = state_of(watch);
+    struct watched *due = NULL;
+    if (!has_current_spec(watch)) {
+        forget(watch);
+        watch->spec_index = state->spec_index;
+    }
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct service *service = &state->services[s];
+        if (is_asked_for(watch, s)) {
+            ask_if_due(watch_service(watch, s));
+        }
+        if (has_record_sets(&state->spec.services[s], NONE_INDEX) && service_is_managed(service) &&
+            !execution_is_moving(&service->execution)) {
+            struct watched *watched = watch_service(watch, s);
+            uint64_t before_ms = due == NULL ? now_ms(watch) : due->checks_due_ms;
+            due = watched->checks_due_ms < before_ms ? watched : due;
+        }
+    }
+    read_checks(watch, due);
+}
+
+struct dns_watch *dns_watch_create(const struct dns_watch_options *options) {
+    struct dns_watch *watch = calloc(1, sizeof *watch);
+    if (watch != NULL) {
+        watch->options = *options;
+        (void)uv_timer_init(options->loop, &watch->timer);
+        watch->timer.data = watch;
+    }
+    return watch;
+}
+
+void dns_watch_lead(struct dns_watch *watch, bool leads) {
+    forget(watch);
+    if (leads && !watch->closing) {
+        (void)uv_timer_start(&watch->timer, on_tick, 0, TICK_MS);
+    } else {
+        (void)uv_timer_stop(&watch->timer);
+    }
+}
+
+void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret) {
+    static const struct set_checks not_read;
+    const struct watched *watched = has_current_spec(watch) ? watch->services[service] : NULL;
+    *ret = (struct dns_facts){.answers.result = ANSWERS_OFF};
+    if (has_record_sets(&state_of(watch)->spec.services[service], NONE_INDEX)) {
+        ret->checks = watched == NULL ? &not_read : &watched->checks;
+    }
+    if (is_asked_for(watch, service)) {
+        ret->answers = watched != NULL && is_current(watched)
+                           ? watched->answers
+                           : (struct dns_answers){.result = ANSWERS_NOT_YET};
+    }
+}
+
+static void on_timer_closed(uv_handle_t *handle) {
+    struct dns_watch *watch = handle->data;
+    void (*on_closed)(void *) = watch->on_closed;
+    void *context = watch->closed_context;
+    free(watch);
+    on_closed(context);
+}
+
+static void finish_if_idle(struct dns_watch *watch) {
+    if (watch->closing && !watch->is_reading) {
+        uv_close((uv_handle_t *)&watch->timer, on_timer_closed);
+    }
+}
+
+void dns_watch_close(struct dns_watch *watch, void (*on_closed)(void *context), void *context) {
+    watch->closing = true;
+    watch->on_closed = on_closed;
+    watch->closed_context = context;
+    dns_watch_lead(watch, false);
+    finish_if_idle(watch);
+}

@@ -1,0 +1,38 @@
+/* `ready`: whether Route 53 would follow the records, and whether it does now. */
+#include "dns.h"
+#include "ready.h"
+
+static void add_check(struct ready *ready, const struct set_checks *checks, uint32_t region) {
+    const struct api_facts *facts = ready->facts;
+    const struct set_check *check = &checks->regions[region];
+    char age[DURATION_TEXT_SIZE];
+    if (check->result == SET_CHECK_NONE) {
+        return;
+    }
+    bool fails = dns_find_failing_check(facts, ready->service, region) != NULL;
+    const char *meaning =
+        fails ? ". Route 53 sends no users there while another region's record set is healthy"
+        : check->result == SET_CHECK_FAILS ? ". The region is a cold standby"
+                                           : "";
+    ready_add(ready, "record health",
+              document_format("%s, %s, read %s ago%s", document_region_name(facts->state, region),
+                              check->words, document_duration(facts->now_ms - checks->read_ms, age),
+                              meaning),
+              "passes", ready_warn_unless(!fails && check->result != SET_CHECK_UNREAD));
+}
+
+void ready_add_dns(struct ready *ready) {
+    const struct dns_facts dns = dns_find_facts(ready->facts, ready->service);
+    enum answers_result result = dns.answers.result;
+    if (dns.checks != NULL && dns.checks->read_ms == 0) {
+        ready_add(ready, "record health", document_text("not read yet"), "passes", READY_WARNING);
+    } else if (dns.checks != NULL) {
+        add_check(ready, dns.checks, ready->rehearsal->to);
+        add_check(ready, dns.checks, ready->rehearsal->lost);
+    }
+    if (result != ANSWERS_OFF) {
+        ready_add(ready, "dns answers", dns_describe_answers(ready->facts, ready->service),
+                  "the active region",
+                  ready_warn_unless(result == ANSWERS_RIGHT || result == ANSWERS_PRIVATE));
+    }
+}

@@ -1,0 +1,25 @@
+#include "verifying.h"
+
+#include "executor/dns_watch.h"
+
+static const struct state *current_state(void *context) {
+    const struct noctuad *node = context;
+    return replica_state(node->replica);
+}
+
+bool node_watch_dns(struct noctuad *node) {
+    node->dns_watch = dns_watch_create(&(struct dns_watch_options){
+        .loop = node->loop,
+        .clock = node->clock,
+        .route53 = node->drivers[KIND_ROUTE53],
+        .state = current_state,
+        .context = node,
+        .every_ms = node->config.inspect.every_ms,
+    });
+    return node->dns_watch != NULL;
+}
+
+void node_dns_facts(const void *context, uint32_t service, struct dns_facts *ret) {
+    const struct noctuad *node = context;
+    dns_watch_find(node->dns_watch, service, ret);
+}

@@ -1,0 +1,11 @@
+/* Shows whether the DNS records are in force, as the executor has found it. */
+#ifndef MAIN_VERIFYING_H
+#define MAIN_VERIFYING_H
+
+#include "node.h"
+
+bool node_watch_dns(struct noctuad *node);
+/* api_facts.dns */
+void node_dns_facts(const void *context, uint32_t service, struct dns_facts *ret);
+
+#endif

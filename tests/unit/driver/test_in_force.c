@@ -1,0 +1,316 @@
+/* What name servers answer, and what health checks say. The only name server is the test world's,
+ * on a loopback socket of this process. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/text.h"
+#include "driver/route53_in_force.h"
+#include "records.h"
+#include "route53_call.h"
+#include "stub_server.h"
+#include "world_names.h"
+
+enum { EAST, WEST };
+
+static struct {
+    uv_loop_t loop;
+    uv_udp_t socket;
+    struct stub_server api;
+    struct driver *driver;
+    struct driver_target zone;
+    struct dns_answers answers;
+    struct set_check check;
+    const char *name_server, *settings; /* in the API's replies */
+    int status;
+    unsigned successes, queries;
+    uint16_t port;
+    bool is_silent, done, failed;
+    char address[32];
+} test;
+
+static struct spec spec;
+
+static void on_room(uv_handle_t *handle, size_t wanted, uv_buf_t *ret) {
+    static char bytes[1024];
+    (void)handle, (void)wanted;
+    *ret = uv_buf_init(bytes, sizeof bytes);
+}
+
+static void on_query(uv_udp_t *socket, ssize_t size, const uv_buf_t *query,
+                     const struct sockaddr *from, unsigned flags) {
+    (void)flags;
+    test.queries += size > 0;
+    if (size > 0 && !test.is_silent) {
+        uv_buf_t reply = world_names_answer(query->base, (size_t)size);
+        assert_true(uv_udp_try_send(socket, &reply, 1, from) > 0);
+    }
+}
+
+static bool on_request(void *context, const struct stub_request *request, struct buffer *reply) {
+    struct buffer body;
+    (void)context;
+    buffer_init(&body, 0);
+    if (test.status != 200) {
+        buffer_append_format(&body, "<ErrorResponse><Error><Code>%s</Code></Error></ErrorResponse>",
+                             test.status == 403 ? "AccessDenied" : "Throttling");
+    } else if (strstr(request->path, "/rrset") != NULL) {
+        buffer_append_format(&body,
+                             "<ListResourceRecordSetsResponse><ResourceRecordSets>" SET_A SET(
+                                 NAME_TYPE("nocturnal.com.", "NS") VALUES(VALUE("gone.test.") VALUE(
+                                     "%s"))) "</ResourceRecordSets><IsTruncated>false</"
+                                             "IsTruncated></ListResourceRecordSetsResponse>",
+                             test.name_server);
+    } else if (strstr(request->path, "/status") != NULL) {
+        buffer_append_text(&body, "<R><HealthCheckObservations>");
+        for (unsigned i = 0; i < 16; i++) {
+            buffer_append_format(&body, "<O><StatusReport><Status>%s</Status></StatusReport></O>",
+                                 i < test.successes ? "Success: 200" : "Failure: 404");
+        }
+        buffer_append_text(&body, "</HealthCheckObservations></R>");
+    } else {
+        buffer_append_format(
+            &body, "<R><HealthCheck><HealthCheckConfig>%s</HealthCheckConfig></HealthCheck></R>",
+            test.settings);
+    }
+    stub_reply(reply, test.status, body.data);
+    buffer_finish(&body);
+    return true;
+}
+
+static int set_up(void **state) {
+    struct sockaddr_in address;
+    int size = sizeof address;
+    (void)state;
+    memset(&test, 0, sizeof test);
+    test.status = 200;
+    test.name_server = "ns.test.";
+    world_names_forget();
+    assert_int_equal(uv_loop_init(&test.loop), 0);
+    assert_int_equal(uv_ip4_addr("127.0.0.1", 0, &address), 0);
+    assert_int_equal(uv_udp_init(&test.loop, &test.socket), 0);
+    assert_int_equal(uv_udp_bind(&test.socket, (struct sockaddr *)&address, 0), 0);
+    assert_int_equal(uv_udp_getsockname(&test.socket, (struct sockaddr *)&address, &size), 0);
+    assert_int_equal(uv_udp_recv_start(&test.socket, on_room, on_query), 0);
+    test.port = ntohs(address.sin_port);
+    (void)snprintf(test.address, sizeof test.address, "127.0.0.1:%u", (unsigned)test.port);
+    stub_server_start(&test.api, &test.loop, on_request, NULL);
+    setenv("AWS_ACCESS_KEY_ID", "AKID", 1);
+    setenv("AWS_SECRET_ACCESS_KEY", "secret", 1);
+    setenv("AWS_ENDPOINT_URL_ROUTE_53", test.api.url, 1);
+    records_make_target(&test.zone);
+    spec.region_count = 2;
+    (void)TEXT_COPY(spec.regions[EAST].name, "east");
+    (void)TEXT_COPY(spec.regions[WEST].name, "west");
+    (void)TEXT_COPY(spec.services[0].zones[0].id, test.zone.zone);
+    return 0;
+}
+
+static int tear_down(void **state) {
+    (void)state;
+    driver_close(test.driver, NULL, NULL);
+    stub_server_stop(&test.api);
+    uv_close((uv_handle_t *)&test.socket, NULL);
+    (void)uv_run(&test.loop, UV_RUN_DEFAULT);
+    assert_int_equal(uv_loop_close(&test.loop), 0);
+    return 0;
+}
+
+static void create(const char *name_server) {
+    const struct route53_options options = {.loop = &test.loop,
+                                            .clock = &clock_system,
+                                            .entropy = &entropy_system,
+                                            .node = "n1",
+                                            .name_server = name_server};
+    assert_int_equal(route53_create(&options, &test.driver, NULL), ERROR_OK);
+}
+
+static void describe(enum record_kind kind, const char *east, const char *west) {
+    struct spec_record *record = &spec.services[0].records[0];
+    *record = (struct spec_record){.name = "nocturnal.com", .type = "A", .kind = kind};
+    (void)TEXT_COPY(record->value[EAST].text, east);
+    (void)TEXT_COPY(record->value[WEST].text, west);
+}
+
+static void on_answered(void *context, const struct dns_answers *answers) {
+    (void)context;
+    test.answers = *answers;
+    test.done = true;
+}
+
+static void expect_part(const char *text, const char *part) {
+    if (strstr(text, part) == NULL) {
+        fail_msg("no '%s' in: %s", part, text);
+    }
+}
+
+static void expect_answers(uint32_t active, enum answers_result result, const char *words) {
+    bool can_ask;
+    while (!(can_ask = route53_can_ask(test.driver, &test.zone, &test.answers)) &&
+           test.answers.result == ANSWERS_NOT_YET) {
+        (void)uv_run(&test.loop, UV_RUN_ONCE); /* the request has its own time limit */
+    }
+    if (can_ask) {
+        test.done = false;
+        (void)route53_ask(test.driver, &spec, 0, 0, active, on_answered, NULL);
+        run_until(&test.loop, &test.done);
+    }
+    expect_part(test.answers.words, words);
+    assert_int_equal(test.answers.result, result);
+}
+
+static void test_another_endpoint_means_no_name_server(void **state) {
+    (void)state;
+    create("zone");
+    assert_false(route53_asks_names(test.driver));
+    assert_null(route53_servers_learn((struct route53 *)test.driver, &test.zone));
+    expect_answers(EAST, ANSWERS_OFF, "");
+    struct route53_servers servers;
+    route53_servers_init(&servers, "zone", true);
+    assert_true(servers.of_zones);
+    route53_servers_init(&servers, "none", true);
+    assert_true(!servers.of_zones && servers.address[0] == '\0');
+}
+
+static void test_values(void **state) {
+    (void)state;
+    create(test.address);
+    world_names_publish("nocturnal.com=192.0.2.1");
+    world_names_publish("nocturnal.com=192.0.2.3");
+    describe(RECORD_VALUES, "192.0.2.1\n192.0.2.3", "192.0.2.2\n192.0.2.3");
+    expect_answers(EAST, ANSWERS_RIGHT, "nocturnal.com A leads to east");
+    expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
+    describe(RECORD_VALUES, "192.0.2.1", "192.0.2.1");
+    expect_answers(WEST, ANSWERS_RIGHT, "leads to west");
+    describe(RECORD_VALUES, "192.0.2.8", "192.0.2.9");
+    expect_answers(EAST, ANSWERS_UNVERIFIED, "belongs to no region");
+    assert_int_equal(test.api.requests, 0);
+}
+
+static void test_aliases(void **state) {
+    (void)state;
+    create(test.address);
+    world_names_publish("nocturnal.com=192.0.2.1");
+    world_names_publish("east.test=192.0.2.1");
+    world_names_publish("west.test=192.0.2.2");
+    describe(RECORD_ALIAS, "east.test", "west.test");
+    expect_answers(EAST, ANSWERS_RIGHT, "leads to east");
+    expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
+    describe(RECORD_ALIAS, "east.test", "refused.test");
+    expect_answers(EAST, ANSWERS_RIGHT, "leads to east");
+    expect_answers(WEST, ANSWERS_UNVERIFIED, "can't be looked up");
+}
+
+static void test_no_answer_is_not_verified(void **state) {
+    (void)state;
+    create(test.address);
+    describe(RECORD_VALUES, "192.0.2.1", "192.0.2.2");
+    expect_answers(EAST, ANSWERS_UNVERIFIED, "gets no answer"); /* refused */
+    test.is_silent = true;
+    expect_answers(EAST, ANSWERS_UNVERIFIED, "gets no answer");
+    test.done = false;
+    route53_ask_cancel(route53_ask(test.driver, &spec, 0, 0, EAST, on_answered, NULL));
+    (void)uv_run(&test.loop, UV_RUN_NOWAIT);
+    assert_false(test.done);
+}
+
+/* The world's server plays the machine's resolver and the zone's server. */
+static void create_for_zones(void) {
+    create(test.address);
+    struct route53_servers *servers = &((struct route53 *)test.driver)->servers;
+    servers->of_zones = true;
+    servers->port = test.port;
+    describe(RECORD_VALUES, "192.0.2.1", "192.0.2.2");
+    world_names_publish("nocturnal.com=192.0.2.1");
+    world_names_publish("ns.test=127.0.0.1");
+}
+
+static void test_the_zone_names_its_servers(void **state) {
+    (void)state;
+    create_for_zones();
+    driver_prepare(test.driver, &test.zone);
+    expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
+    test.status = 403; /* the servers are known by now */
+    expect_answers(EAST, ANSWERS_RIGHT, "leads to east");
+    assert_int_equal(test.api.requests, 1);
+}
+
+static void test_a_zone_that_cannot_be_listed(void **state) {
+    (void)state;
+    create_for_zones();
+    test.status = 403;
+    expect_answers(EAST, ANSWERS_UNVERIFIED, "AccessDenied");
+}
+
+static void test_a_private_zone_is_not_asked(void **state) {
+    (void)state;
+    create_for_zones();
+    test.name_server = "ns-0.awsdns-00.com.";
+    expect_answers(EAST, ANSWERS_PRIVATE, "is private");
+    assert_int_equal(test.queries, 0);
+}
+
+static void on_check(void *context, const struct error *error, const struct set_check *check) {
+    (void)context;
+    test.failed = error != NULL;
+    test.check = error == NULL ? *check : (struct set_check){.result = SET_CHECK_NONE};
+    test.done = true;
+}
+
+#define HTTPS "<Type>HTTPS</Type>"
+#define INVERTED "<Inverted>true</Inverted>"
+#define DISABLED "<Disabled>true</Disabled>"
+
+static void test_health_checks(void **state) {
+    static const struct {
+        const char *settings, *words;
+        int status;
+        unsigned successes;
+        enum set_check_result result;
+    } rows[] = {
+        {HTTPS, "passes (3 of 16", 200, 3, SET_CHECK_PASSES},
+        {"<Type>TCP</Type>", "fails (2 of 16", 200, 2, SET_CHECK_FAILS},
+        {HTTPS INVERTED, "inverted", 200, 16, SET_CHECK_FAILS},
+        {HTTPS INVERTED, "inverted", 200, 0, SET_CHECK_PASSES},
+        {HTTPS DISABLED, "disabled", 200, 0, SET_CHECK_PASSES},
+        {HTTPS DISABLED INVERTED, "disabled", 200, 0, SET_CHECK_FAILS},
+        {"<Type>CALCULATED</Type>", "not verified", 200, 0, SET_CHECK_OPAQUE},
+        {"", "no settings", 200, 0, SET_CHECK_UNREAD},
+        {HTTPS, "allow route53:GetHealthCheck", 403, 0, SET_CHECK_UNREAD},
+        {HTTPS, "", 400, 0, SET_CHECK_NONE},
+    };
+    (void)state;
+    create(NULL);
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        test.settings = rows[i].settings;
+        test.status = rows[i].status;
+        test.successes = rows[i].successes;
+        test.done = false;
+        route53_read_check(test.driver, &test.zone, "a-1", on_check, NULL);
+        run_until(&test.loop, &test.done);
+        expect_part(test.check.words, rows[i].words);
+        assert_int_equal(test.check.result, rows[i].result);
+        assert_int_equal(test.failed, rows[i].status == 400);
+    }
+}
+
+#define IN_FORCE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        IN_FORCE(test_another_endpoint_means_no_name_server),
+        IN_FORCE(test_values),
+        IN_FORCE(test_aliases),
+        IN_FORCE(test_no_answer_is_not_verified),
+        IN_FORCE(test_the_zone_names_its_servers),
+        IN_FORCE(test_a_zone_that_cannot_be_listed),
+        IN_FORCE(test_a_private_zone_is_not_asked),
+        IN_FORCE(test_health_checks),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
