@@ -73,6 +73,14 @@ static void join_wait(int *argc, char **argv, int at, char *joined, size_t size)
     }
 }
 
+/* Behind `runs`, --output without a form means the output of the run's programs. */
+static bool means_full_output(const struct client_command *command, char *const *argv) {
+    const char *next = argv[1] == NULL ? "" : argv[1];
+    return text_equal(argv[0], "--output") && command != NULL &&
+           (command->options & OPTION_FULL_OUTPUT) != 0 && !text_equal(next, "table") &&
+           !text_equal(next, "json") && !text_equal(next, "yaml");
+}
+
 /* A command that went through a chat or a word processor: "–for" for "--for", curly quotes, which
  * the shell doesn't know, no-break spaces. Only the name of a file may have them. */
 static bool complain_of_lookalike(const char *word) {
@@ -99,6 +107,8 @@ bool arguments_prepare(int *argc, char **argv) {
         uint32_t count = 0;
         if (text_equal(argv[i], "-?") || text_equal(argv[i], "--usage")) {
             argv[i] = (char *)"--help";
+        } else if (means_full_output(command, &argv[i])) {
+            argv[i] = (char *)"--full-output";
         } else if (text_starts_with(argv[i], "--")) {
             size_t length = strcspn(argv[i], "=");
             const struct argp_option *option = find_option(argv[i] + 2, length - 2, &count);

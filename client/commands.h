@@ -13,6 +13,7 @@
 #define ARGUMENT_MAX 4
 #define SKIP_MAX 16
 #define DEAD_MAX 32
+#define INPUT_MAX 8
 
 enum exit_code {
     EXIT_DONE = 0,
@@ -43,6 +44,9 @@ struct options {
     uint32_t name_count;
     const char *owners[SKIP_MAX]; /* --owner */
     uint32_t owner_count;
+    char *inputs[INPUT_MAX]; /* --set: NAME=VALUE */
+    uint32_t input_count;
+    bool full_output;
     uint64_t for_ms;
     uint64_t epoch;
     uint64_t expected_index;
@@ -83,6 +87,8 @@ struct options {
 #define OPTION_FORCE (1u << 21)
 #define OPTION_STANDBY (1u << 23)
 #define OPTION_TEST (1u << 24)
+#define OPTION_SET (1u << 28)
+#define OPTION_FULL_OUTPUT (1u << 29)
 #define OPTION_CHECK (1u << 30)
 #define OPTION_ISSUE (1u << 9) /* what a certificate says, and where it goes */
 #define OPTION_PKI (OPTION_DIRECTORY | OPTION_DAYS | OPTION_FORCE | OPTION_ISSUE)
@@ -187,6 +193,9 @@ int run_runs_approve(const struct options *options);
 int run_runs_retry(const struct options *options);
 int run_runs_skip(const struct options *options);
 int run_runs_abort(const struct options *options);
+
+/* run_output.c: `runs NUMBER --output`. step: from 1 on; 0: all. */
+int show_output(const struct options *options, uint64_t number, uint32_t step);
 
 /* notify_commands.c */
 int run_notify(const struct options *options);

@@ -43,6 +43,8 @@ static const struct {
     {"adopt", KEY_TO, "the region that serves it now"},
     {"release", KEY_STEP, "the step to give up"},
     {"runs ", KEY_STEP, "only if the run is at the step with this number"},
+    {"runs ", KEY_DECLARE_DEAD, "the name of the step's silent node, whose machine is off"},
+    {"runs", KEY_STEP, "with --output: only the step with this number"},
 };
 
 static bool stands_for(const char *pattern, const struct client_command *command) {

@@ -41,6 +41,7 @@ client_commands = static_library(
   'pki_commands.c',
   'reference.c',
   'run_commands.c',
+  'run_output.c',
   'spec_commands.c',
   'spec_diff.c',
   'spec_needs.c',

@@ -32,6 +32,9 @@ const struct argp_option client_options[] = {
     {"step", KEY_STEP, "NAME", 0, "release: the step to give up; runs: only if this is the step",
      2},
     {"service", KEY_SERVICE, "SERVICE", 0, "release: stop managing it, and remove its fences", 2},
+    {"set", KEY_SET, "NAME=VALUE", 0, "run: the value of an input (repeatable)", 2},
+    {"full-output", KEY_FULL_OUTPUT, NULL, 0,
+     "runs: what the programs printed; also --output alone", 2},
     {"standby", KEY_STANDBY, NULL, 0, "capacity: lower it to `standby` where nobody is served", 2},
     {"test", KEY_TEST, NULL, 0, "notify: send a test message to each receiver", 2},
     {"limit", KEY_LIMIT, "N", 0, "history: at most N rows", 2},
@@ -81,6 +84,10 @@ uint32_t client_option_bit(int key) {
         return OPTION_SERVICE;
     case KEY_DECLARE_DEAD:
         return OPTION_DEAD;
+    case KEY_SET:
+        return OPTION_SET;
+    case KEY_FULL_OUTPUT:
+        return OPTION_FULL_OUTPUT;
     case KEY_STANDBY:
         return OPTION_STANDBY;
     case KEY_CHECK:

@@ -34,6 +34,8 @@ enum {
     KEY_STANDBY,
     KEY_TEST,
     KEY_CHECK,
+    KEY_SET,
+    KEY_FULL_OUTPUT,
     KEY_DIRECTORY,
     KEY_CLUSTER,
     KEY_ROLE,

@@ -155,6 +155,16 @@ static void take_dead(struct options *options, char *list, struct argp_state *st
     }
 }
 
+static void take_input(struct options *options, char *setting, struct argp_state *state) {
+    if (strchr(setting, '=') == NULL) {
+        argp_error(state, "--set takes NAME=VALUE, not '%s'", setting);
+    }
+    if (options->input_count == INPUT_MAX) {
+        argp_error(state, "at most %d inputs", INPUT_MAX);
+    }
+    options->inputs[options->input_count++] = setting;
+}
+
 static error_t take_pki_option(int key, char *argument, struct options *options,
                                struct argp_state *state) {
     switch (key) {
@@ -250,6 +260,12 @@ static error_t take_command_option(int key, char *argument, struct options *opti
         return 0;
     case KEY_WATCH:
         options->watch = true;
+        return 0;
+    case KEY_SET:
+        take_input(options, argument, state);
+        return 0;
+    case KEY_FULL_OUTPUT:
+        options->full_output = true;
         return 0;
     case KEY_STANDBY:
         options->standby = true;

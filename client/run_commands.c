@@ -52,7 +52,11 @@ static void tell_of_question(const json_t *run) {
     char step[CELL_SIZE];
     (void)cell_u64(field_u64(run, "number"), number);
     (void)cell_u64(field_u64(run, "step"), step);
-    (void)fprintf(stderr, "run %s waits for YOUR approval. Type in another terminal: %s\n", number,
+    const json_t *asking =
+        json_array_get(json_object_get(run, "steps"), field_u64(run, "step") - 1);
+    (void)fprintf(stderr, "run %s waits for %s: %s\n", number,
+                  field_true(asking, "by_another") ? "the approval of ANOTHER operator, who types"
+                                                   : "YOUR approval. Type in another terminal",
                   ADVICE(runs_approve, number, step));
 }
 
@@ -60,6 +64,7 @@ static int follow(const struct options *options, struct connection *connection, 
     uint64_t begun_ms = clock_boottime_ms(&clock_system);
     size_t told = 0;
     uint64_t asked_step = 0; /* whose question was told */
+    bool has_choices = false;
     bool is_table = options->output == OUTPUT_TABLE;
     for (;;) {
         int status = EXIT_INTERNAL;
@@ -70,7 +75,9 @@ static int follow(const struct options *options, struct connection *connection, 
         told = is_table ? tell_steps(run, told) : 0;
         status = exit_of_run(run);
         bool asks = status < 0 && field_true(run, "waits") && field_u64(run, "step") != asked_step;
-        if (is_table && (status == EXIT_STOPPED || asks)) {
+        bool had_choices = has_choices;
+        has_choices = json_array_size(json_object_get(run, "choices")) > 0; /* or a silent node */
+        if (is_table && (status == EXIT_STOPPED || asks || (has_choices && !had_choices))) {
             view_run(run, stdout);
             (void)fflush(stdout);
         }
@@ -108,10 +115,15 @@ static int show_runbook(const struct options *options, struct connection *connec
     json_t *runbook = json_loads(reply->document, JSON_DECODE_ANY, &problem);
     if (status != EXIT_DONE) {
         (void)fprintf(stderr, "noctuactl: %s\n", text_make_line(reply->message));
+    } else if (options->input_count > 0 && field_is_null(runbook, "inputs")) {
+        (void)fprintf(stderr, "noctuactl: the leader's version would ignore --set\n");
+        status = EXIT_REFUSED;
     } else if (options->dry_run) {
         output_document(options, runbook, view_run);
     } else if (!options->yes) {
         view_run(runbook, output_for_words(options));
+    } else {
+        view_run_warnings(runbook, stderr);
     }
     status = ask_whether_allowed(options, runbook, status);
     request->run->spec_index = field_u64(runbook, "spec_index");
@@ -123,7 +135,8 @@ static int show_runbook(const struct options *options, struct connection *connec
 
 static int list_runbooks(const struct options *options) {
     /* A script whose variable is empty must not believe that it has started something. */
-    if (options->yes || options->wait || options->dry_run || options->reason != NULL) {
+    if (options->yes || options->wait || options->dry_run || options->reason != NULL ||
+        options->input_count > 0) {
         (void)fprintf(stderr, "noctuactl: run needs SERVICE RUNBOOK; %s lists the runbooks\n",
                       ADVICE(runbooks, options->arguments[0]));
         return EXIT_USAGE;
@@ -145,6 +158,16 @@ int run_run(const struct options *options) {
     run.service = (char *)options->arguments[0];
     run.runbook = (char *)options->arguments[1];
     run.reason = (char *)(options->reason == NULL ? "" : options->reason);
+    Noctua__RunInput inputs[INPUT_MAX];
+    Noctua__RunInput *input_list[INPUT_MAX];
+    for (uint32_t i = 0; i < options->input_count; i++) {
+        input_list[i] = &inputs[i];
+        noctua__run_input__init(&inputs[i]);
+        inputs[i].value = options->inputs[i];
+        inputs[i].name = strsep(&inputs[i].value, "=");
+    }
+    run.inputs = input_list;
+    run.n_inputs = options->input_count;
     request.body_case = NOCTUA__REQUEST__BODY_RUN;
     request.run = &run;
     status = show_runbook(options, connection, &request);
@@ -172,9 +195,30 @@ static bool take_number(const struct options *options, uint64_t *ret) {
     return false;
 }
 
+/* Without --step: 0. */
+static bool take_step(const struct options *options, uint32_t *ret) {
+    uint64_t step = 0;
+    if (options->step != NULL && !text_to_u64(options->step, 1, UINT32_MAX, &step)) {
+        (void)fprintf(stderr, "noctuactl: --step takes the step's number, from 1 on\n");
+        return false;
+    }
+    *ret = (uint32_t)step;
+    return true;
+}
+
 int run_runs(const struct options *options) {
     struct options wanted = *options;
-    if (options->argument_count > 0 && !take_number(options, &wanted.epoch)) {
+    uint32_t step = 0;
+    if ((options->argument_count > 0 && !take_number(options, &wanted.epoch)) ||
+        !take_step(options, &step)) {
+        return EXIT_USAGE;
+    }
+    if (options->full_output && wanted.epoch != 0) {
+        return show_output(options, wanted.epoch, step);
+    }
+    if (options->full_output || step != 0) {
+        (void)fprintf(stderr, "noctuactl: to read what a run's programs printed: %s\n",
+                      ADVICE(runs_output));
         return EXIT_USAGE;
     }
     return ask_query(&wanted, "runs", NULL, true, view_runs);
@@ -188,15 +232,14 @@ int run_report(const struct options *options) {
 static int choose(const struct options *options, Noctua__RunChoice choice) {
     Noctua__RunChoiceRequest wanted = NOCTUA__RUN_CHOICE_REQUEST__INIT;
     Noctua__Request request = NOCTUA__REQUEST__INIT;
-    uint64_t step = 0;
-    if (!take_number(options, &wanted.number)) {
+    if (!take_number(options, &wanted.number) || !take_step(options, &wanted.step)) {
         return EXIT_USAGE;
     }
-    if (options->step != NULL && !text_to_u64(options->step, 1, UINT32_MAX, &step)) {
-        (void)fprintf(stderr, "noctuactl: --step takes the step's number, from 1 on\n");
+    if (options->dead_count > 1) {
+        (void)fprintf(stderr, "noctuactl: --declare-dead takes the name of the step's node\n");
         return EXIT_USAGE;
     }
-    wanted.step = (uint32_t)step;
+    wanted.dead_node = options->dead_count == 0 ? (char *)"" : options->dead[0];
     wanted.choice = choice;
     wanted.reason = (char *)(options->reason == NULL ? "" : options->reason);
     request.body_case = NOCTUA__REQUEST__BODY_RUN_CHOICE;

@@ -13,6 +13,39 @@ static const char *words_of(const json_t *step) {
     return trouble[0] != '\0' ? trouble : field_text(step, "detail");
 }
 
+#define DOES_SIZE 1200
+
+/* "run backup.sh (on n2)" */
+static const char *what_it_does(const json_t *step, char text[DOES_SIZE]) {
+    const char *where = field_text(step, field_is_null(step, "node") ? "on" : "node");
+    int length = snprintf(text, DOES_SIZE, "%.16s %.1023s%s", field_text(step, "kind"),
+                          field_text(step, "text"),
+                          field_true(step, "by_another") ? " (by another person)" : "");
+    if (where[0] != '\0') {
+        (void)snprintf(text + length, DOES_SIZE - (size_t)length, " (on %s)", where);
+    }
+    return text;
+}
+
+void view_run_warnings(const json_t *run, FILE *out) {
+    const json_t *warnings = json_object_get(run, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        (void)fprintf(out, "warning: %s\n", line_of(json_array_get(warnings, i)));
+    }
+}
+
+static void tell_of_output(const json_t *run, FILE *out) {
+    const json_t *steps = json_object_get(run, "steps");
+    char number[CELL_SIZE];
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        if (!field_is_null(json_array_get(steps, i), "node")) {
+            (void)fprintf(out, "What the programs printed: %s\n",
+                          ADVICE(runs_output, cell_u64(field_u64(run, "number"), number)));
+            return;
+        }
+    }
+}
+
 void view_run(const json_t *run, FILE *out) {
     const json_t *steps = json_object_get(run, "steps");
     const json_t *choices = json_object_get(run, "choices");
@@ -28,17 +61,17 @@ void view_run(const json_t *run, FILE *out) {
     table_add(&table, (const char *const[]){"STEP", "DOES", "STATE", "TOOK", "USUALLY", "DETAIL"});
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *step = json_array_get(steps, i);
-        char number[CELL_SIZE], took[CELL_SIZE], usual[CELL_SIZE], does[512];
-        (void)snprintf(does, sizeof does, "%s %s", field_text(step, "kind"),
-                       field_text(step, "text"));
+        char number[CELL_SIZE], took[CELL_SIZE], usual[CELL_SIZE], does[DOES_SIZE];
         table_add(&table,
-                  (const char *const[]){cell_u64(i + 1, number), does, field_text(step, "phase"),
-                                        cell_duration(json_object_get(step, "took_ms"), took),
-                                        cell_duration(json_object_get(step, "usual_ms"), usual),
-                                        words_of(step)});
+                  (const char *const[]){
+                      cell_u64(i + 1, number), what_it_does(step, does), field_text(step, "phase"),
+                      cell_duration(json_object_get(step, "took_ms"), took),
+                      cell_duration(json_object_get(step, "usual_ms"), usual), words_of(step)});
     }
     table_print(&table, out);
     table_finish(&table);
+    view_run_warnings(run, out);
+    tell_of_output(run, out);
     for (size_t i = 0; i < json_array_size(choices); i++) {
         (void)fprintf(out, "%s%s\n", i == 0 ? "Choices:\n  " : "  ",
                       line_of(json_array_get(choices, i)));
@@ -48,11 +81,11 @@ void view_run(const json_t *run, FILE *out) {
 void view_run_step(const json_t *run, size_t index, FILE *out) {
     const json_t *steps = json_object_get(run, "steps");
     const json_t *step = json_array_get(steps, index);
-    char took[CELL_SIZE], usual[CELL_SIZE];
+    char took[CELL_SIZE], usual[CELL_SIZE], does[DOES_SIZE];
     bool has_usual = !field_is_null(step, "usual_ms");
     const char *words = words_of(step);
-    (void)fprintf(out, "%zu/%zu  %s %s  %s  %s%s%s%s%s%s\n", index + 1, json_array_size(steps),
-                  field_text(step, "kind"), field_text(step, "text"), field_text(step, "phase"),
+    (void)fprintf(out, "%zu/%zu  %s  %s  %s%s%s%s%s%s\n", index + 1, json_array_size(steps),
+                  what_it_does(step, does), field_text(step, "phase"),
                   cell_duration(json_object_get(step, "took_ms"), took),
                   has_usual ? " (usually " : "",
                   has_usual ? cell_duration(json_object_get(step, "usual_ms"), usual) : "",

@@ -25,6 +25,7 @@ void view_history_of_move(const json_t *document, FILE *out);
 void view_runs(const json_t *document, FILE *out);
 /* One run, or a runbook before it is run, with its steps. */
 void view_run(const json_t *run, FILE *out);
+void view_run_warnings(const json_t *run, FILE *out);
 /* What became of each runbook. */
 void view_runbooks(const json_t *document, FILE *out);
 void view_report(const json_t *document, FILE *out);

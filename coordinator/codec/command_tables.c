@@ -241,11 +241,19 @@ static const struct bind_row told_command_rows[] = {
 static const struct bind_table told_command_table =
     BIND_TABLE(struct command_told, noctua__told_command__descriptor, told_command_rows);
 
+static const struct bind_row run_input_rows[] = {
+    ROW_NAME(struct run_input, name),
+    ROW_TEXT(struct run_input, value),
+};
+const struct bind_table run_input_table =
+    BIND_TABLE(struct run_input, noctua__run_input__descriptor, run_input_rows);
+
 static const struct bind_row run_rows[] = {
     ROW_NAME(struct command_run, service),
     ROW_NAME(struct command_run, runbook),
     ROW_INDEX(struct command_run, spec_index),
     ROW_TIME(struct command_run, hold_until_ms),
+    ROW_COUNTED(struct command_run, inputs, input_count, run_input_table),
 };
 static const struct bind_table run_command_table =
     BIND_TABLE(struct command_run, noctua__run_command__descriptor, run_rows);
@@ -254,6 +262,7 @@ static const struct bind_row run_choice_rows[] = {
     ROW_INDEX(struct command_run_choice, number),
     ROW_NUMBER(struct command_run_choice, step, RUN_STEP_MAX - 1),
     ROW_ENUM(struct command_run_choice, choice, RUN_CHOICE_COUNT),
+    ROW_ID(struct command_run_choice, dead_node_id),
 };
 static const struct bind_table run_choice_table =
     BIND_TABLE(struct command_run_choice, noctua__run_choice_command__descriptor, run_choice_rows);
@@ -266,6 +275,7 @@ static const struct bind_row run_step_rows[] = {
     ROW_ID(struct command_run_step, node_id),
     ROW_INDEX(struct command_run_step, boot),
     ROW_MESSAGE(struct command_run_step, move, move_command_table),
+    ROW_BOOL(struct command_run_step, has_begun),
 };
 static const struct bind_table run_step_command_table =
     BIND_TABLE(struct command_run_step, noctua__run_step_command__descriptor, run_step_rows);

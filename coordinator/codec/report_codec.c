@@ -66,6 +66,7 @@ static const struct bind_row head_rows[] = {
     ROW_COUNTED(struct report, routes, route_count, report_route_table),
     ROW_BOOL(struct report, disk_is_full),
     ROW_ANY(struct report, abstains_without),
+    ROW_PLACES_NUMBERS(struct report, lacking_programs, UINT16_MAX),
 };
 const struct bind_table report_head_table =
     BIND_TABLE(struct report, noctua__report_head__descriptor, head_rows);

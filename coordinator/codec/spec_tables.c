@@ -145,9 +145,19 @@ static const struct bind_row spec_run_step_rows[] = {
     ROW_TIME(struct spec_run_step, for_ms),
     ROW_TIME(struct spec_run_step, timeout_ms),
     ROW_ENUM(struct spec_run_step, on_failure, RUN_FAILURE_COUNT),
+    ROW_ENUM(struct spec_run_step, by, RUN_APPROVER_COUNT),
+    ROW_NAME_OR_NONE(struct spec_run_step, on),
 };
 const struct bind_table spec_run_step_table =
     BIND_TABLE(struct spec_run_step, noctua__spec_run_step__descriptor, spec_run_step_rows);
+
+static const struct bind_row spec_run_input_rows[] = {
+    ROW_NAME(struct spec_run_input, name),
+    ROW_TEXT(struct spec_run_input, pattern),
+    ROW_TEXT(struct spec_run_input, standard),
+};
+const struct bind_table spec_run_input_table =
+    BIND_TABLE(struct spec_run_input, noctua__spec_run_input__descriptor, spec_run_input_rows);
 
 static const struct bind_row spec_schedule_rows[] = {
     ROW_ENUM(struct spec_schedule, kind, SCHEDULE_KIND_COUNT),
@@ -166,6 +176,7 @@ static const struct bind_row spec_runbook_rows[] = {
     ROW_MESSAGE(struct spec_runbook, schedule, spec_schedule_table),
     ROW_TIME(struct spec_runbook, expect_ms),
     ROW_ENUM(struct spec_runbook, moves, RUN_MOVES_COUNT),
+    ROW_COUNTED(struct spec_runbook, inputs, input_count, spec_run_input_table),
 };
 const struct bind_table spec_runbook_table =
     BIND_TABLE(struct spec_runbook, noctua__spec_runbook__descriptor, spec_runbook_rows);

@@ -241,6 +241,8 @@ static const struct bind_row run_step_rows[] = {
     ROW_INDEX(struct run_step, boot),
     ROW_ANY(struct run_step, retries),
     ROW_INDEX(struct run_step, epoch),
+    ROW_INDEX(struct run_step, start_index),
+    ROW_BOOL(struct run_step, has_begun),
 };
 const struct bind_table run_step_table =
     BIND_TABLE(struct run_step, noctua__run_step__descriptor, run_step_rows);
@@ -260,6 +262,7 @@ static const struct bind_row run_rows[] = {
     ROW_TEXT(struct run, owner),
     ROW_BOOL(struct run, scheduled),
     ROW_TIME(struct run, ready_wall_ms),
+    ROW_COUNTED(struct run, inputs, input_count, run_input_table),
     ROW_COUNTED(struct run, told, told_count, told_table),
 };
 const struct bind_table run_table = BIND_TABLE(struct run, noctua__run__descriptor, run_rows);

@@ -16,6 +16,7 @@ extern const struct bind_table spec_policy_table;
 extern const struct bind_table spec_mongo_table;
 extern const struct bind_table spec_capacity_table;
 extern const struct bind_table spec_run_step_table;
+extern const struct bind_table spec_run_input_table;
 extern const struct bind_table spec_latch_table;
 extern const struct bind_table spec_runbook_table;
 extern const struct bind_table spec_service_table;
@@ -30,6 +31,7 @@ extern const struct bind_table blob_table;
 extern const struct bind_table left_out_table;
 extern const struct bind_table roster_table;
 extern const struct bind_table origin_table;
+extern const struct bind_table run_input_table;
 extern const struct bind_table configured_node_table;
 /* The table of a kind of command, bound to the member of struct command's union; NULL: none (SPEC
  * has pointers: command_codec.c), or no such kind. */

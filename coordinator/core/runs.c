@@ -5,6 +5,7 @@
 #include "apply/apply.h"
 #include "base/text.h"
 #include "core/pending.h"
+#include "core/run_nodes.h"
 #include "core/schedule.h"
 #include "words.h"
 
@@ -38,13 +39,18 @@ static void record_end(struct apply *a, const struct run *run) {
     }
 }
 
-static void end_run(struct apply *a, struct run *run, enum run_phase phase) {
+static void end_run_saying(struct apply *a, struct run *run, enum run_phase phase,
+                           const char *words) {
     run->phase = phase;
     run->asked_wall_ms = 0;
     run->ended_wall_ms = a->command->wall_ms;
     record_end(a, run);
     override_drop(a, run->number);
-    (void)TEXT_COPY(add_event(a, EVENT_RUN_ENDED, run)->detail, run_phase_text(phase));
+    (void)TEXT_COPY(add_event(a, EVENT_RUN_ENDED, run)->detail, words);
+}
+
+static void end_run(struct apply *a, struct run *run, enum run_phase phase) {
+    end_run_saying(a, run, phase, run_phase_text(phase));
 }
 
 /* Why a step has failed stays, whatever people make of it. */
@@ -93,44 +99,6 @@ static void fail(struct apply *a, struct run *run, enum run_step_phase phase, co
 
 /* --- starting one --- */
 
-static bool is_same(const struct run *a, const struct run *b) {
-    return text_equal(a->service, b->service) && text_equal(a->runbook, b->runbook);
-}
-
-/* Whether a later run of the same runbook is kept. */
-static bool is_outdated(const struct state *state, const struct run *run) {
-    for (uint32_t i = 0; i < state->run_count; i++) {
-        if (state->runs[i].number > run->number && is_same(&state->runs[i], run)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A free place, or that of the first run that has ended; the last run of each runbook is kept for
- * as long as others can go. NONE_INDEX: all are open. */
-static uint32_t find_place(const struct state *state) {
-    uint32_t found = NONE_INDEX;
-    bool found_outdated = false;
-    if (state->run_count < RUN_MAX) {
-        return state->run_count;
-    }
-    for (uint32_t i = 0; i < RUN_MAX; i++) {
-        const struct run *run = &state->runs[i];
-        if (run_is_open(run)) {
-            continue;
-        }
-        bool outdated = is_outdated(state, run);
-        bool better = found == NONE_INDEX || outdated > found_outdated ||
-                      (outdated == found_outdated && run->number < state->runs[found].number);
-        if (better) {
-            found = i;
-            found_outdated = outdated;
-        }
-    }
-    return found;
-}
-
 static bool is_running(const struct state *state, const char *service, const char *runbook) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
@@ -175,7 +143,7 @@ enum core_error run_refusal(const struct state *state, uint32_t service, uint32_
     if (is_running(state, state->services[service].name, wanted->name)) {
         return CORE_IN_PROGRESS;
     }
-    if (find_place(state) == NONE_INDEX ||
+    if (run_find_place(state, wanted, by_schedule) == NONE_INDEX ||
         (wanted->moves == MOVES_HOLD && state->override_count >= OVERRIDE_MAX)) {
         return CORE_LIMIT;
     }
@@ -191,11 +159,14 @@ static void hold_moves(struct apply *a, const struct run *run, uint64_t until_ms
 }
 
 /* Everything was checked. */
-static struct run *begin(struct apply *a, uint32_t service, uint32_t runbook) {
+static struct run *begin(struct apply *a, uint32_t service, uint32_t runbook, bool by_schedule) {
     struct state *state = a->state;
     const struct spec_runbook *wanted = &state->spec.services[service].runbooks[runbook];
-    uint32_t place = find_place(state);
+    uint32_t place = run_find_place(state, wanted, by_schedule);
     struct run *run = &state->runs[place];
+    if (place < state->run_count && run_is_open(run)) {
+        end_run_saying(a, run, RUN_STOPPED, WORDS_DISPLACED);
+    }
     state->run_count += place == state->run_count;
     memset(run, 0, sizeof *run);
     run->number = a->index;
@@ -204,10 +175,9 @@ static struct run *begin(struct apply *a, uint32_t service, uint32_t runbook) {
     run->ready_wall_ms = a->command->wall_ms;
     memcpy(run->service, state->services[service].name, sizeof run->service);
     memcpy(run->runbook, wanted->name, sizeof run->runbook);
-    run->step_count = wanted->step_count;
-    for (uint32_t i = 0; i < run->step_count; i++) {
-        run->steps[i].what = wanted->steps[i];
-    }
+    run->scheduled = by_schedule;
+    (void)run_fill(run, wanted, a->command->run.inputs,
+                   by_schedule ? 0 : a->command->run.input_count);
     return run;
 }
 
@@ -244,7 +214,12 @@ enum core_error apply_run(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
-    struct run *run = begin(a, service, runbook);
+    struct run trial;
+    if (!run_fill(&trial, &a->state->spec.services[service].runbooks[runbook], c->inputs,
+                  c->input_count)) {
+        return CORE_MALFORMED;
+    }
+    struct run *run = begin(a, service, runbook, false);
     memcpy(run->actor, origin->actor, sizeof run->actor);
     memcpy(run->reason, origin->reason, sizeof run->reason);
     if (origin->role != ROLE_ADMIN) {
@@ -320,8 +295,7 @@ enum core_error apply_slot(struct apply *a) {
     }
     record->slot_ms = c->slot_ms;
     if (c->choice == SLOT_BEGUN) {
-        struct run *run = begin(a, service, runbook);
-        run->scheduled = true;
+        struct run *run = begin(a, service, runbook, true);
         (void)TEXT_COPY(run->actor, WORDS_SCHEDULE);
         (void)TEXT_COPY(add_event(a, EVENT_RUN, run)->actor, WORDS_SCHEDULE);
         if (c->hold_until_ms != 0) {
@@ -350,6 +324,14 @@ static void retry(const struct apply *a, struct run *run, struct run_step *step)
     run->asked_wall_ms = 0;
 }
 
+/* Retry and skip are for a failed step, or for a program whose silent node the person declares
+ * dead. */
+static bool may_pass_over(const struct apply *a, const struct run *run) {
+    const struct node *silent = run_silent_node(a->state, run);
+    return run->phase == RUN_ASKS || (a->state->feature_level >= 3 && silent != NULL &&
+                                      silent->id == a->command->run_choice.dead_node_id);
+}
+
 enum core_error apply_run_choice(struct apply *a) {
     const struct command_run_choice *c = &a->command->run_choice;
     struct run *run = find_run(a->state, c->number);
@@ -367,13 +349,17 @@ enum core_error apply_run_choice(struct apply *a) {
     if (c->step != run->step) {
         return CORE_CHANGED;
     }
-    if ((c->choice == CHOICE_RETRY || c->choice == CHOICE_SKIP) && run->phase != RUN_ASKS) {
+    if ((c->choice == CHOICE_RETRY || c->choice == CHOICE_SKIP) && !may_pass_over(a, run)) {
         return CORE_PHASE;
     }
     if (c->choice != CHOICE_ABORT && !service_is_managed(&a->state->services[service])) {
         return CORE_NOT_ADOPTED;
     }
     struct run_step *step = &run->steps[run->step];
+    if ((c->choice == CHOICE_APPROVE || c->choice == CHOICE_SKIP) &&
+        run_needs_another(run, step, a->command->origin.actor)) {
+        return CORE_ROLE;
+    }
     switch (c->choice) {
     case CHOICE_APPROVE:
         return approve(a, run, step);
@@ -381,7 +367,8 @@ enum core_error apply_run_choice(struct apply *a) {
         retry(a, run, step);
         return CORE_OK;
     case CHOICE_SKIP:
-        end_step(a, step, RUN_STEP_SKIPPED, a->command->origin.actor);
+        end_step(a, step, RUN_STEP_SKIPPED,
+                 run->phase == RUN_ASKS ? a->command->origin.actor : WORDS_DECLARED_DEAD);
         go_on(a, run);
         return CORE_OK;
     case CHOICE_ABORT:
@@ -414,11 +401,47 @@ static enum core_error start_move(struct apply *a, const struct run *run, struct
     return move_open(a, c, &by);
 }
 
+/* Whether the entry is about a program that is under way, on the node that the entry names. */
+static bool is_about_program(const struct apply *a, const struct run_step *step) {
+    return step->phase == RUN_STEP_STARTED && step->start_index != 0 &&
+           a->command->run_step.node_id == step->node_id;
+}
+
+/* A program that never began gets a new start on its node (invariant 26). After a change of the
+ * nodes, that name may stand for another data directory, which knows nothing of the program. */
+static bool may_start_again(const struct apply *a, const struct run_step *step) {
+    return is_about_program(a, step) && !step->has_begun &&
+           a->command->run_step.boot >= step->boot && a->state->nodes_index < step->start_index;
+}
+
+static enum core_error note_beginning(const struct apply *a, struct run_step *step) {
+    if (!is_about_program(a, step)) {
+        return CORE_PHASE;
+    }
+    step->has_begun = true;
+    return CORE_OK;
+}
+
+static void ask_question(struct apply *a, struct run *run) {
+    char question[RUN_TEXT_SIZE];
+    (void)run_step_text(run, run->step, question);
+    if (strlen(question) >= REASON_SIZE) {
+        question[REASON_SIZE - 1] = '\0';
+        (void)text_clean(question);
+    }
+    ask(a, run, question);
+}
+
 static enum core_error start(struct apply *a, struct run *run, struct run_step *step) {
     uint32_t s = state_find_service(a->state, run->service);
     const struct service *service = &a->state->services[s];
-    if (run->phase != RUN_OPEN || step->phase != RUN_STEP_WAITING) {
+    bool names_node = a->state->feature_level >= 3 && step->what.kind == RUN_PROGRAM;
+    uint32_t node = state_find_node(a->state, a->command->run_step.node_id);
+    if (run->phase != RUN_OPEN || (step->phase != RUN_STEP_WAITING && !may_start_again(a, step))) {
         return CORE_PHASE;
+    }
+    if (names_node && (node == NONE_INDEX || !run_may_use_node(a->state, run, run->step, node))) {
+        return CORE_NO_NODE;
     }
     if (!service_is_managed(service)) {
         return CORE_NOT_ADOPTED;
@@ -438,18 +461,21 @@ static enum core_error start(struct apply *a, struct run *run, struct run_step *
     step->started_wall_ms = a->command->wall_ms;
     step->node_id = a->command->run_step.node_id;
     step->boot = a->command->run_step.boot;
+    step->start_index = names_node ? a->index : 0;
     (void)TEXT_COPY(step->region, region_name(a->state, service->active));
     if (step->what.kind == RUN_APPROVE) {
-        ask(a, run, step->what.text);
+        ask_question(a, run);
     }
     return CORE_OK;
 }
 
 /* How a move ended, apply knows itself; a leader says only that none is needed, or may begin. A
- * step that was never started may be too late: then nobody knows whether it is still wanted. */
+ * step that was never started may be too late: then nobody knows whether it is still wanted. A
+ * program with `on` may find no node. */
 static bool leader_may_end(const struct run *run, const struct run_step *step,
                            enum run_step_phase as) {
-    bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN;
+    bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN ||
+                        (as == RUN_STEP_FAILED && step->what.on[0] != '\0');
     bool from_started = !run_step_moves(step->what.kind) && step->what.kind != RUN_APPROVE;
     return run->phase == RUN_OPEN && ((step->phase == RUN_STEP_WAITING && from_waiting) ||
                                       (step->phase == RUN_STEP_STARTED && from_started));
@@ -468,7 +494,7 @@ enum core_error apply_run_step(struct apply *a) {
     bool may_end = leader_may_end(run, step, c->phase);
     switch (c->phase) {
     case RUN_STEP_STARTED:
-        return start(a, run, step);
+        return c->has_begun ? note_beginning(a, step) : start(a, run, step);
     case RUN_STEP_DONE:
         if (!may_end) {
             return CORE_PHASE;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/run.h"
 
 uint32_t spec_find_region(const struct spec *spec, const char *name) {
     for (uint32_t i = 0; i < spec->region_count; i++) {
@@ -99,6 +100,30 @@ static const char *find_source(const struct spec_service *service) {
     return NULL;
 }
 
+uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name) {
+    for (uint32_t i = 0; i < runbook->input_count; i++) {
+        if (text_equal(runbook->inputs[i].name, name)) {
+            return i;
+        }
+    }
+    return NONE_INDEX;
+}
+
+static bool has_runbook_of_level_3(const struct spec_service *service) {
+    for (uint32_t i = 0; i < service->runbook_count; i++) {
+        const struct spec_runbook *runbook = &service->runbooks[i];
+        if (runbook->input_count > 0) {
+            return true;
+        }
+        for (uint32_t s = 0; s < runbook->step_count; s++) {
+            if (runbook->steps[s].on[0] != '\0' || runbook->steps[s].by != APPROVER_ANYBODY) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
     for (uint32_t i = 0; level < 3 && i < spec->service_count; i++) {
         if (has_kubernetes_role(&spec->services[i])) {
@@ -111,6 +136,9 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
             if (spec->services[i].checks[c].errors_percent != 0) {
                 return "`errors` of a check";
             }
+        }
+        if (has_runbook_of_level_3(&spec->services[i])) {
+            return "`inputs`, `on` or `by` of a runbook";
         }
         const char *source = find_source(&spec->services[i]);
         if (source != NULL) {
@@ -362,6 +390,11 @@ static const char *runbook_rule(const struct spec *spec, const struct spec_servi
     }
     if (runbook->moves == MOVES_HOLD && runbook->expect_ms == 0) {
         return "a runbook holds moves for ever";
+    }
+    struct run trial;
+    if (runbook->input_count > RUN_INPUT_MAX ||
+        (runbook->schedule.kind != SCHEDULE_NONE && !run_fill(&trial, runbook, NULL, 0))) {
+        return "a runbook has too many inputs, or a schedule and an input without a default";
     }
     for (uint32_t i = 0; i < runbook->step_count; i++) {
         const struct spec_run_step *step = &runbook->steps[i];

@@ -27,6 +27,8 @@
 #define WORDS_LEFT_ALONE "the service was released"
 #define WORDS_SCHEDULE "schedule"
 #define WORDS_HOLDS "its runbook holds moves"
+#define WORDS_DISPLACED "stopped: it waited for a person, and a new run needed its place"
+#define WORDS_DECLARED_DEAD "its node was declared dead"
 #define WORDS_LATE "it couldn't begin within ten minutes"
 #define WORDS_WITHDRAWN "the active region is well again, and the new one is not"
 #define WORDS_ERRORS "too many probes fail"

@@ -13,6 +13,7 @@ executor_sources = files(
   'route.c',
   'route_list.c',
   'route_watch.c',
+  'run_programs.c',
   'runs.c',
   'set_steps.c',
   'steps.c',

@@ -7,16 +7,18 @@
 
 #include "base/text.h"
 #include "core/pending.h"
+#include "core/run_nodes.h"
 #include "http/client.h"
+#include "run_programs.h"
 #include "target.h"
+#include "test_point.h"
 
 #define LOOK_EVERY_MS 1000
 #define HTTP_TIMEOUT_MS 5000
 #define ACT_WITHIN_MS 10000
-#define PROGRAM_SILENT_MS 60000 /* after its timeout */
-#define ACT_AGAIN_MS 30000      /* what somebody else has set back meanwhile */
+#define ACT_AGAIN_MS 30000 /* what somebody else has set back meanwhile */
 #define TOLD_WITHIN_MS 10000
-#define REFUSED_FOR_MS 30000 /* a gate may be closed just now, or a new leader not know all */
+#define REFUSED_FOR_MS 30000 /* a gate may be closed just now, or a node restart */
 
 /* The current step of a run. */
 struct work {
@@ -29,7 +31,7 @@ struct work {
     bool is_hopeless; /* a restart was refused for good, or undone: `trouble` says how */
     uint64_t acted_ms, holds_since_ms; /* CLOCK_BOOTTIME; 0: not yet, it doesn't */
     uint64_t seen_ms;                  /* CLOCK_BOOTTIME when this leader first saw the step so */
-    uint64_t wanted_ms;                /* since when its move should have begun */
+    uint64_t wanted_ms;                /* since when its move or program should have begun */
     char trouble[REASON_SIZE];
 };
 
@@ -92,6 +94,7 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
     struct work *work = context;
     (void)index;
     if (error == ERROR_OK && answer == CORE_OK) {
+        TEST_POINT("after-run-step");
         look_again(work->runs, 0);
     } else if (error == ERROR_OK) { /* the next look finds out what is left to say */
         (void)TEXT_COPY(work->trouble, core_error_text(answer));
@@ -99,33 +102,26 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
     end_busy(work);
 }
 
-/* `move`: of a step that begins one; else NULL. */
-static void propose_with(struct work *work, enum run_step_phase phase, const char *detail,
-                         const struct command_move *move) {
+/* Fills in which step it is about. */
+static void propose_step(struct work *work, const struct command_run_step *said) {
     struct runs *runs = work->runs;
     struct command command;
     memset(&command, 0, sizeof command);
     command.kind = COMMAND_RUN_STEP;
     command.term = runs->term;
     command.wall_ms = clock_wall_ms(runs->options.clock);
+    command.run_step = *said;
     command.run_step.number = work->number;
     command.run_step.step = work->step;
-    command.run_step.phase = phase;
-    (void)TEXT_COPY(command.run_step.detail, detail);
     (void)text_clean(command.run_step.detail); /* perhaps cut within a character */
-    if (phase == RUN_STEP_STARTED) {
-        command.run_step.node_id = runs->options.node_id;
-        command.run_step.boot = runs->options.boot(runs->options.context);
-    }
-    if (move != NULL) {
-        command.run_step.move = *move;
-    }
     work->busy = true;
     runs->options.proposer.propose(runs->options.proposer.context, &command, on_proposed, work);
 }
 
 static void propose(struct work *work, enum run_step_phase phase, const char *detail) {
-    propose_with(work, phase, detail, NULL);
+    struct command_run_step said = {.phase = phase};
+    (void)TEXT_COPY(said.detail, detail);
+    propose_step(work, &said);
 }
 
 /* --- http --- */
@@ -254,25 +250,52 @@ static void work_on_capacity(struct work *work, const struct run *run,
 
 /* --- programs --- */
 
-/* The node that has it tells with its reports. When it is silent for too long, nobody knows. */
-static void hear_of_program(struct work *work, const struct run *run, const struct run_step *step,
-                            uint64_t passed_ms) {
+/* The entry names the node that is to start the program, and that node's process. */
+static void begin_program(struct work *work, const struct run *run) {
     const struct runs_options *options = &work->runs->options;
-    const struct report *report = options->report(options->context, step->node_id);
-    for (uint32_t i = 0; report != NULL && i < report->program_count; i++) {
-        const struct report_program *program = &report->programs[i];
-        if (program->run != run->number || program->step != run->step ||
-            program->retry != step->retries) {
-            continue;
-        }
-        (void)TEXT_COPY(work->trouble, program->detail);
-        if (program->phase != RUN_STEP_STARTED) {
-            propose(work, program->phase, program->detail);
-            return;
-        }
+    const struct state *state = state_of(work->runs);
+    const struct report *reports[NODE_MAX] = {NULL};
+    uint64_t now_ms = clock_boottime_ms(options->clock);
+    uint32_t unheard = 0;
+    work->wanted_ms = work->wanted_ms == 0 ? now_ms : work->wanted_ms;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        reports[n] = options->report(options->context, state->nodes[n].id);
+        unheard += reports[n] == NULL && !state->nodes[n].expired &&
+                   run_may_use_node(state, run, run->step, n);
     }
-    if (passed_ms >= step->what.timeout_ms + PROGRAM_SILENT_MS) {
-        propose(work, RUN_STEP_UNKNOWN, "its node hasn't told how it ended");
+    const char *on = run->steps[run->step].what.on;
+    if (on[0] != '\0' && unheard > 0 && now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
+        return; /* a new leader would choose whichever node reports first */
+    }
+    uint32_t node = run_choose_node(state, run, reports);
+    if (node == NONE_INDEX) {
+        (void)snprintf(work->trouble, sizeof work->trouble, "`on` names %s, but no such node is up",
+                       on);
+        if (now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
+            propose(work, RUN_STEP_FAILED, work->trouble);
+        }
+        return;
+    }
+    struct command_run_step start = {.phase = RUN_STEP_STARTED, .node_id = state->nodes[node].id};
+    start.boot = reports[node] == NULL ? options->boot(options->context) : reports[node]->boot;
+    propose_step(work, &start);
+}
+
+static void hear_of_program(struct work *work, const struct run *run, uint64_t passed_ms) {
+    const struct runs_options *options = &work->runs->options;
+    const struct program_sight sight = {
+        .report = options->report(options->context, run->steps[run->step].node_id),
+        .wall_ms = clock_wall_ms(options->clock),
+        .passed_ms = passed_ms,
+    };
+    struct command_run_step said = {.number = 0};
+    bool is_news = run_program_judge(state_of(work->runs), run, &sight, &said);
+    (void)TEXT_COPY(work->trouble, said.detail);
+    if (said.phase == RUN_STEP_STARTED) {
+        said.detail[0] = '\0'; /* a running program's output stays out of the log */
+    }
+    if (is_news) {
+        propose_step(work, &said);
     }
 }
 
@@ -294,7 +317,7 @@ static void begin_move(struct work *work, const struct run *run, const struct se
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
     uint64_t now_ms = clock_boottime_ms(options->clock);
-    struct command_move move;
+    struct command_run_step start = {.phase = RUN_STEP_STARTED};
     work->wanted_ms = work->wanted_ms == 0 ? now_ms : work->wanted_ms;
     bool is_there = !service->half_moved && text_equal(state->spec.regions[service->active].name,
                                                        run->steps[run->step].what.text);
@@ -302,8 +325,8 @@ static void begin_move(struct work *work, const struct run *run, const struct se
         propose(work, RUN_STEP_DONE, "it was active there already");
     } else if (now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
         propose(work, RUN_STEP_FAILED, work->trouble);
-    } else if (options->plan_move(options->context, run, &move, work->trouble)) {
-        propose_with(work, RUN_STEP_STARTED, "", &move);
+    } else if (options->plan_move(options->context, run, &start.move, work->trouble)) {
+        propose_step(work, &start);
     }
 }
 
@@ -357,7 +380,7 @@ static void carry_on(struct work *work, const struct run *run, const struct run_
     uint64_t passed_ms = since_ms(work->runs, step->started_wall_ms);
     passed_ms = watched_ms > passed_ms ? watched_ms : passed_ms;
     if (step->what.kind == RUN_PROGRAM) {
-        hear_of_program(work, run, step, passed_ms);
+        hear_of_program(work, run, passed_ms);
     } else if (step->what.kind == RUN_WAIT) {
         if (passed_ms >= step->what.for_ms) {
             propose(work, RUN_STEP_DONE, "");
@@ -412,6 +435,8 @@ static void look_at(struct runs *runs, uint32_t place) {
         propose(work, RUN_STEP_UNKNOWN, "nothing was done for an hour: is it still wanted?");
     } else if (run_step_moves(step->what.kind)) {
         begin_move(work, run, service);
+    } else if (step->what.kind == RUN_PROGRAM) {
+        begin_program(work, run);
     } else {
         propose(work, RUN_STEP_STARTED, "");
     }

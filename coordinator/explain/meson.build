@@ -31,6 +31,7 @@ explain_dep = declare_dependency(
     'documents/nodes.c',
     'documents/parts.c',
     'documents/plan.c',
+    'documents/programs.c',
     'documents/runs.c',
     'documents/service.c',
     'documents/status.c',

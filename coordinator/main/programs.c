@@ -1,44 +1,65 @@
 /* Programs of runbooks on this node. The log says who starts one: the node, and its boot number. So
- * a node that restarts, and reads its log again, starts none of them; it only looks what became of
- * them. */
+ * a node that restarts, and reads its log again, starts none of them. It reports what became of
+ * them, and the leader commits a new start for a program that never began (invariant 26). */
 #include "programs.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "program/program.h"
 
 /* A process that slept since then may not know that others gave the program up. */
 #define START_WITHIN_MS 10000
 #define STOP_WITHIN_MS 600000 /* after it was given up; later its timeout ends it */
+#define CHECK_EVERY_MS 2000
+#define CHECKED_MAX 64 /* programs whose result one check remembers */
 
-static void refuse(struct noctuad *node, const struct report_program *program) {
-    node->programs->refused[node->programs->refused_count++ % REPORT_PROGRAM_MAX] = *program;
+_Static_assert(RUN_TEXT_SIZE <= PROGRAM_COMMAND_SIZE && RUN_MAX <= PROGRAM_RUNNING_MAX,
+               "every run can start its program");
+
+static bool runs_here(const struct run *run, uint64_t node_id) {
+    const struct run_step *step = &run->steps[run->step];
+    return run_is_open(run) && step->what.kind == RUN_PROGRAM && step->node_id == node_id &&
+           step->phase == RUN_STEP_STARTED;
 }
 
-static bool was_refused(const struct noctuad *node, struct report_program *program) {
-    for (uint32_t i = 0; i < REPORT_PROGRAM_MAX; i++) {
-        const struct report_program *refused = &node->programs->refused[i];
-        if (refused->run == program->run && refused->step == program->step &&
-            refused->retry == program->retry) {
-            *program = *refused;
-            return true;
-        }
-    }
-    return false;
+static struct report_program program_of(const struct run *run) {
+    return (struct report_program){.run = run->number,
+                                   .step = run->step,
+                                   .retry = run->steps[run->step].retries,
+                                   .phase = RUN_STEP_STARTED};
 }
 
-/* A refusal is kept for the reports. */
-static void start(struct noctuad *node, const struct run *run, const char *id,
-                  struct report_program *ret) {
+static bool is_attempt_of(const struct program_attempt *attempt, const struct run *run) {
+    const struct run_step *step = &run->steps[run->step];
+    return attempt->said.run == run->number && attempt->said.step == run->step &&
+           attempt->said.retry == step->retries && attempt->start_index == step->start_index;
+}
+
+/* The program has no record. That proves that it never began only if no record can be missing.
+ * is_untried: this process has not started it, and won't. */
+static void say_unrecorded(const struct noctuad *node, const struct run_step *step, bool is_untried,
+                           struct report_program *ret) {
+    bool never_began = is_untried && step->start_index != 0 && !step->has_begun &&
+                       node->programs->records_since <= step->boot;
+    ret->phase = never_began ? RUN_STEP_WAITING : RUN_STEP_UNKNOWN;
+    (void)TEXT_COPY(ret->detail,
+                    never_began ? "it hasn't begun yet" : "its node knows of no start");
+}
+
+/* --- starting and stopping --- */
+
+static enum error_code launch(const struct noctuad *node, const struct run *run, const char *id,
+                              struct error *error) {
     const struct run_step *step = &run->steps[run->step];
     const struct state *state = replica_state(node->replica);
-    uint64_t now_ms = clock_wall_ms(node->clock);
-    struct error error = {ERROR_OK, ""};
+    char command[RUN_TEXT_SIZE];
+    (void)run_step_text(run, run->step, command); /* apply has seen that it fits */
     struct program_request request = {
         .id = id,
-        .command = step->what.text,
+        .command = command,
         .programs = node->config.programs,
         .data = node->config.data,
         .service = run->service,
@@ -47,40 +68,29 @@ static void start(struct noctuad *node, const struct run *run, const char *id,
         .epoch = state->services[state_find_service(state, run->service)].epoch,
         .timeout_ms = (uint32_t)step->what.timeout_ms,
     };
-    struct program_report seen;
-    if (now_ms > step->started_wall_ms + START_WITHIN_MS ||
-        program_start(&request, &error) == ERROR_OK || error.code == ERROR_EXISTS ||
-        program_look(node->config.data, id, &seen, NULL) != ERROR_OK ||
-        seen.state != PROGRAM_NONE) {
-        return; /* what became of it, its result says */
-    }
-    ret->phase = RUN_STEP_FAILED;
-    (void)TEXT_COPY(ret->detail, error.message);
-    refuse(node, ret);
+    return program_start(&request, error);
 }
 
-/* may_start: this process is the one that was to start it. Another one's record may be lost. */
-static void look(const struct noctuad *node, const char *id, bool may_start,
-                 struct report_program *ret) {
-    struct program_report report;
-    struct error error;
-    char words[PROGRAM_WORDS_SIZE];
-    char line[REASON_SIZE / 2];
-    ret->phase = RUN_STEP_STARTED;
-    if (program_look(node->config.data, id, &report, &error) != ERROR_OK) {
-        (void)TEXT_COPY(ret->detail, error.message); /* that says nothing of the program */
+/* *ret stays untouched while the disk doesn't say whether the program has begun. */
+static void start(const struct noctuad *node, const struct run *run, struct program_attempt *ret) {
+    const struct run_step *step = &run->steps[run->step];
+    struct program_attempt attempt = {step->start_index, program_of(run)};
+    struct error error = {ERROR_OK, "its node learned of the step too late"};
+    struct program_report seen = {.state = PROGRAM_RUNNING};
+    char id[EID_SIZE];
+    run_step_eid(run, replica_state(node->replica)->incarnation, id);
+    bool is_late = clock_wall_ms(node->clock) > step->started_wall_ms + START_WITHIN_MS;
+    if ((is_late || launch(node, run, id, &error) != ERROR_OK) &&
+        program_look(node->config.data, id, &seen, NULL) != ERROR_OK) {
         return;
     }
-    (void)program_last_line(&report, line, sizeof line);
-    (void)snprintf(ret->detail, sizeof ret->detail, "%.120s%s%s",
-                   report.state == PROGRAM_NONE ? "this node knows of no start"
-                                                : program_describe(&report, words),
-                   line[0] == '\0' ? "" : ": ", line);
-    if (report.state == PROGRAM_ENDED) {
-        ret->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
-    } else if (report.state != PROGRAM_RUNNING) {
-        ret->phase = report.state == PROGRAM_NONE && may_start ? RUN_STEP_FAILED : RUN_STEP_UNKNOWN;
+    if (seen.state == PROGRAM_NONE && is_late && step->start_index != 0) {
+        say_unrecorded(node, step, true, &attempt.said);
+    } else if (seen.state == PROGRAM_NONE) {
+        attempt.said.phase = RUN_STEP_FAILED;
+        (void)TEXT_COPY(attempt.said.detail, error.message);
     }
+    *ret = attempt;
 }
 
 /* Programs that this node may still run, though nobody waits for them any more: their step was
@@ -104,55 +114,132 @@ static void stop_old_ones(const struct noctuad *node, const struct run *run) {
     }
 }
 
-static bool runs_here(const struct run *run, uint64_t node_id) {
-    const struct run_step *step = &run->steps[run->step];
-    return run_is_open(run) && step->what.kind == RUN_PROGRAM && step->node_id == node_id &&
-           step->phase == RUN_STEP_STARTED;
+/* --- programs that this node lacks --- */
+
+/* Many steps run the same few programs. */
+struct checked {
+    uint32_t count;
+    bool lacks[CHECKED_MAX];
+    char names[CHECKED_MAX][URL_SIZE];
+};
+
+static bool lacks_program(const struct noctuad *node, const char *command,
+                          struct checked *checked) {
+    char text[URL_SIZE];
+    char *words[PROGRAM_WORD_MAX];
+    size_t word_count = 0;
+    (void)TEXT_COPY(text, command);
+    if (!shell_words_split(text, words, PROGRAM_WORD_MAX, &word_count) || word_count == 0) {
+        return true;
+    }
+    for (uint32_t i = 0; i < checked->count; i++) {
+        if (text_equal(checked->names[i], words[0])) {
+            return checked->lacks[i];
+        }
+    }
+    bool lacks = program_check(node->config.programs, command, NULL) != ERROR_OK;
+    if (checked->count < CHECKED_MAX) {
+        checked->lacks[checked->count] = lacks;
+        (void)TEXT_COPY(checked->names[checked->count++], words[0]);
+    }
+    return lacks;
 }
 
-static struct report_program program_of(const struct run *run) {
-    return (struct report_program){
-        .run = run->number, .step = run->step, .retry = run->steps[run->step].retries};
-}
-
-/* Whether the log gives the run's current step to this very process. */
-static bool is_of_boot(const struct run *run, uint64_t boot) {
-    return run->steps[run->step].boot == boot;
+static void check_programs(struct noctuad *node, const struct state *state) {
+    struct programs *programs = node->programs;
+    uint64_t now_ms = clock_boottime_ms(node->clock);
+    if (state->feature_level < 3 || (programs->checked_spec_index == state->spec_index &&
+                                     now_ms - programs->checked_ms < CHECK_EVERY_MS)) {
+        return;
+    }
+    struct checked checked = {.count = 0};
+    programs->checked_spec_index = state->spec_index;
+    programs->checked_ms = now_ms;
+    memset(programs->lacking, 0, sizeof programs->lacking);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        for (uint32_t r = 0; r < state->spec.services[s].runbook_count; r++) {
+            const struct spec_runbook *runbook = &state->spec.services[s].runbooks[r];
+            for (uint32_t i = 0; i < runbook->step_count; i++) {
+                bool lacks = runbook->steps[i].kind == RUN_PROGRAM &&
+                             lacks_program(node, runbook->steps[i].text, &checked);
+                programs->lacking[s * RUNBOOK_MAX + r] |= (uint32_t)lacks << i;
+            }
+        }
+    }
 }
 
 void node_run_programs(struct noctuad *node) {
     const struct state *state = replica_state(node->replica);
+    struct programs *programs = node->programs;
     struct replica_status status;
     replica_read_status(node->replica, &status);
+    if (programs->records_since == 0) {
+        programs->records_since = program_records_since(node->config.data, status.boot);
+    }
+    check_programs(node, state);
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
-        struct report_program program = program_of(run);
-        char id[EID_SIZE];
+        const struct run_step *step = &run->steps[run->step];
         stop_old_ones(node, run);
-        if (runs_here(run, status.id) && is_of_boot(run, status.boot) &&
-            !was_refused(node, &program)) {
-            run_step_eid(run, state->incarnation, id);
-            start(node, run, id, &program);
+        if (runs_here(run, status.id) && step->boot == status.boot && !step->has_begun &&
+            !is_attempt_of(&programs->attempts[i], run)) {
+            start(node, run, &programs->attempts[i]);
         }
     }
 }
 
+/* --- reports --- */
+
+/* False: the program has no record. */
+static bool look(const struct noctuad *node, const struct run *run, struct report_program *ret) {
+    struct program_report report;
+    struct error error;
+    char id[EID_SIZE];
+    char words[PROGRAM_WORDS_SIZE];
+    char line[REASON_SIZE / 2];
+    run_step_eid(run, replica_state(node->replica)->incarnation, id);
+    if (program_look(node->config.data, id, &report, &error) != ERROR_OK) {
+        (void)TEXT_COPY(ret->detail, error.message); /* that says nothing of the program */
+        return true;
+    }
+    (void)program_last_line(&report, line, sizeof line);
+    (void)snprintf(ret->detail, sizeof ret->detail, "%.120s%s%s", program_describe(&report, words),
+                   line[0] == '\0' ? "" : ": ", line);
+    if (report.state == PROGRAM_ENDED) {
+        ret->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
+    } else if (report.state != PROGRAM_RUNNING) {
+        ret->phase = RUN_STEP_UNKNOWN;
+    }
+    return report.state != PROGRAM_NONE;
+}
+
 void node_report_programs(const struct noctuad *node, struct report *report) {
     const struct state *state = replica_state(node->replica);
-    memset(report->programs, 0, sizeof report->programs);
+    const struct programs *programs = node->programs;
+    memset(report->programs, 0, report->program_count * sizeof report->programs[0]);
     report->program_count = 0;
+    memcpy(report->lacking_programs, programs->lacking, sizeof report->lacking_programs);
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
-        char id[EID_SIZE];
+        const struct run_step *step = &run->steps[run->step];
+        const struct program_attempt *attempt = &programs->attempts[i];
         if (!runs_here(run, report->node_id)) {
             continue;
         }
-        run_step_eid(run, state->incarnation, id);
         struct report_program *program = &report->programs[report->program_count++];
-        *program = program_of(run);
-        if (!was_refused(node, program)) {
-            look(node, id, is_of_boot(run, report->boot), program);
+        *program = is_attempt_of(attempt, run) ? attempt->said : program_of(run);
+        if (program->phase == RUN_STEP_STARTED && !look(node, run, program)) {
+            say_unrecorded(node, step, step->boot < report->boot, program);
         }
         (void)text_clean(program->detail); /* perhaps cut within a character */
     }
+}
+
+enum error_code node_read_output(void *context, const struct run *run, uint32_t step,
+                                 uint32_t retries, struct buffer *out, bool *ret_is_tail,
+                                 struct error *error) {
+    const struct noctuad *node = context;
+    char id[EID_SIZE];
+    run_program_eid(run, step, retries, replica_state(node->replica)->incarnation, id);
+    return program_read_output(node->config.data, id, out, ret_is_tail, error);
 }

@@ -296,7 +296,6 @@ static enum error_code start_work(struct noctuad *node, struct error *error) {
         .loop = node->loop,
         .clock = node->clock,
         .proposer = proposer,
-        .node_id = leader.self_id,
         .boot = own_boot,
         .report = report_of,
         .plan_move = plan_for_run,
@@ -385,7 +384,8 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
                   .change = api_change,
                   .pass = api_pass,
                   .try_messages = node_try_messages,
-                  .look_at_latch = node_look_at_latch},
+                  .look_at_latch = node_look_at_latch,
+                  .read_output = node_read_output},
     };
     return api_server_create(&options, &node->server, error);
 }

@@ -6,6 +6,7 @@ operators_dep = declare_dependency(
     'member.c',
     'notify.c',
     'outcome.c',
+    'output.c',
     'pass.c',
     'prepare.c',
     'query.c',

@@ -27,7 +27,7 @@ static void forget(struct api_request *request) {
     api_request_end(request);
 }
 
-static enum error_code send_request(const struct api_request *request, uint64_t leader_id) {
+static enum error_code send_request(const struct api_request *request, uint64_t node_id) {
     const struct api_client *client = request->client;
     const struct api_calls *calls = &request->server->calls;
     const Noctua__Request *message = request->message;
@@ -47,25 +47,21 @@ static enum error_code send_request(const struct api_request *request, uint64_t 
     }
     if (bytes != NULL) {
         size_t size = noctua__passed_request__pack(&passed, bytes);
-        code = calls->pass(calls->context, leader_id, false, bytes, size);
+        code = calls->pass(calls->context, node_id, false, bytes, size);
     }
     free(bytes);
     free(passed.request.data);
     return code;
 }
 
-bool api_pass_on(struct api_request *request, const struct api_facts *facts) {
+bool api_pass_to(struct api_request *request, uint64_t node_id) {
     struct api_server *server = request->server;
-    uint32_t leader = state_find_node(facts->state, facts->leader_id);
-    bool to_another =
-        leader != NONE_INDEX && !text_equal(facts->state->nodes[leader].name, facts->node);
-    if (server->calls.pass == NULL || !to_another || request->client->stream == NULL ||
-        request->message->body_case == NOCTUA__REQUEST__BODY_WATCH) {
-        return false; /* a watch reads this node's own state; and nothing goes further than once */
+    if (server->calls.pass == NULL) {
+        return false;
     }
     request->passed_number = ++server->passed_count;
-    request->passed_to = facts->leader_id;
-    request->pass_error = send_request(request, facts->leader_id);
+    request->passed_to = node_id;
+    request->pass_error = send_request(request, node_id);
     if (request->pass_error != ERROR_OK) {
         return false;
     }
@@ -73,6 +69,16 @@ bool api_pass_on(struct api_request *request, const struct api_facts *facts) {
     request->next_passed = server->passed;
     server->passed = request;
     return true;
+}
+
+bool api_pass_on(struct api_request *request, const struct api_facts *facts) {
+    uint32_t leader = state_find_node(facts->state, facts->leader_id);
+    bool to_another =
+        leader != NONE_INDEX && !text_equal(facts->state->nodes[leader].name, facts->node);
+    /* A watch reads this node's own state; and nothing goes to a leader twice. */
+    return to_another && request->client->stream != NULL &&
+           request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
+           api_pass_to(request, facts->leader_id);
 }
 
 static void take_answer(struct api_server *server, uint64_t from, const uint8_t *bytes,
@@ -87,7 +93,8 @@ static void take_answer(struct api_server *server, uint64_t from, const uint8_t 
         struct api_client *client = request->client;
         if (client != NULL && !client->closing && answer->reply.len > 0) {
             api_request_abandon(request);
-            api_session_send_bytes(client, answer->reply.data, answer->reply.len);
+            (client->stream != NULL ? api_session_send_bytes : api_pass_send_reply)(
+                client, answer->reply.data, answer->reply.len);
         } else if (client != NULL) {
             api_client_close(client);
         }
@@ -127,8 +134,9 @@ void api_pass_sweep(struct api_server *server) {
     uint64_t now_ms = clock_boottime_ms(&server->clock);
     for (struct api_request *request = server->passed; request != NULL; request = next) {
         next = request->next_passed;
-        bool deposed =
-            facts.leader_id != request->passed_to && now_ms - request->begun_ms >= DEPOSED_MS;
+        bool deposed = request->message->body_case != NOCTUA__REQUEST__BODY_OUTPUT &&
+                       facts.leader_id != request->passed_to &&
+                       now_ms - request->begun_ms >= DEPOSED_MS;
         if (deposed || request->client == NULL) {
             give_up(request);
         }

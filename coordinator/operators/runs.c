@@ -5,8 +5,10 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/run_nodes.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
+#include "yaml/input_pattern.h"
 
 static uint32_t find_runbook(struct api_request *request, const struct spec_service *service,
                              const char *name) {
@@ -28,6 +30,88 @@ static uint32_t find_runbook(struct api_request *request, const struct spec_serv
     return NONE_INDEX;
 }
 
+/* One value of --set. False: refused, answered. */
+static bool take_input(struct api_request *request, const struct spec_runbook *runbook,
+                       const Noctua__RunInput *given, struct run_input *ret) {
+    const char *names[RUN_INPUT_MAX];
+    uint32_t place = spec_find_input(runbook, given->name);
+    for (uint32_t i = 0; i < runbook->input_count; i++) {
+        names[i] = runbook->inputs[i].name;
+    }
+    if (runbook->input_count == 0) {
+        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                         "%s has no `inputs` in the spec: leave --set out", runbook->name);
+        return false;
+    }
+    if (place == NONE_INDEX) {
+        api_request_fail_unknown(request, "MALFORMED", "input", given->name, names,
+                                 runbook->input_count);
+        return false;
+    }
+    const struct spec_run_input *input = &runbook->inputs[place];
+    if (given->value[0] == '\0' || !text_is_line(given->value) ||
+        !TEXT_COPY(ret->value, given->value)) {
+        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                         "the value of %s is one line of 1 to %d bytes", input->name,
+                         RUN_INPUT_SIZE - 1);
+        return false;
+    }
+    if (!input_pattern_matches(input->pattern, given->value)) {
+        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                         "'%s' doesn't match the pattern of %s: %s", given->value, input->name,
+                         input->pattern);
+        return false;
+    }
+    return TEXT_COPY(ret->name, input->name);
+}
+
+static void fail_unfilled(struct api_request *request, const struct spec_runbook *runbook,
+                          const struct run *run) {
+    for (uint32_t i = 0; i < run->input_count; i++) {
+        if (run->inputs[i].value[0] == '\0') {
+            char example[NAME_SIZE + 8];
+            (void)snprintf(example, sizeof example, "%s=VALUE", run->inputs[i].name);
+            api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                             "%s needs a value for %s that matches %s. Type: %s", run->runbook,
+                             run->inputs[i].name, runbook->inputs[i].pattern,
+                             ADVICE(run_with_input, run->service, run->runbook, example));
+            return;
+        }
+    }
+    api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "with these inputs, a step has more than %d characters", RUN_TEXT_SIZE - 1);
+}
+
+/* The run as the request would start it. False: refused, answered. */
+static bool make_run(struct api_request *request, const struct spec_service *service,
+                     const struct spec_runbook *runbook, struct run *ret) {
+    const Noctua__RunRequest *wanted = request->message->run;
+    struct run_input given[RUN_INPUT_MAX] = {{"", ""}};
+    uint32_t count = 0;
+    for (size_t i = 0; i < wanted->n_inputs; i++) {
+        struct run_input input = {"", ""};
+        if (!take_input(request, runbook, wanted->inputs[i], &input)) {
+            return false;
+        }
+        for (uint32_t earlier = 0; earlier < count; earlier++) {
+            if (text_equal(given[earlier].name, input.name)) {
+                api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s is set twice",
+                                 input.name);
+                return false;
+            }
+        }
+        given[count++] = input; /* each input once, so there is room */
+    }
+    memset(ret, 0, sizeof *ret);
+    (void)TEXT_COPY(ret->service, service->name);
+    (void)TEXT_COPY(ret->runbook, runbook->name);
+    if (!run_fill(ret, runbook, given, count)) {
+        fail_unfilled(request, runbook, ret);
+        return false;
+    }
+    return true;
+}
+
 void api_run_preview(struct api_request *request, const struct api_facts *facts, bool stale) {
     const Noctua__RunRequest *wanted = request->message->run;
     const struct state *state = facts->state;
@@ -37,13 +121,15 @@ void api_run_preview(struct api_request *request, const struct api_facts *facts,
     if (service == NONE_INDEX) {
         return;
     }
-    uint32_t runbook = find_runbook(request, &state->spec.services[service], wanted->runbook);
-    if (runbook == NONE_INDEX) {
+    const struct spec_service *spec = &state->spec.services[service];
+    uint32_t runbook = find_runbook(request, spec, wanted->runbook);
+    struct run run;
+    if (runbook == NONE_INDEX || !make_run(request, spec, &spec->runbooks[runbook], &run)) {
         return;
     }
     bool may = api_client_has_role(request->client, COMMAND_RUN, why) &&
                api_client_owns(request->client, facts, state->services[service].name, why);
-    answer.document = document_runbook(facts, service, runbook);
+    answer.document = document_runbook(facts, &run);
     document_set(answer.document, "spec_index", document_number(state->spec_index));
     document_set(answer.document, "may_not", may ? NULL : document_text(why));
     api_request_answer(request, &answer);
@@ -76,10 +162,17 @@ void api_run_begin(struct api_request *request, const struct api_facts *facts) {
         !api_request_may_act(request, facts, state->services[service].name)) {
         return;
     }
-    (void)TEXT_COPY(c->service, state->services[service].name);
-    (void)TEXT_COPY(c->runbook, state->spec.services[service].runbooks[runbook].name);
+    const struct spec_service *spec = &state->spec.services[service];
+    struct run run;
+    if (!make_run(request, spec, &spec->runbooks[runbook], &run)) {
+        return;
+    }
+    (void)TEXT_COPY(c->service, run.service);
+    (void)TEXT_COPY(c->runbook, run.runbook);
+    memcpy(c->inputs, run.inputs, sizeof c->inputs);
+    c->input_count = run.input_count;
     c->spec_index = wanted->spec_index != 0 ? wanted->spec_index : state->spec_index;
-    c->hold_until_ms = run_hold_end_ms(&state->spec.services[service].runbooks[runbook],
+    c->hold_until_ms = run_hold_end_ms(&spec->runbooks[runbook],
                                        api_group_time_ms(facts, request->message->wall_ms));
     const struct run *open = find_open(state, c);
     if (open != NULL) {
@@ -94,7 +187,7 @@ void api_run_begin(struct api_request *request, const struct api_facts *facts) {
 }
 
 /* Why the run can't be decided about so; else NULL. */
-static const char *why_not(const struct run *run, enum run_choice choice) {
+static const char *why_not(const struct run *run, enum run_choice choice, bool node_is_dead) {
     bool approves = run->phase == RUN_OPEN && run_waits_for_person(run);
     if (!run_is_open(run)) {
         return "has ended";
@@ -103,7 +196,59 @@ static const char *why_not(const struct run *run, enum run_choice choice) {
         return "doesn't ask for an approval now";
     }
     bool of_failure = choice == CHOICE_RETRY || choice == CHOICE_SKIP;
-    return of_failure && run->phase != RUN_ASKS ? "has no failed step now" : NULL;
+    return of_failure && run->phase != RUN_ASKS && !node_is_dead ? "has no failed step now" : NULL;
+}
+
+/* A second restore beside one that still runs is worse than none. So retry and skip need a person's
+ * word that the step's silent node is dead. False: refused, answered. */
+static bool take_dead_node(struct api_request *request, const struct api_facts *facts,
+                           const struct run *run, const char *number, uint64_t *ret_id) {
+    const Noctua__RunChoiceRequest *wanted = request->message->run_choice;
+    bool retries = wanted->choice == NOCTUA__RUN_CHOICE__CHOICE_RETRY;
+    if (!run_is_open(run) || (!retries && wanted->choice != NOCTUA__RUN_CHOICE__CHOICE_SKIP)) {
+        return true;
+    }
+    const struct node *silent = run_silent_node(facts->state, run);
+    bool can_declare = facts->state->feature_level >= 3;
+    if (wanted->dead_node[0] == '\0') {
+        if (!can_declare || document_unsure_node(facts, run) == NULL) {
+            return true;
+        }
+        api_request_fail(
+            request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
+            "%s is silent, and may still run the program. If you know that its machine is off: %s",
+            silent->name,
+            ADVICE_ROW(retries ? advice_runs_retry_dead : advice_runs_skip_dead, number,
+                       silent->name));
+        return false;
+    }
+    if (silent == NULL || !text_equal(silent->name, wanted->dead_node)) {
+        api_request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
+                         "'%.64s' is not a silent node with the program of run %s: %s",
+                         wanted->dead_node, number, ADVICE(runs, number));
+        return false;
+    }
+    if (!can_declare) {
+        api_request_fail(
+            request, EXIT_CODE_REFUSED, core_error_name(CORE_NOT_SUPPORTED),
+            "--declare-dead needs this version on every node: wait for the step's timeout");
+        return false;
+    }
+    *ret_id = silent->id;
+    return true;
+}
+
+/* False: refused, answered. */
+static bool may_decide(struct api_request *request, const struct run *run, enum run_choice choice) {
+    if ((choice == CHOICE_APPROVE || choice == CHOICE_SKIP) &&
+        run_needs_another(run, &run->steps[run->step], request->client->actor)) {
+        api_request_fail(
+            request, EXIT_CODE_NOT_AUTHORISED, core_error_name(CORE_ROLE),
+            "%s started this run, and the step says `by: another`: ask another operator",
+            run->actor);
+        return false;
+    }
+    return true;
 }
 
 void api_run_choice_begin(struct api_request *request, const struct api_facts *facts) {
@@ -123,10 +268,13 @@ void api_run_choice_begin(struct api_request *request, const struct api_facts *f
                          "no run %s is kept. See %s", number, ADVICE(runs));
         return;
     }
-    if (!api_request_may_act(request, facts, run->service)) {
+    enum run_choice choice = (enum run_choice)wanted->choice;
+    uint64_t dead_node_id = 0;
+    if (!api_request_may_act(request, facts, run->service) ||
+        !take_dead_node(request, facts, run, number, &dead_node_id)) {
         return;
     }
-    const char *why = why_not(run, (enum run_choice)wanted->choice);
+    const char *why = why_not(run, choice, dead_node_id != 0);
     if (why != NULL) {
         api_request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE), "run %s %s: %s",
                          number, why, ADVICE(runs, number));
@@ -138,9 +286,13 @@ void api_run_choice_begin(struct api_request *request, const struct api_facts *f
                          ADVICE(runs, number));
         return;
     }
-    request->command->run_choice = (struct command_run_choice){
-        .number = wanted->number, .step = run->step, .choice = (enum run_choice)wanted->choice};
-    api_command_propose(request);
+    request->command->run_choice = (struct command_run_choice){.number = wanted->number,
+                                                               .step = run->step,
+                                                               .choice = choice,
+                                                               .dead_node_id = dead_node_id};
+    if (may_decide(request, run, choice)) {
+        api_command_propose(request);
+    }
 }
 
 void api_run_say_done(const Noctua__Request *message, const struct api_facts *facts, uint64_t index,

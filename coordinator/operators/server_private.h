@@ -125,6 +125,8 @@ void api_request_abandon(struct api_request *request);
 /* pass.c: nodes that don't lead, and the leader. */
 /* Passes the request on to the leader; false: it can't be, see request->pass_error. */
 bool api_pass_on(struct api_request *request, const struct api_facts *facts);
+/* The same to any other node. */
+bool api_pass_to(struct api_request *request, uint64_t node_id);
 /* The answer to a client without a stream. Empty: there is none. */
 void api_pass_send_reply(struct api_client *client, const uint8_t *bytes, size_t size_bytes);
 /* Gives up what nobody waits for, and what hangs at a leader that was one. */
@@ -175,6 +177,8 @@ bool api_declared_take(struct api_request *request, const struct api_facts *fact
 /* runs.c: runbooks. */
 void api_run_begin(struct api_request *request, const struct api_facts *facts);
 void api_run_choice_begin(struct api_request *request, const struct api_facts *facts);
+/* On any node; in output.c. */
+void api_output_begin(struct api_request *request);
 /* The dry run of a runbook: its steps. */
 void api_run_preview(struct api_request *request, const struct api_facts *facts, bool stale);
 /* After the command was applied. */

@@ -197,6 +197,8 @@ static void dispatch(struct api_request *request) {
         api_request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
                          "a node's certificate may not act here. Use a user's: %s",
                          ADVICE(pki_issue_user));
+    } else if (message->body_case == NOCTUA__REQUEST__BODY_OUTPUT) {
+        api_output_begin(request);
     } else if (api_request_only_asks(message)) {
         api_query_begin(request);
     } else if (!has_identity(message)) {

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <jansson.h>
 #include <limits.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@
 /* Always written in full: what was there before needs no more room, and never shows behind what is
  * new. Each of the output's bytes can become two. */
 enum { RECORD_BYTES = 12288, KEPT_MIN = 1000 };
+#define SINCE_NAME ".since" /* no id begins with a dot */
 #define KEPT_SECONDS ((time_t)7 * 24 * 60 * 60)
 
 static const char *const end_words[] = {
@@ -34,8 +36,8 @@ static bool path_of(char path[PATH_MAX], const char *data, const char *name) {
 }
 
 /* No two ids share a file: '~' isn't allowed in one. */
-static enum error_code record_path(char path[PATH_MAX], const char *data, const char *id,
-                                   struct error *error) {
+enum error_code record_path_in(char path[PATH_MAX], const char *data, const char *folder,
+                               const char *id, struct error *error) {
     static const char allowed[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./";
     char name[EID_SIZE];
@@ -45,9 +47,15 @@ static enum error_code record_path(char path[PATH_MAX], const char *data, const 
     for (char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash, '/')) {
         *slash = '~';
     }
-    return path_of(path, data, name)
+    int length = snprintf(path, PATH_MAX, "%s/%s/%s", data, folder, name);
+    return length > 0 && length < PATH_MAX
                ? ERROR_OK
                : error_set(error, ERROR_LIMIT, "%.100s: too long a path", data);
+}
+
+static enum error_code record_path(char path[PATH_MAX], const char *data, const char *id,
+                                   struct error *error) {
+    return record_path_in(path, data, "programs", id, error);
 }
 
 static enum error_code no_record(const char *path, int why, struct error *error) {
@@ -198,6 +206,23 @@ bool record_sync(int fd, const char *data) {
     return fsync(fd) == 0 && path_of(folder, data, "") && sync_folder(folder) && sync_folder(data);
 }
 
+/* A symbolic link holds the number: it is made whole or not at all. If a power cut loses it, the
+ * next boot proves less. */
+uint64_t program_records_since(const char *data, uint64_t boot) {
+    char folder[PATH_MAX], path[PATH_MAX], number[24];
+    uint64_t since = UINT64_MAX;
+    if (!path_of(folder, data, "") || !path_of(path, data, SINCE_NAME)) {
+        return since;
+    }
+    (void)snprintf(number, sizeof number, "%" PRIu64, boot);
+    (void)mkdir(folder, 0700);
+    (void)!symlink(number, path); /* an earlier one stays */
+    ssize_t length = readlink(path, number, sizeof number - 1);
+    number[length < 0 ? 0 : length] = '\0';
+    (void)text_to_u64(number, 0, UINT64_MAX, &since);
+    return since;
+}
+
 /* --- old ones --- */
 
 struct old_record {
@@ -221,7 +246,8 @@ static void remove_unheld(int folder, const char *name) {
 }
 
 static int is_entry(const struct dirent *entry) {
-    return !text_equal(entry->d_name, ".") && !text_equal(entry->d_name, "..");
+    return !text_equal(entry->d_name, ".") && !text_equal(entry->d_name, "..") &&
+           !text_equal(entry->d_name, SINCE_NAME);
 }
 
 /* By number and age: a clock that is set forward for a moment alone makes nothing old. */

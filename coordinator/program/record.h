@@ -3,6 +3,7 @@
 #ifndef PROGRAM_RECORD_H
 #define PROGRAM_RECORD_H
 
+#include <limits.h>
 #include <sys/types.h>
 
 #include "program/program.h"
@@ -11,6 +12,10 @@ struct record {
     pid_t runner; /* 0: not begun */
     struct program_report report;
 };
+
+/* DATA/FOLDER/ID, with '~' for '/'. */
+enum error_code record_path_in(char path[PATH_MAX], const char *data, const char *folder,
+                               const char *id, struct error *error);
 
 /* Makes it, already locked, with room on the disk for every later content. ERROR_EXISTS. */
 enum error_code record_create(const char *data, const char *id, int *ret_fd, struct error *error);

@@ -16,10 +16,10 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "output.h"
 #include "record.h"
 
 enum {
-    TAIL_BYTES = PROGRAM_OUTPUT_SIZE - 1,
     CHUNK_BYTES = 65536,  /* what a pipe holds */
     GRACE_MAX_MS = 10000, /* between SIGTERM and SIGKILL; no longer than the timeout was */
     GIVE_UP_MS = 10000,   /* after SIGKILL, of a process that hangs in the kernel */
@@ -29,12 +29,11 @@ enum {
 };
 
 struct runner {
-    const char *data;
+    const char *data, *id;
     int signals, output; /* output is -1 once nobody writes there any more */
     pid_t program;       /* leads a process group of its own */
     struct record record;
-    char tail[2 * TAIL_BYTES];
-    size_t tail_bytes;
+    struct output *printed;
     bool has_left;  /* the program itself, maybe not what it started */
     bool is_judged; /* record.report.end stands */
     bool is_ending; /* all had their SIGTERM */
@@ -52,26 +51,13 @@ static void judge(struct runner *r, enum program_end end, int32_t number) {
 
 /* --- output --- */
 
-static void keep(struct runner *r, const char *bytes, size_t count) {
-    if (count > TAIL_BYTES) {
-        bytes += count - TAIL_BYTES;
-        count = TAIL_BYTES;
-    }
-    if (r->tail_bytes + count > sizeof r->tail) {
-        memmove(r->tail, r->tail + r->tail_bytes - TAIL_BYTES, TAIL_BYTES);
-        r->tail_bytes = TAIL_BYTES;
-    }
-    memcpy(r->tail + r->tail_bytes, bytes, count);
-    r->tail_bytes += count;
-    r->is_unsaved = true;
-}
-
 /* False: there is nothing at the moment. */
 static bool read_output(struct runner *r) {
     static char chunk[CHUNK_BYTES];
     ssize_t got = r->output < 0 ? -1 : read(r->output, chunk, sizeof chunk);
     if (got > 0) {
-        keep(r, chunk, (size_t)got);
+        output_add(r->printed, chunk, (size_t)got);
+        r->is_unsaved = true;
     } else if (r->output >= 0 && (got == 0 || (errno != EAGAIN && errno != EINTR))) {
         (void)close(r->output);
         r->output = -1;
@@ -80,18 +66,8 @@ static bool read_output(struct runner *r) {
 }
 
 static void save(struct runner *r) {
-    char *output = r->record.report.output;
-    size_t count = r->tail_bytes < TAIL_BYTES ? r->tail_bytes : TAIL_BYTES;
-    const char *from = r->tail + r->tail_bytes - count;
-    for (int i = 0; i < 3 && count > 0 && ((unsigned char)*from & 0xc0U) == 0x80; i++) {
-        from++; /* the rest of a character that was cut */
-        count--;
-    }
-    for (size_t i = 0; i < count; i++) {
-        output[i] = (char)(from[i] == '\0' ? '?' : from[i] == '\r' ? '\n' : from[i]);
-    }
-    output[count] = '\0';
-    (void)text_clean(output);
+    output_save(r->printed);
+    output_tail(r->printed, r->record.report.output);
     (void)record_write(RUNNER_RECORD_FD, &r->record);
     r->is_unsaved = false;
     r->saved_ms = clock_boottime_ms(&clock_system);
@@ -261,6 +237,7 @@ static int run(struct runner *r, char **arguments) {
         !record_write(RUNNER_RECORD_FD, &r->record) || !record_sync(RUNNER_RECORD_FD, r->data)) {
         return errno; /* it isn't certain that the start is remembered */
     }
+    output_open(r->printed, r->data, r->id);
     /* A disk can keep it waiting until nobody wants the program any more. */
     uint64_t now_ms = clock_boottime_ms(&clock_system);
     read_signals(r, now_ms);
@@ -275,13 +252,16 @@ static int run(struct runner *r, char **arguments) {
 }
 
 int program_run(int argc, char **argv) {
-    static struct runner r = {.output = -1};
+    static struct output printed;
+    static struct runner r = {.output = -1, .printed = &printed};
     if (argc <= RUNNER_PROGRAM ||
         !text_to_u64(argv[RUNNER_TIMEOUT_MS], 1, PROGRAM_TIMEOUT_MAX_MS, &r.timeout_ms)) {
         return EXIT_FAILURE;
     }
     (void)prctl(PR_SET_NAME, RUNNER_NAME); /* or a `killall noctuad` would be meant for it, too */
     r.data = argv[RUNNER_DATA];
+    r.id = argv[RUNNER_ID];
+    printed.fd = -1;
     r.saved_ms = clock_boottime_ms(&clock_system);
     r.deadline_ms = r.saved_ms + r.timeout_ms;
     r.record.runner = getpid();

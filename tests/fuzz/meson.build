@@ -53,6 +53,7 @@ fuzz_targets = {
   'meta': {'dependencies': replica_dep},
   'mongo': {'dependencies': [probe_dep, mongo_dep, bson_dep]},
   'mongo_config': {'dependencies': [mongo_dep, bson_dep]},
+  'pattern': {},
   'policy': {'message': 'node_report', 'mode_bytes': 1, 'link_with': core_group},
   'raft': {'dependencies': [replica_dep, raft_dep]},
   'reply': {

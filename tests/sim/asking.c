@@ -134,7 +134,8 @@ void people_ask(struct sim_node *node, enum people_wish wish, bool tidies, struc
     }
     command->origin.sequence = 1;
     command->origin.known_index = facts.state->applied_index;
-    (void)TEXT_COPY(command->origin.actor, "alice");
+    bool is_colleague = command->kind == COMMAND_RUN_CHOICE && node->sim->now_us % 4 != 0;
+    (void)TEXT_COPY(command->origin.actor, is_colleague ? "bob" : "alice");
     /* The newer version refuses an override for a reason as short as one of them. */
     (void)TEXT_COPY(command->origin.reason,
                     chance_below(&sim->chance, 4) == 0 ? "drill" : "simulated");

@@ -43,7 +43,6 @@ void judged_destroy(struct judged *judged) {
     free(judged->raised.eids);
     free(judged->lowered.eids);
     free(judged->run_steps.eids);
-    free(judged->programs.eids);
     free(judged);
 }
 

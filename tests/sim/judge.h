@@ -67,7 +67,7 @@ void judge_cluster_failed(struct sim *sim, uint32_t region);
 /* --- of runbooks (runbooks.h, programs.h) --- */
 
 /* The node's process has just started the program of that id. */
-void judge_program(struct sim_node *node, const char *id);
+void judge_program(struct sim_node *node, const char *id, const char *command);
 /* Users of the service get what they want, and a step that asks is told so. */
 void judge_users_served(struct sim *sim, const char *service);
 /* People are told something, for the current step of that run. */

@@ -176,6 +176,7 @@ struct judged_run {
     enum run_step_phase phase; /* likewise */
     char id[EID_SIZE];         /* likewise */
     bool has_failed;           /* likewise: its leader has said so */
+    bool may_give_way;         /* it waits for a person, at feature level 3 */
     bool ended;
 };
 
@@ -197,7 +198,7 @@ struct judged {
     struct judged_run runs[RUN_MAX];                   /* by place in the state */
     uint64_t slots_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* dealt with last; 0: none */
     uint64_t slots_begun, slots_missed;
-    struct eids run_steps, programs;        /* that have started, by the log and on a machine */
+    struct eids run_steps;                  /* that have started, by the log */
     uint64_t served_us[WORLD_SERVICE_MAX];  /* users of that service, last */
     uint64_t hindered_us[WORLD_REGION_MAX]; /* a cluster's API last failed, or said that no more
                                              * copies come */

@@ -2,13 +2,16 @@
  * in their order, none while the service moves, and no end that isn't so. */
 #include <string.h>
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "executor/runs.h"
 #include "judge_private.h"
 #include "programs.h"
+#include "runbooks.h"
 
 #define SILENT_MS 70000 /* a program's node, before it is given up */
 #define BEGINS_MS 10000
+#define FINDS_NODE_MS 30000
 #define START_WITHIN_US (11 * SIM_SECOND) /* main/programs.c, and a wall clock that drifts */
 
 static const struct judged_run *find_judged(const struct judged *judged, uint64_t number) {
@@ -62,16 +65,33 @@ static const struct run *find_run(const struct state *state, const char *id) {
     return NULL;
 }
 
-void judge_program(struct sim_node *node, const char *id) {
+static void judge_place_and_input(struct sim_node *node, const struct run *run,
+                                  const char *command) {
+    const struct spec_run_step *step = &run->steps[run->step].what;
+    char text[RUN_TEXT_SIZE];
+    char *words[2];
+    size_t count = 0;
+    if (step->on[0] != '\0' && !text_equal(step->on, node->name) &&
+        !text_equal(step->on, node->region)) {
+        sim_broken(node->sim, "a program starts where the spec says (26)", "%s on %s", command,
+                   node->name);
+    }
+    (void)TEXT_COPY(text, command);
+    if (strchr(step->text, '$') != NULL && (!shell_words_split(text, words, 2, &count) ||
+                                            count != 2 || !text_equal(words[1], RUNBOOK_BACKUP))) {
+        sim_broken(node->sim, "an input is one argument (25)", "%s", command);
+    }
+}
+
+void judge_program(struct sim_node *node, const char *id, const char *command) {
     struct sim *sim = node->sim;
     struct judged *judged = sim->judged;
     const struct run *run = find_run(node_state(node), id);
     const struct run_step *step = run == NULL ? NULL : &run->steps[run->step];
     struct replica_status status;
-    if (judged_has_eid(&judged->programs, id)) {
+    if (programs_has_begun(sim, id)) {
         sim_broken(sim, "a program starts once (26)", "%s on %s", id, node->name);
     }
-    judged_add_eid(&judged->programs, id);
     if (!judged_has_eid(&judged->run_steps, id) || step == NULL ||
         step->phase != RUN_STEP_STARTED) {
         sim_broken(sim, "a run's step is committed first (25)", "%s on %s", id, node->name);
@@ -80,6 +100,7 @@ void judge_program(struct sim_node *node, const char *id) {
     if (step->node_id != node->id || step->boot != status.boot) {
         sim_broken(sim, "a program starts where the log says (26)", "%s on %s", id, node->name);
     }
+    judge_place_and_input(node, run, command);
     const struct judged_run *kept = find_judged(judged, run->number);
     bool is_late =
         kept != NULL && kept->step == run->step && sim->now_us > kept->started_us + START_WITHIN_US;
@@ -197,6 +218,24 @@ static void judge_same_run(struct sim *sim, const struct run *run, const struct 
     }
 }
 
+/* A person's choice that has changed the run's current step. */
+static void judge_choice(struct sim *sim, const struct state *state, const struct command *command,
+                         const struct run *run, const struct judged_run *kept) {
+    const struct command_run_choice *c = &command->run_choice;
+    const struct run_step *step = &run->steps[kept->step];
+    uint32_t dead = state_find_node(state, c->dead_node_id);
+    bool passes_over = c->choice == CHOICE_RETRY || c->choice == CHOICE_SKIP;
+    if (passes_over && kept->phase == RUN_STEP_STARTED &&
+        (dead == NONE_INDEX || !state->nodes[dead].expired)) {
+        sim_broken(sim, "only a silent node is declared dead (26)", "%s", kept->id);
+    }
+    if (step->what.by == APPROVER_ANOTHER &&
+        (c->choice == CHOICE_APPROVE || c->choice == CHOICE_SKIP) &&
+        text_equal(command->origin.actor, run->actor)) {
+        sim_broken(sim, "another person approves (17)", "%s by %s", kept->id, run->actor);
+    }
+}
+
 static void judge_run(struct sim *sim, const struct state *state, const struct command *command,
                       uint32_t place) {
     const struct run *run = &state->runs[place];
@@ -205,7 +244,8 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
     char id[EID_SIZE];
     if (kept->number == run->number) {
         judge_same_run(sim, run, kept);
-    } else if (kept->number != 0 && !kept->ended && command != NULL) {
+    } else if (kept->number != 0 && !kept->ended && command != NULL &&
+               !(kept->may_give_way && state->run_count == RUN_MAX)) {
         sim_broken(sim, "a run is never lost (25)", "%llu was open when %llu came",
                    (unsigned long long)kept->number, (unsigned long long)run->number);
     } else {
@@ -218,6 +258,15 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
         judge_result(sim, state, run, kept, kept->id);
     }
     run_step_eid(run, state->incarnation, id);
+    if (command != NULL && command->kind == COMMAND_RUN_CHOICE &&
+        command->run_choice.number == run->number &&
+        (!text_equal(kept->id, id) || kept->phase != step->phase)) {
+        judge_choice(sim, state, command, run, kept);
+    }
+    if (by_leader && step->start_index == state->applied_index && kept->phase == RUN_STEP_STARTED) {
+        judge_start(sim, state, run, id); /* again, since its program never began */
+        kept->started_us = sim->now_us;
+    }
     if (!text_equal(kept->id, id)) {
         kept->has_failed = false;
         (void)TEXT_COPY(kept->id, id);
@@ -242,6 +291,7 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
     kept->has_failed = kept->has_failed || (by_leader && step->phase == RUN_STEP_FAILED);
     kept->step = run->step;
     kept->phase = step->phase;
+    kept->may_give_way = state->feature_level >= 3 && run_waits_for_person(run);
     kept->ended = !run_is_open(run);
 }
 
@@ -258,8 +308,8 @@ static bool is_in_time(const struct sim *sim, const struct run *run) {
     uint64_t now_ms = WORLD_START_WALL_MS + sim->now_us / SIM_MS;
     bool started = step->phase == RUN_STEP_STARTED;
     uint64_t since_ms = started ? step->started_wall_ms : run->ready_wall_ms;
-    uint64_t within_ms =
-        started ? step->what.timeout_ms + step->what.for_ms + SILENT_MS : BEGINS_MS;
+    uint64_t within_ms = started ? step->what.timeout_ms + step->what.for_ms + SILENT_MS
+                                 : BEGINS_MS + (step->what.on[0] == '\0' ? 0 : FINDS_NODE_MS);
     return since_ms <= now_ms && now_ms < since_ms + within_ms;
 }
 

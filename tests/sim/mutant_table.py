@@ -793,8 +793,14 @@ MUTANTS = {
     ),
     "program-again": Mutant(
         "a node that has restarted starts the program that its earlier process was to start",
-        ["a program starts where the log says (26)"],
-        [("coordinator/main/programs.c", "run->steps[run->step].boot == boot;", "run->number + boot > 0;")],
+        ["a program starts where the log says (26)", "a program starts once (26)"],
+        [("coordinator/main/programs.c", " && step->boot == status.boot && !step->has_begun &&", " &&")],
+        options=("--runbooks",),
+    ),
+    "program-anywhere": Mutant(
+        "a program runs on any node, whatever `on` says",
+        ["a program starts where the spec says (26)"],
+        [(CORE + "run_nodes.c", "    return named != NONE_INDEX ? named == node :", "    return named != NONE_INDEX ? true :")],
         options=("--runbooks",),
     ),
     "run-in-move": Mutant(

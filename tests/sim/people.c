@@ -107,7 +107,7 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
             clusters_fill_spec(sim->clusters, s, feature_level, service);
         }
         if (sim->runbooks != NULL && feature_level >= 2) {
-            runbooks_fill_spec(sim->runbooks, service);
+            runbooks_fill_spec(sim->runbooks, service, feature_level);
         }
         service->policy = (struct spec_policy){.confirm_ms = sim->confirm_ms,
                                                .cooldown_ms = sim->cooldown_ms,

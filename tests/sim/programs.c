@@ -21,11 +21,13 @@ struct program {
     bool is_lost;      /* it leaves no result */
     bool is_stopped;   /* somebody has asked for its end */
     bool is_forgotten; /* this machine knows nothing of it any more */
+    bool never_began;  /* the power went before its record was on the disk */
 };
 
 struct sim_machine {
     struct program *programs;
     uint32_t count, room;
+    uint64_t records_since; /* 0: the folder of records is new */
 };
 
 static struct program *find(const struct sim_node *node, const char *id) {
@@ -38,16 +40,23 @@ static struct program *find(const struct sim_node *node, const char *id) {
     return NULL;
 }
 
-static struct program *add(struct sim_node *node) {
+static struct sim_machine *machine_of(struct sim_node *node) {
     if (node->machine == NULL) {
         node->machine = calloc(1, sizeof *node->machine);
     }
-    struct sim_machine *machine = node->machine;
-    if (machine != NULL && machine->count == machine->room) {
+    if (node->machine == NULL) {
+        abort();
+    }
+    return node->machine;
+}
+
+static struct program *add(struct sim_node *node) {
+    struct sim_machine *machine = machine_of(node);
+    if (machine->count == machine->room) {
         machine->room = machine->room == 0 ? 16 : 2 * machine->room;
         machine->programs = realloc(machine->programs, machine->room * sizeof machine->programs[0]);
     }
-    if (machine == NULL || machine->programs == NULL) {
+    if (machine->programs == NULL) {
         abort();
     }
     return &machine->programs[machine->count++];
@@ -63,7 +72,8 @@ void programs_power_cut(struct sim_node *node) {
     for (uint32_t i = 0; node->machine != NULL && i < node->machine->count; i++) {
         struct program *program = &node->machine->programs[i];
         if (now_us < program->begins_us) {
-            program->is_forgotten = true; /* it had not begun */
+            program->is_forgotten = true;
+            program->never_began = true;
         } else if (now_us < program->ends_us) {
             sim_say(node->sim, node->name, "%s dies with its machine", program->id);
             program->ends_us = now_us;
@@ -78,17 +88,26 @@ void programs_forget(struct sim_node *node) {
     }
 }
 
-/* Whatever its machine still knows. */
+void programs_lose_folder(struct sim_node *node) {
+    programs_forget(node);
+    machine_of(node)->records_since = 0;
+}
+
+/* Also what its machine has forgotten. */
 static const struct program *find_anywhere(const struct sim *sim, const char *id) {
     for (uint32_t n = 0; n < sim->node_count; n++) {
         const struct sim_machine *machine = sim->nodes[n].machine;
         for (uint32_t i = machine == NULL ? 0 : machine->count; i-- > 0;) {
-            if (text_equal(machine->programs[i].id, id)) {
+            if (text_equal(machine->programs[i].id, id) && !machine->programs[i].never_began) {
                 return &machine->programs[i];
             }
         }
     }
     return NULL;
+}
+
+bool programs_has_begun(const struct sim *sim, const char *id) {
+    return find_anywhere(sim, id) != NULL;
 }
 
 bool programs_is_running(const struct sim *sim, const char *id) {
@@ -120,6 +139,27 @@ static void draw_course(struct sim *sim, uint32_t timeout_ms, struct program *re
     }
 }
 
+enum error_code program_check(const char *programs, const char *command, struct error *error) {
+    const struct sim_node *node = sim_current();
+    (void)programs;
+    return runbooks_node_lacks(node->sim->runbooks, node, command)
+               ? error_set(error, ERROR_NOT_FOUND, "there is no %s", command)
+               : ERROR_OK;
+}
+
+uint64_t program_records_since(const char *data, uint64_t boot) {
+    struct sim_machine *machine = machine_of(sim_current());
+    (void)data;
+    machine->records_since = machine->records_since == 0 ? boot : machine->records_since;
+    return machine->records_since;
+}
+
+enum error_code program_read_output(const char *data, const char *id, struct buffer *out,
+                                    bool *ret_is_tail, struct error *error) {
+    (void)data, (void)out, (void)ret_is_tail;
+    return error_set(error, ERROR_NOT_FOUND, "nobody here reads the output of %s", id);
+}
+
 enum error_code program_start(const struct program_request *request, struct error *error) {
     struct sim_node *node = sim_current();
     struct sim *sim = node->sim;
@@ -130,16 +170,17 @@ enum error_code program_start(const struct program_request *request, struct erro
     if (node->disk.files_fail || disk_is_full(&node->disk)) {
         return error_set(error, ERROR_IO, "can't keep a program's result");
     }
-    if (runbooks_lacks_program(sim->runbooks)) {
+    if (runbooks_node_lacks(sim->runbooks, node, request->command) ||
+        runbooks_lacks_program(sim->runbooks)) {
         return error_set(error, ERROR_NOT_FOUND, "there is no %s", request->command);
     }
     struct program program = {.number = 0};
     (void)TEXT_COPY(program.id, request->id);
     draw_course(sim, request->timeout_ms, &program);
+    judge_program(node, request->id, request->command);
     *add(node) = program;
     sim_say(sim, node->name, "starts %s: %s, for %.1f s", request->id, request->command,
             (double)(program.ends_us - program.begins_us) / 1e6);
-    judge_program(node, request->id);
     sim_crash_point();
     return ERROR_OK;
 }

@@ -11,6 +11,10 @@ struct sim_machine;
 void programs_power_cut(struct sim_node *node);
 /* Their results are gone from its directory. */
 void programs_forget(struct sim_node *node);
+/* Somebody deletes the whole folder of results. */
+void programs_lose_folder(struct sim_node *node);
+/* It was started on some machine, and no power cut came before it began. */
+bool programs_has_begun(const struct sim *sim, const char *id);
 /* It runs on some machine, or is about to. */
 bool programs_is_running(const struct sim *sim, const char *id);
 /* It has ended by itself, with status 0. */

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "main/announce.h"
+#include "core/run_nodes.h"
 #include "month.h"
 #include "parts.h"
 #include "programs.h"
@@ -25,6 +26,7 @@ struct sim_runbooks {
     bool holds;                              /* nobody moves a service that is being restored */
     uint64_t people_every_us, power_every_us;
     uint32_t per_million; /* answers to users that are wrong; and programs that something befalls */
+    uint32_t backup_node, lacking_node; /* places among the world's nodes */
 };
 
 struct sim_runbooks *runbooks_create(struct sim *sim) {
@@ -49,6 +51,8 @@ struct sim_runbooks *runbooks_create(struct sim *sim) {
     runbooks->power_every_us = chance_between(&chance, 20, 120) * SIM_SECOND;
     runbooks->per_million =
         chance_below(&chance, 4) == 0 ? 0 : (uint32_t)chance_between(&chance, 20000, 300000);
+    runbooks->backup_node = (uint32_t)chance_below(&chance, 3);
+    runbooks->lacking_node = (uint32_t)chance_below(&chance, 8);
     if (sim->options.month) {
         runbooks->people_every_us *= 600;
         runbooks->power_every_us *= 600;
@@ -94,7 +98,19 @@ static void add_http(const struct sim_runbooks *runbooks, const struct spec_serv
     (void)TEXT_COPY(step->match, RUNBOOK_ANSWER);
 }
 
-void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service) {
+/* What feature level 3 brings: a restore of a named backup in a named place, on two people's word.
+ */
+static void add_places_and_inputs(const struct sim_runbooks *runbooks, struct spec_runbook *restore,
+                                  struct spec_runbook *backup) {
+    restore->inputs[restore->input_count++] = (struct spec_run_input){"backup", ".+", ""};
+    restore->steps[0].by = runbooks->holds ? APPROVER_ANYBODY : APPROVER_ANOTHER;
+    (void)TEXT_COPY(restore->steps[1].text, "restore.sh $backup");
+    (void)TEXT_COPY(restore->steps[1].on, world_regions[1]);
+    (void)TEXT_COPY(backup->steps[0].on, runbooks->sim->nodes[runbooks->backup_node].name);
+}
+
+void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service,
+                        uint32_t level) {
     if (runbooks->sim->options.month) {
         month_fill_spec(service);
         return;
@@ -114,6 +130,9 @@ void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service
     (void)add_step(runbooks, backup, RUN_PROGRAM, "backup.sh", 10000);
     backup->schedule = (struct spec_schedule){.kind = SCHEDULE_EVERY, .every_ms = 60000};
     backup->counts_as = COUNTS_AS_BACKUP;
+    if (level >= 3) {
+        add_places_and_inputs(runbooks, restore, backup);
+    }
     struct spec_runbook *drill = add_runbook(service, "drill");
     (void)add_step(runbooks, drill, RUN_SWITCHOVER, world_regions[1], 0);
     add_step(runbooks, drill, RUN_WAIT, "", 0)->for_ms = 2000;
@@ -218,6 +237,13 @@ bool runbooks_lacks_program(struct sim_runbooks *runbooks) {
     return lacks;
 }
 
+bool runbooks_node_lacks(const struct sim_runbooks *runbooks, const struct sim_node *node,
+                         const char *command) {
+    const struct sim *sim = runbooks->sim;
+    return sim->faults_on && world_has(sim, SIM_PROGRAM_MISSING) &&
+           node - sim->nodes == runbooks->lacking_node && text_starts_with(command, "restore.sh");
+}
+
 static bool befalls(struct sim_runbooks *runbooks, enum sim_fault fault) {
     struct sim *sim = runbooks->sim;
     bool does = sim->faults_on && world_has(sim, fault) &&
@@ -270,10 +296,15 @@ static void start(const struct act *act, const struct api_facts *facts, uint32_t
     memcpy(command->run.runbook, spec->runbooks[runbook].name, sizeof command->run.runbook);
     command->run.spec_index = state->spec_index;
     command->run.hold_until_ms = run_hold_end_ms(&spec->runbooks[runbook], now_ms);
+    command->run.input_count = spec->runbooks[runbook].input_count;
+    if (command->run.input_count > 0) {
+        command->run.inputs[0] = (struct run_input){"backup", RUNBOOK_BACKUP};
+    }
     people_ask(act->node, WISH_RUN, false, command, NULL);
 }
 
-static void decide(const struct act *act, const struct run *run) {
+static void decide(const struct act *act, const struct state *state, const struct run *run) {
+    const struct node *silent = run_silent_node(state, run);
     static const enum run_choice of_failed[] = {CHOICE_RETRY, CHOICE_RETRY, CHOICE_RETRY,
                                                 CHOICE_SKIP,  CHOICE_SKIP,  CHOICE_ABORT};
     struct chance *chance = &act->runbooks->chance;
@@ -285,7 +316,9 @@ static void decide(const struct act *act, const struct run *run) {
     if (draw % 8 == 0) { /* by an older page, or the wrong word */
         c->step -= c->step > 0;
         c->choice = (enum run_choice)chance_below(chance, RUN_CHOICE_COUNT);
-    } else if (run->phase == RUN_ASKS) {
+        c->dead_node_id = state->feature_level >= 3 ? run->steps[run->step].node_id : 0;
+    } else if (run->phase == RUN_ASKS || silent != NULL) {
+        c->dead_node_id = silent != NULL && state->feature_level >= 3 ? silent->id : 0;
         c->choice = of_failed[chance_below(chance, ARRAY_LENGTH(of_failed))];
     } else {
         c->choice = run_waits_for_person(run) ? CHOICE_APPROVE : CHOICE_ABORT;
@@ -299,8 +332,8 @@ static const struct run *find_run(const struct act *act, const struct state *sta
     uint64_t seen = 0;
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
-        bool is_of_interest =
-            run_waits_for_person(run) || chance_below(&act->runbooks->chance, 8) == 0;
+        bool is_of_interest = run_waits_for_person(run) || run_silent_node(state, run) != NULL ||
+                              chance_below(&act->runbooks->chance, 8) == 0;
         if (run_is_open(run) && is_of_interest &&
             text_equal(run->service, state->services[act->service].name) &&
             chance_below(&act->runbooks->chance, ++seen) == 0) {
@@ -316,7 +349,7 @@ static void do_something(const struct act *act, const struct api_facts *facts) {
     uint32_t count = state->spec.services[act->service].runbook_count;
     const struct run *run = act->runbook == NONE_INDEX ? find_run(act, state) : NULL;
     if (run != NULL && chance_below(chance, 4) != 0) {
-        decide(act, run);
+        decide(act, state, run);
     } else if (act->runbook == NONE_INDEX && count > 0) {
         start(act, facts, (uint32_t)chance_below(chance, count));
     } else {
@@ -385,6 +418,9 @@ static void on_power(void *context) {
         sim_count(sim, SIM_MACHINE_DOWN);
         node_kill(node, "its machine goes down");
         programs_power_cut(node);
+        if (chance_below(&runbooks->chance, 4) == 0) {
+            programs_lose_folder(node);
+        }
     }
     uint64_t every_us = runbooks->power_every_us;
     sim_at(sim, sim->now_us + chance_between(&runbooks->chance, every_us / 4, every_us * 7 / 4),

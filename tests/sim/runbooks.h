@@ -9,13 +9,16 @@
 #define RUNBOOK_URL "https://users." /* and behind it the service's name */
 #define RUNBOOK_ANSWER "all is well" /* what users get there, unless something is wrong */
 
+#define RUNBOOK_BACKUP "last night's" /* what people set the input `backup` to */
+
 struct sim_runbooks;
 
 /* NULL: this world's services have no runbooks. */
 struct sim_runbooks *runbooks_create(struct sim *sim);
 void runbooks_destroy(struct sim_runbooks *runbooks);
 /* The service's runbooks, in a group that knows of them; its capacity is there already. */
-void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service);
+void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service,
+                        uint32_t level);
 /* The faults begin: people start runs and decide about them, and machines go down. */
 void runbooks_begin(struct sim_runbooks *runbooks);
 /* Somebody starts every runbook of the service that lets others move it. */
@@ -35,5 +38,8 @@ void runbooks_draw_fate(struct sim_runbooks *runbooks, uint64_t timeout_us,
                         struct runbook_fate *ret);
 /* Whoever was to install it there has forgotten it. */
 bool runbooks_lacks_program(struct sim_runbooks *runbooks);
+/* The same for as long as the faults last: the node's reports tell of it. */
+bool runbooks_node_lacks(const struct sim_runbooks *runbooks, const struct sim_node *node,
+                         const char *command);
 
 #endif

@@ -72,6 +72,12 @@ bool step_may_promote(const struct step *step);
 /* message.c */
 enum core_error apply_told(struct apply *a);
 
+/* run_places.c */
+/* A free place, that of an ended run, or that of a run which waits for a person and has to end for
+ * the new one. NONE_INDEX: there is none. */
+uint32_t run_find_place(const struct state *state, const struct spec_runbook *runbook,
+                        bool by_schedule);
+
 /* runs.c */
 enum core_error apply_run(struct apply *a);
 enum core_error apply_run_choice(struct apply *a);

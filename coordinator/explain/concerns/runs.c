@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "rows.h"
 #include "core/clocks.h"
+#include "core/run_nodes.h"
 #include "core/schedule.h"
 
 /* Whoever has just started a run may be about to answer its question. */
@@ -20,24 +21,48 @@ static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
     return text;
 }
 
-/* "restore, step 2 (approve): " */
-static const struct run_step *say_step(const struct run *run, struct concern *concern) {
+/* "restore, step 2 (approve): ", "restore, step 3 (run on n2): " */
+static const struct run_step *say_step(const struct state *state, const struct run *run,
+                                       struct concern *concern) {
     uint32_t place = run->step < run->step_count ? run->step : run->step_count - 1;
-    concern_say(concern->text, "%s, step %" PRIu32 " (%s): ", run->runbook, place + 1,
-                run_step_kind_text(run->steps[place].what.kind));
+    const struct node *node = run_step_node(state, &run->steps[place]);
+    concern_say(concern->text, "%s, step %" PRIu32 " (%s%s%s): ", run->runbook, place + 1,
+                run_step_kind_text(run->steps[place].what.kind), node == NULL ? "" : " on ",
+                node == NULL ? "" : node->name);
     return &run->steps[place];
+}
+
+/* The node of a program under way is silent: only a person can know whether it is dead. */
+static bool waits_for_node(const struct api_facts *facts, const struct run *run,
+                           struct concern *concern) {
+    const struct node *silent = run->phase == RUN_OPEN ? run_silent_node(facts->state, run) : NULL;
+    char number[NUMBER_SIZE];
+    if (silent == NULL) {
+        return false;
+    }
+    const struct run_step *step = say_step(facts->state, run, concern);
+    concern_say(concern->text, "%s is silent; the program may still run there", silent->name);
+    concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
+    concern->page_after_ms = WAITS_PAGE_AFTER_MS;
+    concern->news = step->started_wall_ms;
+    return true;
 }
 
 bool concern_run_waits(const struct api_facts *facts, uint32_t place, struct concern *concern) {
     const struct run *run = &facts->state->runs[place];
     char number[NUMBER_SIZE];
     char step[NUMBER_SIZE];
+    char question[RUN_TEXT_SIZE];
     if (!run_waits_for_person(run)) {
-        return false;
+        return waits_for_node(facts, run, concern);
     }
     bool is_question = run->phase == RUN_OPEN;
-    const struct run_step *current = say_step(run, concern);
-    concern_say(concern->text, "%s", is_question ? current->what.text : current->detail);
+    const struct run_step *current = say_step(facts->state, run, concern);
+    (void)run_step_text(run, run->step, question);
+    concern_say(concern->text, "%s", is_question ? question : current->detail);
+    if (is_question && run_needs_another(run, current, run->actor)) {
+        concern_say(concern->text, " (somebody other than %s must approve)", run->actor);
+    }
     (void)number_text(run->number, number);
     concern_advise(concern, is_question
                                 ? ADVICE(runs_approve, number, number_text(run->step + 1, step))
@@ -67,7 +92,7 @@ bool concern_run_failed(const struct api_facts *facts, uint32_t place, struct co
         has_run_again(facts->state, run) || run_gave_way(run)) {
         return false;
     }
-    const struct run_step *failed = say_step(run, concern);
+    const struct run_step *failed = say_step(facts->state, run, concern);
     concern_say(concern->text, "%s", failed->detail[0] == '\0' ? "failed" : failed->detail);
     concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
     concern->since_wall_ms = run->ended_wall_ms;

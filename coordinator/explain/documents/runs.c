@@ -6,6 +6,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "yaml/schedule_text.h"
+#include "core/run_nodes.h"
 #include "core/schedule.h"
 #include "explain/document_parts.h"
 
@@ -39,7 +40,9 @@ static uint64_t took_ms(const struct api_facts *facts, uint64_t begun_ms, uint64
     return begun_ms == 0 ? UINT64_MAX : end_ms > begun_ms ? end_ms - begun_ms : 0;
 }
 
-static json_t *step_text(const struct spec_run_step *step) {
+static json_t *step_text(const struct run *run, uint32_t index) {
+    const struct spec_run_step *step = &run->steps[index].what;
+    char text[RUN_TEXT_SIZE];
     char time[DURATION_TEXT_SIZE];
     switch (step->kind) {
     case RUN_WAIT:
@@ -51,7 +54,8 @@ static json_t *step_text(const struct spec_run_step *step) {
                                  : document_format("%s for %s", step->text,
                                                    document_duration(step->for_ms, time));
     default:
-        return document_text(step->text);
+        (void)run_step_text(run, index, text);
+        return document_text(text);
     }
 }
 
@@ -61,7 +65,7 @@ static json_t *step_row(const struct api_facts *facts, const struct run *run, ui
     json_t *row = json_object();
     document_set(row, "index", document_number(index + 1));
     document_set(row, "kind", document_text(run_step_kind_text(step->what.kind)));
-    document_set(row, "text", step_text(&step->what));
+    document_set(row, "text", step_text(run, index));
     document_set(row, "phase", document_text(run_step_phase_text(step->phase)));
     document_set(row, "region", document_text(step->region));
     document_set(row, "detail", document_text(step->detail));
@@ -72,21 +76,32 @@ static json_t *step_row(const struct api_facts *facts, const struct run *run, ui
     document_set(row, "took_ms",
                  document_known(took_ms(facts, step->started_wall_ms, step->ended_wall_ms)));
     document_set(row, "usual_ms", document_known(usual_ms(facts->state, run, index)));
+    const struct node *node = run_step_node(facts->state, step);
+    document_set(row, "on", document_text(step->what.on));
+    document_set(row, "node", node == NULL ? NULL : document_text(node->name));
+    document_set(row, "retries", document_number(step->retries));
+    document_set(row, "by_another", document_bool(run_needs_another(run, step, run->actor)));
     return row;
 }
 
-static json_t *choices(const struct run *run) {
+static json_t *choices(const struct api_facts *facts, const struct run *run) {
+    const struct node *unsure = run_is_open(run) && facts->state->feature_level >= 3
+                                    ? document_unsure_node(facts, run)
+                                    : NULL;
     json_t *rows = json_array();
     char number[24], step[16];
     (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
     (void)snprintf(step, sizeof step, "%" PRIu32, run->step + 1);
-    if (run_waits_for_person(run) && run->phase == RUN_OPEN) {
+    if (unsure != NULL) {
+        document_append(rows, document_text(ADVICE(runs_retry_dead, number, unsure->name)));
+        document_append(rows, document_text(ADVICE(runs_skip_dead, number, unsure->name)));
+    } else if (run_waits_for_person(run) && run->phase == RUN_OPEN) {
         document_append(rows, document_text(ADVICE(runs_approve, number, step)));
     } else if (run->phase == RUN_ASKS) {
         document_append(rows, document_text(ADVICE(runs_retry, number)));
         document_append(rows, document_text(ADVICE(runs_skip, number)));
     }
-    if (run_waits_for_person(run)) {
+    if (run_waits_for_person(run) || unsure != NULL) {
         document_append(rows, document_text(ADVICE(runs_abort, number)));
     }
     return rows;
@@ -95,6 +110,10 @@ static json_t *choices(const struct run *run) {
 static json_t *run_row(const struct api_facts *facts, const struct run *run) {
     json_t *row = json_object();
     json_t *steps = json_array();
+    json_t *inputs = json_object();
+    for (uint32_t i = 0; i < run->input_count; i++) {
+        document_set(inputs, run->inputs[i].name, document_text(run->inputs[i].value));
+    }
     for (uint32_t i = 0; i < run->step_count; i++) {
         document_append(steps, step_row(facts, run, i));
     }
@@ -111,7 +130,8 @@ static json_t *run_row(const struct api_facts *facts, const struct run *run) {
     document_set(row, "took_ms",
                  document_known(took_ms(facts, run->begun_wall_ms, run->ended_wall_ms)));
     document_set(row, "steps", steps);
-    document_set(row, "choices", choices(run));
+    document_set(row, "inputs", inputs);
+    document_set(row, "choices", choices(facts, run));
     return row;
 }
 
@@ -197,14 +217,21 @@ json_t *document_runbooks(const struct api_facts *facts, const char *service) {
     return document;
 }
 
-json_t *document_runbook(const struct api_facts *facts, uint32_t service, uint32_t runbook) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    const struct spec_runbook *wanted = &spec->runbooks[runbook];
-    struct run run = {.step_count = wanted->step_count};
-    (void)TEXT_COPY(run.service, spec->name);
-    (void)TEXT_COPY(run.runbook, wanted->name);
-    for (uint32_t i = 0; i < wanted->step_count; i++) {
-        run.steps[i].what = wanted->steps[i];
+json_t *document_runbook(const struct api_facts *facts, const struct run *run) {
+    json_t *row = run_row(facts, run);
+    json_t *warnings = json_array();
+    document_append_program_warnings(facts, run, warnings);
+    for (uint32_t i = 0; i < facts->state->run_count; i++) {
+        const struct run *other = &facts->state->runs[i];
+        const struct node *unsure = document_unsure_node(facts, other);
+        if (unsure != NULL && text_equal(other->service, run->service) &&
+            text_equal(other->runbook, run->runbook)) {
+            document_append(
+                warnings,
+                document_format("%s is silent, and may still run the program of run %" PRIu64,
+                                unsure->name, other->number));
+        }
     }
-    return run_row(facts, &run);
+    document_set(row, "warnings", warnings);
+    return row;
 }

@@ -108,6 +108,23 @@ static void add_receivers(struct ready *ready) {
     }
 }
 
+static void add_programs(struct ready *ready) {
+    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
+    json_t *sentences = json_array();
+    for (uint32_t i = 0; i < spec->runbook_count; i++) {
+        struct run run = {.number = 0};
+        (void)TEXT_COPY(run.service, spec->name);
+        (void)TEXT_COPY(run.runbook, spec->runbooks[i].name);
+        (void)run_fill(&run, &spec->runbooks[i], NULL, 0); /* inputs choose no program */
+        document_append_program_warnings(ready->facts, &run, sentences);
+    }
+    for (size_t i = 0; i < json_array_size(sentences); i++) {
+        ready_add(ready, "programs", json_incref(json_array_get(sentences, i)), "every node",
+                  READY_WARNING);
+    }
+    json_decref(sentences);
+}
+
 enum core_error document_ready_move(const struct api_facts *facts, uint32_t service, uint32_t to,
                                     struct move_preview *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -174,6 +191,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     ready_add_check_warnings(&ready);
     add_certificates(&ready);
     add_secrets(&ready);
+    add_programs(&ready);
     add_survivors(&ready);
     add_receivers(&ready);
     ready_add_records(&ready);

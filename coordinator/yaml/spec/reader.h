@@ -16,7 +16,7 @@
 extern const struct value_table spec_keys, spec_region_keys, spec_service_keys, spec_check_keys,
     spec_mongo_keys, spec_capacity_keys, spec_zone_keys, spec_record_keys, spec_policy_keys,
     spec_prometheus_keys, spec_cloudwatch_keys, spec_objective_keys, spec_runbook_keys,
-    spec_run_step_keys;
+    spec_run_step_keys, spec_run_input_keys;
 
 struct service_places {
     const struct yaml_node *node;
@@ -107,6 +107,15 @@ void read_dns(const struct service_reader *s, const struct yaml_node *node);
 void read_policy(const struct service_reader *s, const struct yaml_node *node);
 void read_objectives(const struct service_reader *s, const struct yaml_node *node);
 void read_plan(const struct service_reader *s, const struct yaml_node *node);
+
+/* inputs.c. node: the value of a runbook's `inputs`, or NULL. */
+void read_inputs(const struct service_reader *s, const struct yaml_node *node,
+                 struct spec_runbook *runbook);
+void check_inputs_are_used(const struct service_reader *s, const struct yaml_node *node,
+                           const struct spec_runbook *runbook);
+/* Whether each $NAME in a step's text is an input; else a finding. */
+bool check_input_names(const struct service_reader *s, const struct yaml_node *node,
+                       const struct spec_runbook *runbook);
 
 /* capacity.c reads a capacity; each kind reads the keys below its own word, in
  * driver/KIND/section.c. `read` fills in the settings (core/spec.h), or tells a finding. */

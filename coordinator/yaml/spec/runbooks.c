@@ -12,6 +12,7 @@
 #define AT(member) VALUE_AT(struct spec_run_step, member)
 
 static const char *const failure_words[] = {"ask", "stop", "continue", NULL};
+static const char *const approver_words[] = {"anybody", "another", NULL};
 
 /* What a step does comes first, in the order of enum run_step_kind. */
 static const struct value_row step_rows[] = {
@@ -46,6 +47,11 @@ static const struct value_row step_rows[] = {
     {"expect", VALUE_OTHER, .doc = "`http`: accepted status, as of a check; default: 200-399",
      .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
     {"match", VALUE_TEXT, AT(match), .doc = "`http`: text that the answer's body must contain"},
+    {"on", VALUE_NAME, AT(on),
+     .doc = "`run`: the node that runs the program, or the region of that node; default: the "
+            "leader's node"},
+    {"by", VALUE_WORD, AT(by), .words = approver_words, .standard = "anybody",
+     .doc = "`approve`: with `another`, the person who started the run may not approve"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = DAY_MS,
      .standard = "10m", .doc = "`http`, `scale`, `restart`, `run`: after that the step has failed"},
     {"on_failure", VALUE_WORD, AT(on_failure), .words = failure_words, .standard = "ask",
@@ -64,6 +70,10 @@ static const char *const moves_words[] = {"allow", "hold", NULL};
 static const struct value_row runbook_rows[] = {
     {"steps", VALUE_OTHER, .required = true, .doc = "what it does, in this order",
      .table = &spec_run_step_keys, .or_list = true},
+    {"inputs", VALUE_OTHER,
+     .doc = "values that a person sets with `--set NAME=VALUE`; `run` and `approve` use them as "
+            "`$NAME`",
+     .table = &spec_run_input_keys, .by_name = true},
     {"every", VALUE_DURATION, OF(schedule.every_ms), .low = 60000, .high = 31 * DAY_MS,
      .doc = "starts it so often: `1h` at each full hour UTC"},
     {"at", VALUE_OTHER,
@@ -127,7 +137,7 @@ static void check_capacity(const struct service_reader *s, const struct yaml_nod
 }
 
 static void check_program(const struct service_reader *s, const struct yaml_node *node,
-                          const char *text) {
+                          const struct spec_runbook *runbook, const char *text) {
     char copy[URL_SIZE];
     char *words[URL_SIZE / 2];
     size_t count = 0;
@@ -138,6 +148,9 @@ static void check_program(const struct service_reader *s, const struct yaml_node
         find_error(s->reader->findings, node,
                    "run: '%.64s' is no name of a file in the node's directory `programs`",
                    words[0]);
+    } else if (runbook->input_count > 0 && strchr(words[0], '$') != NULL) {
+        find_error(s->reader->findings, node,
+                   "run: an input may be an argument, but not the program's name");
     }
 }
 
@@ -153,10 +166,12 @@ static void check_region(const struct service_reader *s, const struct yaml_node 
 
 /* What stands behind the step's first word. */
 static void read_work(const struct service_reader *s, const struct yaml_node *node,
-                      struct spec_run_step *step) {
+                      const struct spec_runbook *runbook, struct spec_run_step *step) {
     const char *key = node->key->text;
     const char *text = reader_text(s->reader, node, key);
-    if (text == NULL || !reader_is_plain(s->reader, node, text, key)) {
+    bool takes_inputs = step->kind == RUN_PROGRAM || step->kind == RUN_APPROVE;
+    if (text == NULL || !(takes_inputs ? check_input_names(s, node, runbook)
+                                       : reader_is_plain(s->reader, node, text, key))) {
         return;
     }
     if (step->kind == RUN_WAIT) {
@@ -173,7 +188,7 @@ static void read_work(const struct service_reader *s, const struct yaml_node *no
     } else if (step->kind == RUN_HTTP) {
         check_url(s, node, text);
     } else if (step->kind == RUN_PROGRAM) {
-        check_program(s, node, text);
+        check_program(s, node, runbook, text);
     } else if (run_step_moves(step->kind)) {
         check_region(s, node, text);
     } else if (step->kind != RUN_APPROVE && step->kind != RUN_NOTIFY) {
@@ -190,8 +205,9 @@ static void check_keys(const struct service_reader *s, const struct yaml_node *n
         const char *key;
         uint32_t kinds; /* bits */
     } rules[] = {
-        {"to", 1u << RUN_SCALE},   {"for", 1u << RUN_HTTP}, {"expect", 1u << RUN_HTTP},
-        {"match", 1u << RUN_HTTP}, {"timeout", ACTIONS},    {"on_failure", ACTIONS | MOVES},
+        {"to", 1u << RUN_SCALE},   {"for", 1u << RUN_HTTP},   {"expect", 1u << RUN_HTTP},
+        {"match", 1u << RUN_HTTP}, {"timeout", ACTIONS},      {"on_failure", ACTIONS | MOVES},
+        {"on", 1u << RUN_PROGRAM}, {"by", 1u << RUN_APPROVE},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rules); i++) {
         const struct yaml_node *key = yaml_find(node, rules[i].key);
@@ -226,7 +242,7 @@ static void read_step(const struct service_reader *s, const struct yaml_node *no
     if (work == NULL) {
         return;
     }
-    read_work(s, work, step);
+    read_work(s, work, runbook, step);
     check_keys(s, node, step->kind);
     if (step->kind == RUN_HTTP) {
         read_expect(s, yaml_find(node, "expect"), step->expect, &step->expect_count);
@@ -272,6 +288,7 @@ static bool read_runbook_keys(const struct service_reader *s, const struct yaml_
         return false;
     }
     read_schedule(s, node, runbook);
+    read_inputs(s, yaml_find(node, "inputs"), runbook);
     if (runbook->moves == MOVES_HOLD && runbook->expect_ms == 0) {
         find_error_at_key(findings, yaml_find(node, "moves"),
                           "moves: hold needs `expect`: it holds for twice as long at most");
@@ -305,8 +322,12 @@ static void read_runbook(const struct service_reader *s, const struct yaml_node 
                           node->key->text);
         return;
     }
+    uint32_t errors_before = findings->error_count;
     for (const struct yaml_node *step = steps->first; step != NULL; step = step->next) {
         read_step(s, step, runbook);
+    }
+    if (runbook->input_count > 0 && findings->error_count == errors_before) {
+        check_inputs_are_used(s, yaml_find(node, "inputs"), runbook);
     }
 }
 

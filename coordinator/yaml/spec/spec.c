@@ -49,6 +49,7 @@ void spec_print_reference(struct buffer *out) {
 #undef CAPACITY_KINDS_ONLY
         {"`runbooks: NAME:`", &spec_runbook_keys},
         {"`steps:` of a runbook", &spec_run_step_keys},
+        {"`inputs: NAME:` of a runbook", &spec_run_input_keys},
         {"`policy:`", &spec_policy_keys},
         {"`objectives:`", &spec_objective_keys},
         {"`notify:` of a service", &notify_service_keys},

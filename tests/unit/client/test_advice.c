@@ -63,6 +63,7 @@ static const char *const examples[][2] = {
     {"N", "8"},
     {"NUMBER", "4711"},
     {"RUNBOOK", "app-failure"},
+    {"INPUT", "backup=20261123_040000"},
     {"OLD", "n1"},
     {"NEW", "n4"},
     {"NODE", "n2"},

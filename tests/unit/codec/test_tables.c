@@ -33,6 +33,8 @@ static const struct bind_table *const all_tables[] = {
     &spec_mongo_table,
     &spec_capacity_table,
     &spec_run_step_table,
+    &spec_run_input_table,
+    &run_input_table,
     &spec_latch_table,
     &spec_runbook_table,
     &spec_service_table,
@@ -237,6 +239,8 @@ static void every_byte_of_core_is_bound(void **state) {
     ASSERT_COVERS(struct spec_mongo, &spec_mongo_table);
     ASSERT_COVERS(struct spec_capacity, &spec_capacity_table);
     ASSERT_COVERS(struct spec_run_step, &spec_run_step_table);
+    ASSERT_COVERS(struct spec_run_input, &spec_run_input_table);
+    ASSERT_COVERS(struct run_input, &run_input_table);
     ASSERT_COVERS(struct spec_latch, &spec_latch_table);
     ASSERT_COVERS_LARGE(struct spec_runbook, &spec_runbook_table);
     ASSERT_COVERS_LARGE(struct spec_service, &spec_service_table);
@@ -287,7 +291,7 @@ static void every_byte_of_core_is_bound(void **state) {
     ASSERT_COVERS_LARGE(struct command_move, command_table(COMMAND_MOVE));
     ASSERT_COVERS(struct command_override, command_table(COMMAND_OVERRIDE));
     ASSERT_COVERS(struct command_choice, command_table(COMMAND_RELEASE));
-    ASSERT_COVERS(struct command_run, command_table(COMMAND_RUN));
+    ASSERT_COVERS_LARGE(struct command_run, command_table(COMMAND_RUN));
     ASSERT_COVERS(struct command_run_choice, command_table(COMMAND_RUN_CHOICE));
     ASSERT_COVERS_LARGE(struct command_run_step, command_table(COMMAND_RUN_STEP));
     ASSERT_COVERS(struct command_slot, command_table(COMMAND_SLOT));

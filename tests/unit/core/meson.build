@@ -27,6 +27,7 @@ foreach name : [
   'read',
   'restored',
   'roster',
+  'run_programs',
   'runs',
   'schedule',
   'spec_rules',

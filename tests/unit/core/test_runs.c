@@ -46,15 +46,16 @@ static struct run *find_last(const struct group *group) {
 static enum core_error choose(struct group *group, enum run_choice choice) {
     const struct run *run = find_last(group);
     struct command *command = group_new(COMMAND_RUN_CHOICE);
-    command->run_choice = (struct command_run_choice){run->number, run->step, choice};
+    command->run_choice =
+        (struct command_run_choice){.number = run->number, .step = run->step, .choice = choice};
     return group_do(group, command);
 }
 
 static enum core_error tell(struct group *group, enum run_step_phase phase) {
     const struct run *run = find_last(group);
     struct command *command = group_new(COMMAND_RUN_STEP);
-    command->run_step =
-        (struct command_run_step){.number = run->number, .step = run->step, .phase = phase};
+    command->run_step = (struct command_run_step){
+        .number = run->number, .step = run->step, .phase = phase, .node_id = 2};
     return group_do(group, command);
 }
 
@@ -105,11 +106,11 @@ static void test_one_run_of_a_runbook_at_a_time(void **state) {
 static void test_ended_runs_make_room(void **state) {
     struct group *group = *state;
     uint64_t first = 0;
-    for (uint32_t i = 0; i <= RUN_MAX; i++) {
+    for (uint32_t i = 0; i <= RUN_KEPT_MAX; i++) {
         assert_int_equal(start(group), CORE_OK);
         assert_int_equal(choose(group, CHOICE_ABORT), CORE_OK);
         first = i == 0 ? find_last(group)->number : first;
-        assert_int_equal(state_find_run(group->state, first) != NULL, i < RUN_MAX);
+        assert_int_equal(state_find_run(group->state, first) != NULL, i < RUN_KEPT_MAX);
     }
 }
 

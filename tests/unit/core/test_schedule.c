@@ -107,8 +107,8 @@ static void end(struct group *group, const struct run *run, enum run_step_phase 
     assert_non_null(run);
     for (unsigned i = 0; i < 2; i++) {
         struct command *command = group_new(COMMAND_RUN_STEP);
-        command->run_step = (struct command_run_step){.number = run->number,
-                                                      .phase = i == 0 ? RUN_STEP_STARTED : phase};
+        command->run_step = (struct command_run_step){
+            .number = run->number, .node_id = 2, .phase = i == 0 ? RUN_STEP_STARTED : phase};
         assert_int_equal(group_do(group, command), CORE_OK);
     }
     assert_false(run_is_open(run));

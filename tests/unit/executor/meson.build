@@ -18,6 +18,7 @@ foreach name : [
   'move',
   'proof',
   'route_watch',
+  'run_programs',
   'runs',
   'send',
 ]

@@ -1,4 +1,4 @@
-foreach name : ['refused', 'results', 'survival']
+foreach name : ['output', 'refused', 'results', 'survival']
   test(
     'program-' + name,
     executable(

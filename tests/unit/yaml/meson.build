@@ -9,6 +9,7 @@ foreach name : [
   'spec_aws',
   'spec_doubts',
   'spec_findings',
+  'spec_inputs',
   'spec_keys',
   'spec_kubernetes',
   'spec_mongo',

@@ -143,6 +143,8 @@ struct command_run {
     char runbook[NAME_SIZE];
     uint64_t spec_index;    /* whose steps the person has seen */
     uint64_t hold_until_ms; /* no move begins until then, or the run's end; 0: moves go on */
+    struct run_input inputs[RUN_INPUT_MAX]; /* from feature level 3 on; the others get defaults */
+    uint32_t input_count;
 };
 
 enum slot_choice {
@@ -166,6 +168,9 @@ struct command_run_choice {
     uint64_t number;
     uint32_t step; /* that the person decides about */
     enum run_choice choice;
+    /* RETRY, SKIP of a program under way: its silent node, which the person declares dead. From
+     * feature level 3 on. */
+    uint64_t dead_node_id;
 };
 
 struct command_run_step {
@@ -175,6 +180,9 @@ struct command_run_step {
     uint64_t node_id, boot;    /* STARTED: who is to start the program, if it is one */
     char detail[REASON_SIZE];
     struct command_move move; /* STARTED: of a step that moves the service */
+    /* From feature level 3 on, STARTED may come again for a program: with has_begun, when its node
+     * has reported it; without, when the node has shown that the program never began. */
+    bool has_begun;
 };
 
 struct command_spec {

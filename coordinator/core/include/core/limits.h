@@ -9,7 +9,8 @@
 #define MOVE_MAX 256     /* kept rows of history */
 #define OVERRIDE_MAX 128 /* in force at once */
 #define CLIENT_MAX 256   /* remembered for deduplication */
-#define RUN_MAX 32       /* runs of runbooks: the open ones, and the last that have ended */
+#define RUN_MAX 128      /* runs of runbooks: the open ones, and the last that have ended */
+#define RUN_KEPT_MAX 32  /* ended ones among them; below feature level 3, all runs */
 #define BLOB_MAX 768     /* as read and as wanted, at each target of each service at once */
 #else                    /* in worlds and fuzzing (-Dsmall_limits=true): tables that are full */
 #define SERVICE_MAX 4
@@ -17,7 +18,8 @@
 #define MOVE_MAX 8
 #define OVERRIDE_MAX 8
 #define CLIENT_MAX 8
-#define RUN_MAX 4
+#define RUN_MAX 5
+#define RUN_KEPT_MAX 4
 #define BLOB_MAX 64
 #endif
 
@@ -33,6 +35,7 @@
 #define CAPACITY_MAX 16 /* a service: what is scaled with its moves */
 #define RUNBOOK_MAX 16  /* a service */
 #define RUN_STEP_MAX 16 /* a runbook */
+#define RUN_INPUT_MAX 8 /* a runbook */
 #define ZONE_SET_MAX 32 /* record sets of a service in one zone: one batch */
 #define STATUS_RANGE_MAX 4
 #define STEP_MAX 64         /* a plan */
@@ -47,6 +50,8 @@
 #define NAME_SIZE 64 /* with its NUL: node, region, service, check, step */
 #define ACTOR_SIZE 128
 #define REASON_SIZE 256
+#define RUN_INPUT_SIZE 128 /* the value of a runbook's input, and its pattern */
+#define RUN_TEXT_SIZE 1024 /* a step's text with the inputs filled in */
 #define URL_SIZE 256
 #define HEADERS_SIZE 1024 /* of a check, together */
 #define QUERY_SIZE 1024   /* of a Prometheus check */

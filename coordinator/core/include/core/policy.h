@@ -67,7 +67,9 @@ struct report_window {      /* by service: the open window as this node knows it
 struct report_program {
     uint64_t run;
     uint32_t step, retry;
-    enum run_step_phase phase; /* STARTED: it runs; DONE, FAILED, UNKNOWN */
+    /* STARTED: it runs; DONE, FAILED, UNKNOWN. WAITING, from feature level 3 on: it never began,
+     * and won't without a new start in the log. */
+    enum run_step_phase phase;
     char detail[REASON_SIZE];
 };
 
@@ -91,6 +93,9 @@ struct report {
     uint64_t unwritable_latches; /* likewise: whose latch it couldn't write */
     struct report_program programs[REPORT_PROGRAM_MAX];
     uint32_t program_count;
+    /* From feature level 3 on: bits of the steps whose programs this node can't start, at the place
+     * service * RUNBOOK_MAX + runbook. */
+    uint32_t lacking_programs[SERVICE_MAX * RUNBOOK_MAX];
     bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
     bool tells_reach;  /* from feature level 3 on; without it the next five are empty */
     bool pages;        /* its configuration names a receiver of pages */

@@ -37,6 +37,8 @@ enum run_choice { CHOICE_APPROVE, CHOICE_RETRY, CHOICE_SKIP, CHOICE_ABORT, RUN_C
 /* A step that nobody started for so long is no longer what people expect: the group was down, or
  * was made from old copies. */
 #define RUN_START_WITHIN_MS (UINT64_C(3600) * 1000)
+/* After a program's timeout, its node has so long to report the end. */
+#define RUN_SILENT_MS 60000
 
 struct run_step {
     struct spec_run_step what;
@@ -48,6 +50,14 @@ struct run_step {
     uint64_t epoch;   /* FAILOVER, SWITCHOVER: of its move */
     uint64_t started_wall_ms, ended_wall_ms;
     char detail[REASON_SIZE]; /* who approved it, or why it failed */
+    /* PROGRAM, from feature level 3 on: */
+    uint64_t start_index; /* of the entry that named node and boot; 0: below that level */
+    bool has_begun;       /* its node has reported the program: no process starts it again */
+};
+
+struct run_input {
+    char name[NAME_SIZE];
+    char value[RUN_INPUT_SIZE];
 };
 
 struct run {
@@ -65,6 +75,8 @@ struct run {
     bool scheduled;
     struct run_step steps[RUN_STEP_MAX];
     uint32_t step_count;
+    uint32_t input_count; /* from feature level 3 on */
+    struct run_input inputs[RUN_INPUT_MAX];
     uint32_t told_count;
     struct told told[RECEIVER_MAX];
 };
@@ -97,5 +109,20 @@ const char *run_phase_text(enum run_phase phase);
 
 /* Whether a stopped run was ended by a move, a release or a new spec, and not by a failure. */
 bool run_gave_way(const struct run *run);
+
+/* --- run_inputs.c --- */
+
+#define RUN_INPUT_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_" /* of a name */
+
+/* Gives the run the runbook's steps and inputs: the given values, else the defaults. False: a given
+ * name is no input, a value is missing, or a step's text would be too long. */
+bool run_fill(struct run *run, const struct spec_runbook *runbook, const struct run_input *given,
+              uint32_t given_count);
+/* The step's text, with each $NAME replaced by the value of that input. In a program's command the
+ * value is escaped, so that it stays within one argument. False: the text was cut. */
+bool run_step_text(const struct run *run, uint32_t step, char text[RUN_TEXT_SIZE]);
+
+/* Whether the step is an approval that this person may neither give nor skip. */
+bool run_needs_another(const struct run *run, const struct run_step *step, const char *actor);
 
 #endif

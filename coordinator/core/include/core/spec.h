@@ -162,6 +162,7 @@ enum run_step_kind {
     RUN_STEP_KIND_COUNT
 };
 enum run_failure { FAILURE_ASK, FAILURE_STOP, FAILURE_CONTINUE, RUN_FAILURE_COUNT };
+enum run_approver { APPROVER_ANYBODY, APPROVER_ANOTHER, RUN_APPROVER_COUNT };
 
 struct spec_run_step {
     enum run_step_kind kind;
@@ -175,6 +176,9 @@ struct spec_run_step {
     uint64_t for_ms;      /* WAIT: how long; HTTP: for how long it must hold */
     uint64_t timeout_ms;  /* HTTP, SCALE, RESTART, PROGRAM */
     enum run_failure on_failure;
+    /* From feature level 3 on: */
+    enum run_approver by; /* APPROVE */
+    char on[NAME_SIZE];   /* PROGRAM: a node, or a region of nodes; "": the leader's node */
 };
 
 /* Steps that a move takes: they open one. */
@@ -203,6 +207,13 @@ struct spec_schedule {
 enum run_purpose { COUNTS_AS_RUN, COUNTS_AS_BACKUP, COUNTS_AS_DRILL, RUN_PURPOSE_COUNT };
 enum run_moves { MOVES_ALLOW, MOVES_HOLD, RUN_MOVES_COUNT };
 
+/* A value that a person gives when starting a runbook. Steps name it as $NAME. */
+struct spec_run_input {
+    char name[NAME_SIZE];
+    char pattern[RUN_INPUT_SIZE];  /* yaml/input_pattern.h */
+    char standard[RUN_INPUT_SIZE]; /* the default; "": a person must give a value */
+};
+
 /* What operators, or a schedule, start by its name: core/run.h. */
 struct spec_runbook {
     char name[NAME_SIZE];
@@ -212,6 +223,8 @@ struct spec_runbook {
     struct spec_schedule schedule;
     uint64_t expect_ms;   /* how long a run may last before people are paged; 0: for ever */
     enum run_moves moves; /* HOLD: no move begins during a run, for 2 x expect at most */
+    uint32_t input_count; /* from feature level 3 on */
+    struct spec_run_input inputs[RUN_INPUT_MAX];
 };
 
 struct spec_service {
@@ -253,6 +266,7 @@ uint32_t spec_find_region(const struct spec *spec, const char *name);
 uint32_t spec_find_service(const struct spec *spec, const char *name);
 uint32_t spec_find_capacity(const struct spec_service *service, const char *name);
 uint32_t spec_find_runbook(const struct spec_service *service, const char *name);
+uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name);
 
 /* The region is the service's home or one of its targets, and serves. NONE_INDEX: no. */
 bool spec_may_serve(const struct spec *spec, uint32_t service, uint32_t region);

@@ -29,9 +29,11 @@
  *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
  *      automatic moves go to steady regions only; false alarms lengthen `confirm`
  *      `errors` of a check; opinions tell of errors
- *      a failover by the latch passes debts at zones; runs don't wait for DNS;
- * `switchover_needs_dns` 4  only in the tests' build that plays the next version: a reason of eight
- * characters */
+ *      a failover by the latch passes debts at zones; runs don't wait for DNS
+ *      `switchover_needs_dns`
+ *      runbooks: more open runs, `on`, `by`, `inputs`; a program that never began starts after a
+ *      restart; a person declares a step's node dead; reports tell of missing programs
+ *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
 #define FEATURE_LEVEL_NEWEST 4

@@ -21,9 +21,7 @@ struct runs_options {
     const struct clock *clock;
     struct driver *drivers[TARGET_KIND_COUNT]; /* the caller's; closed after the runs */
     struct proposer proposer;
-    /* This node and process, which start the programs of the runs that this leader starts; and what
-     * a node has reported last (NULL: nothing this term). */
-    uint64_t node_id;
+    /* This process's boot number; and what a node has reported last (NULL: nothing this term). */
     uint64_t (*boot)(void *context);
     const struct report *(*report)(void *context, uint64_t node_id);
     /* The move that the run's current step is. False: why it can't begin now. */

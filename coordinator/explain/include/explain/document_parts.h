@@ -55,6 +55,13 @@ bool document_lacks_quorum(const struct api_facts *facts);
 /* The node's last usable report as this node has it, or NULL. */
 const struct report *document_report(const struct api_facts *facts, uint32_t node);
 
+/* The silent node on which the program of the run's current step may still run; NULL: there is
+ * none, or the step's timeout has ended the program. */
+const struct node *document_unsure_node(const struct api_facts *facts, const struct run *run);
+/* A sentence for each step of the run whose program finds no node, or a node that lacks it. */
+void document_append_program_warnings(const struct api_facts *facts, const struct run *run,
+                                      json_t *warnings);
+
 /* An open execution comes before everything else, unless it gives way to the failover that an open
  * suspicion leads to. */
 bool document_is_moving(const struct service *service);

@@ -75,8 +75,9 @@
  *           certificate_days, version, link}], quorum {need, total}, sentence, outlook}
  * runs      {runs [run]}, the open ones first, then the newest
  * run       {number, service, runbook, phase, step, waits, actor, reason, began_at, ended_at, took_ms,
- *           steps [{index, kind, text, phase, region, detail, trouble, took_ms, usual_ms}],
- *           choices [command]}
+ *           steps [{index, kind, text, phase, region, detail, trouble, took_ms, usual_ms, on, node,
+ *           retries, by_another}], inputs {NAME: value}, choices [command]}
+ *           node: that was given the step's program. A dry run also has warnings [text]
  *           phase: running, asks, done, stopped, aborted. step: the current one, from
  *           1 on. waits: a person must do something.
  *           number null: a runbook as it would be run now. usual_ms: what the step took last time
@@ -132,8 +133,8 @@ json_t *document_history(const struct api_facts *facts, const struct history_que
 json_t *document_runs(const struct api_facts *facts, const char *service, uint64_t number);
 /* What became of each runbook; service "": of all. */
 json_t *document_runbooks(const struct api_facts *facts, const char *service);
-/* As it would be run now. */
-json_t *document_runbook(const struct api_facts *facts, uint32_t service, uint32_t runbook);
+/* A run that hasn't been started. */
+json_t *document_runbook(const struct api_facts *facts, const struct run *run);
 json_t *document_nodes(const struct api_facts *facts);
 json_t *document_version(const struct api_facts *facts);
 json_t *document_spec(const struct spec_revision *revision);

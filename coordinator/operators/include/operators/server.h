@@ -16,6 +16,7 @@
 #include <uv.h>
 
 #include "explain/facts.h"
+#include "base/buffer.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "core/command.h"
@@ -87,6 +88,10 @@ struct api_calls {
     /* Reads all that belongs to a service's latch. May be NULL. */
     void (*look_at_latch)(void *context, uint32_t service, api_latch_cb callback,
                           void *callback_context);
+    /* What this node has of the output of a step's program, as program_read_output. May be NULL. */
+    enum error_code (*read_output)(void *context, const struct run *run, uint32_t step,
+                                   uint32_t retries, struct buffer *out, bool *ret_is_tail,
+                                   struct error *error);
 };
 
 struct api_server_options {

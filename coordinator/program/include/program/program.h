@@ -15,12 +15,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/error.h"
 
 #define PROGRAM_COMMAND_SIZE 1024 /* with its NUL */
 #define PROGRAM_WORD_MAX 64
-#define PROGRAM_RUNNING_MAX 32   /* that one process has started */
-#define PROGRAM_OUTPUT_SIZE 4097 /* the last 4 KiB, and a NUL */
+#define PROGRAM_RUNNING_MAX 128                     /* that one process has started */
+#define PROGRAM_OUTPUT_SIZE 4097                    /* the last 4 KiB, and a NUL */
+#define PROGRAM_WHOLE_OUTPUT_BYTES (1024 * 1024)    /* of one program */
+#define PROGRAM_ALL_OUTPUT_BYTES (64 * 1024 * 1024) /* of all programs of a node */
 #define PROGRAM_TIMEOUT_MAX_MS UINT32_C(604800000)
 
 struct program_request {
@@ -86,6 +89,19 @@ struct program_report {
  * end before that: afterwards the id counts as never started. */
 enum error_code program_look(const char *data, const char *id, struct program_report *ret,
                              struct error *error);
+
+/* The first boot of the node from which no record is missing: a program that this boot or a later
+ * one was to start, and that has no record, never began. Call it before the process starts a
+ * program; where the folder of records is new, `boot` becomes that number. UINT64_MAX: not known.
+ */
+uint64_t program_records_since(const char *data, uint64_t boot);
+
+/* Appends what the program has printed, as UTF-8 without control characters but tab and newline. Of
+ * more than PROGRAM_WHOLE_OUTPUT_BYTES, the middle is left out, and a line says so. Once the output
+ * has made room for newer ones, only the report's 4 KiB are left: *ret_is_tail is true then.
+ * ERROR_NOT_FOUND: this node knows nothing of the id. */
+enum error_code program_read_output(const char *data, const char *id, struct buffer *out,
+                                    bool *ret_is_tail, struct error *error);
 
 #define PROGRAM_WORDS_SIZE 128
 /* For a person: "running", "ended with status 3", "took too long and was ended". Returns text. */

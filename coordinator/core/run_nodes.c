@@ -1,0 +1,80 @@
+#include "core/run_nodes.h"
+
+#include "base/text.h"
+#include "words.h"
+
+bool run_may_use_node(const struct state *state, const struct run *run, uint32_t step,
+                      uint32_t node) {
+    const char *on = run->steps[step].what.on;
+    if (on[0] == '\0') {
+        return true;
+    }
+    uint32_t named = state_find_node_name(state, on);
+    return named != NONE_INDEX ? named == node : text_equal(state->nodes[node].region, on);
+}
+
+/* Reports speak of the current spec, and a run keeps the steps of an older one. */
+bool run_program_is_lacking(const struct state *state, const struct report *report,
+                            const struct run *run, uint32_t step) {
+    if (report == NULL || report->spec_index != state->spec_index) {
+        return false;
+    }
+    uint32_t service = state_find_service(state, run->service);
+    const struct spec_service *spec = &state->spec.services[service];
+    uint32_t runbook = spec_find_runbook(spec, run->runbook);
+    return runbook != NONE_INDEX &&
+           text_equal(spec->runbooks[runbook].steps[step].text, run->steps[step].what.text) &&
+           (report->lacking_programs[service * RUNBOOK_MAX + runbook] >> step & 1) != 0;
+}
+
+static uint64_t preferred_node_id(const struct state *state, const struct run *run) {
+    if (run->steps[run->step].what.on[0] == '\0') {
+        return state->leader_id;
+    }
+    for (uint32_t i = run->step; i-- > 0;) {
+        if (run->steps[i].what.kind == RUN_PROGRAM) {
+            return run->steps[i].node_id;
+        }
+    }
+    return 0;
+}
+
+uint32_t run_choose_node(const struct state *state, const struct run *run,
+                         const struct report *const reports[NODE_MAX]) {
+    enum { MAY = 1, IS_PREFERRED = 2, HAS_PROGRAM = 4 };
+    uint64_t preferred_id = preferred_node_id(state, run);
+    /* Without `on`, a leader that lacks the program fails the step: a silent change to another
+     * node's disk would be worse. */
+    bool is_free = run->steps[run->step].what.on[0] != '\0';
+    uint32_t best = NONE_INDEX;
+    uint32_t best_rank = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        const struct node *node = &state->nodes[n];
+        bool is_heard = node->id == state->leader_id || (reports[n] != NULL && !node->expired);
+        if (!is_heard || !run_may_use_node(state, run, run->step, n)) {
+            continue;
+        }
+        bool is_preferred = node->id == preferred_id;
+        bool has_program = (is_preferred && !is_free) ||
+                           !run_program_is_lacking(state, reports[n], run, run->step);
+        uint32_t rank = MAY + (is_preferred ? IS_PREFERRED : 0) + (has_program ? HAS_PROGRAM : 0);
+        if (rank > best_rank) {
+            best = n;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+const struct node *run_step_node(const struct state *state, const struct run_step *step) {
+    uint32_t place = state_find_node(state, step->node_id);
+    return step->what.kind != RUN_PROGRAM || place == NONE_INDEX ? NULL : &state->nodes[place];
+}
+
+const struct node *run_silent_node(const struct state *state, const struct run *run) {
+    const struct run_step *step = &run->steps[run->step];
+    const struct node *node = run_step_node(state, step);
+    bool is_untold = step->phase == RUN_STEP_STARTED || step->phase == RUN_STEP_UNKNOWN ||
+                     text_equal(step->detail, WORDS_ABORTED);
+    return node != NULL && node->expired && is_untold ? node : NULL;
+}

@@ -1,0 +1,80 @@
+#include "run_programs.h"
+
+#include <stdio.h>
+
+#include "base/text.h"
+#include "core/pending.h"
+#include "core/run_nodes.h"
+
+static const struct report_program *find_program(const struct report *report,
+                                                 const struct run *run) {
+    const struct run_step *step = &run->steps[run->step];
+    if (report == NULL || report->applied_index < step->start_index) {
+        return NULL; /* it speaks of an earlier start */
+    }
+    for (uint32_t i = 0; i < report->program_count; i++) {
+        const struct report_program *program = &report->programs[i];
+        if (program->run == run->number && program->step == run->step &&
+            program->retry == step->retries) {
+            return program;
+        }
+    }
+    return NULL;
+}
+
+static bool end_as(struct command_run_step *ret, enum run_step_phase phase, const char *why) {
+    ret->phase = phase;
+    (void)TEXT_COPY(ret->detail, why);
+    return true;
+}
+
+/* The node has no record of the program, and won't start it by the entry that it knows. */
+static bool judge_never_begun(const struct state *state, const struct run *run,
+                              const struct program_sight *sight, struct command_run_step *ret) {
+    const struct run_step *step = &run->steps[run->step];
+    uint64_t its_ms = sight->report->wall_ms;
+    if (step->has_begun || state->nodes_index > step->start_index) {
+        return end_as(ret, RUN_STEP_UNKNOWN, "its node has no record of the program");
+    }
+    if (sight->wall_ms >= run->ready_wall_ms + RUN_START_WITHIN_MS) {
+        return end_as(ret, RUN_STEP_UNKNOWN, "it hasn't begun for an hour; is it still wanted?");
+    }
+    if (its_ms > sight->wall_ms + CLOCK_SPREAD_MAX_MS) { /* every start would look too old */
+        return end_as(ret, RUN_STEP_FAILED,
+                      "it never began; the clock of its node is ahead of the leader's");
+    }
+    ret->boot = sight->report->boot;
+    return !state_holds_runs(state, state_find_service(state, run->service), false);
+}
+
+bool run_program_judge(const struct state *state, const struct run *run,
+                       const struct program_sight *sight, struct command_run_step *ret) {
+    const struct run_step *step = &run->steps[run->step];
+    const struct node *node = run_step_node(state, step);
+    const struct report_program *program = find_program(sight->report, run);
+    ret->phase = RUN_STEP_STARTED;
+    ret->node_id = step->node_id;
+    (void)TEXT_COPY(ret->detail, program == NULL ? "" : program->detail);
+    if (program != NULL && program->phase != RUN_STEP_STARTED &&
+        program->phase != RUN_STEP_WAITING) {
+        return end_as(ret, program->phase, program->detail);
+    }
+    if (node == NULL) {
+        return end_as(ret, RUN_STEP_UNKNOWN, "its node has left the group");
+    }
+    if (program != NULL && program->phase == RUN_STEP_WAITING && !node->expired) {
+        return judge_never_begun(state, run, sight, ret);
+    }
+    if (sight->passed_ms >= step->what.timeout_ms + RUN_SILENT_MS) {
+        ret->phase = RUN_STEP_UNKNOWN;
+        (void)snprintf(ret->detail, sizeof ret->detail, "%s hasn't told how it ended", node->name);
+        return true;
+    }
+    if (node->expired || sight->report == NULL) {
+        (void)snprintf(ret->detail, sizeof ret->detail,
+                       "%s is silent; the program may still run there", node->name);
+        return false;
+    }
+    ret->has_begun = true;
+    return program != NULL && step->start_index != 0 && !step->has_begun;
+}
