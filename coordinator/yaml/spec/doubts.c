@@ -13,6 +13,7 @@
 /* The keys above a value. */
 struct path {
     const struct yaml_node *root;
+    const struct yaml_node *inputs; /* of its runbook; NULL: none */
     const char *section; /* of its service: "checks"; "": the value is outside of the services */
     const char *key;     /* the nearest one */
     bool has_region;     /* $region and $service are replaced in the value */
@@ -84,7 +85,10 @@ static bool tell_placeholder(const struct yaml_node *node, const struct path *pa
                              size_t length, const char *name, bool is_always_one,
                              struct spec_findings *findings) {
     bool is_regional = IS_ONE_OF(name, "region", "service");
-    bool works = is_message(path) ? notify_is_variable(name) : path->has_region && is_regional;
+    bool is_input = (is_step(path, "run") || is_step(path, "approve")) && path->inputs != NULL &&
+                    yaml_find(path->inputs, name) != NULL;
+    bool works =
+        is_message(path) ? notify_is_variable(name) : is_input || (path->has_region && is_regional);
     /* Answers and PromQL have braces of their own. */
     bool is_foreign = IS_ONE_OF(path->key, "match", "query");
     char cure[160] = "write the value itself, or render the template first";
@@ -261,6 +265,9 @@ static void walk(const struct yaml_node *node, struct path path, struct spec_fin
                           (IS_ONE_OF(path.section, "checks", "dns") &&
                            IS_ONE_OF(path.key, "url", "query", "alarm", "fence"));
     }
+    if (text_equal(path.section, "runbooks") && yaml_find(node, "steps") != NULL) {
+        path.inputs = yaml_find(node, "inputs");
+    }
     if (node->kind == YAML_SCALAR) {
         doubt_value(node, &path, findings);
     }
@@ -273,7 +280,8 @@ static void walk_service(const struct yaml_node *root, const struct yaml_node *s
                          struct spec_findings *findings) {
     for (const struct yaml_node *section = service->first; section != NULL && section->key != NULL;
          section = section->next) {
-        walk(section, (struct path){root, section->key->text, "", false}, findings);
+        walk(section, (struct path){.root = root, .section = section->key->text, .key = ""},
+             findings);
     }
     doubt_open_incidents(yaml_find(service, "runbooks"), findings);
 }
@@ -281,7 +289,7 @@ static void walk_service(const struct yaml_node *root, const struct yaml_node *s
 void doubt_spec(const struct yaml_node *root, struct spec_findings *findings) {
     for (const struct yaml_node *top = root->first; top != NULL; top = top->next) {
         if (!text_equal(top->key->text, "services")) {
-            walk(top, (struct path){root, "", "", false}, findings);
+            walk(top, (struct path){.root = root, .section = "", .key = ""}, findings);
             continue;
         }
         for (const struct yaml_node *service = top->first; service != NULL;

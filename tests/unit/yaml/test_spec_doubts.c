@@ -106,6 +106,8 @@ static void variables_of_other_tools_stay(void **state) {
         {"", MESSAGE("We are back at {{ .eta }}"), "write $eta"},
         {"", MESSAGE("Issues with [service]"), "write $service"},
         {"", STEP("run: restore.sh ${region}"), "read NOCTUA_FROM"},
+        {"", "    runbooks: {r: {inputs: {day: {pattern: a}}, steps: [run: 'a.sh $day ${day}']}}\n",
+         "write $day"},
         {"", STEP("approve: Leave <region>?"), "write the value itself"},
         {"", "notify: {a: {webhook: 'https://example.org/${TOKEN}'}}\n", "${TOKEN} isn't replaced"},
         {QUERY("up{a=\"$region\", b=\"${service}\"}"), "write $service"},

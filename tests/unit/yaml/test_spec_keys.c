@@ -98,20 +98,22 @@ static const char all_keys[] =
     "      all:\n"
     "        at: 2nd tue 03:10\n"
     "        counts_as: drill\n"
+    "        inputs: {b: {pattern: x+, default: xx}}\n"
     "        steps:\n"
-    "          - approve: Sure?\n"
+    "          - {approve: Sure?, by: another}\n"
     "          - wait: 5s\n"
     "          - {http: 'http://u/', for: 6s, expect: 204, match: up, timeout: 7s, "
     "on_failure: continue}\n"
     "          - {scale: web, to: 8}\n"
     "          - restart: db\n"
-    "          - run: a.sh b\n"
+    "          - {run: a.sh $b, on: n1}\n"
     "          - notify: Nearly there.\n"
     "          - failover: us-east-1\n"
     "          - switchover: us-west-2\n"
     "      held: {every: 2h, expect: 9m, moves: hold, steps: [wait: 1s]}\n"
     "    policy: {confirm: 21s, cooldown: 22m, max_moves: 5/6h, failback: manual, "
-    "foreign_change: page, lease: 23s}\n"
+    "foreign_change: page, lease: 23s, "
+    "switchover_needs_dns: true}\n"
     "    objectives: {api: {rto: 31m}, database: {rto: 32m, rpo: 33m}}\n"
     "    notify: {severity: P2, every: 34m, initial: i, progress: p, resolution: r, stopped: s}\n"
     "    plan: null\n"
@@ -156,6 +158,7 @@ static void keys_of_regions_and_services(void **state) {
     assert_int_equal(shop->policy.failback, FAILBACK_MANUAL);
     assert_int_equal(shop->policy.foreign_change, FOREIGN_PAGE);
     assert_int_equal(shop->policy.lease_ms, 23000);
+    assert_true(shop->policy.switchover_needs_dns);
     assert_int_equal(shop->rto_ms, 31 * MINUTE);
     assert_int_equal(shop->database_rto_ms, 32 * MINUTE);
     assert_int_equal(shop->database_rpo_ms, 33 * MINUTE);
@@ -274,6 +277,10 @@ static void keys_of_runbooks(void **state) {
         assert_int_equal(all->steps[kind].kind, kind);
     }
     assert_string_equal(all->steps[RUN_APPROVE].text, "Sure?");
+    assert_int_equal(all->steps[RUN_APPROVE].by, APPROVER_ANOTHER);
+    assert_string_equal(all->steps[RUN_PROGRAM].on, "n1");
+    assert_string_equal(all->inputs[0].pattern, "x+");
+    assert_string_equal(all->inputs[0].standard, "xx");
     assert_int_equal(all->steps[RUN_WAIT].for_ms, 5000);
     assert_string_equal(all->steps[RUN_HTTP].text, "http://u/");
     assert_int_equal(all->steps[RUN_HTTP].for_ms, 6000);
@@ -284,7 +291,7 @@ static void keys_of_runbooks(void **state) {
     assert_string_equal(all->steps[RUN_SCALE].text, "web");
     assert_int_equal(all->steps[RUN_SCALE].copies, 8);
     assert_string_equal(all->steps[RUN_RESTART].text, "db");
-    assert_string_equal(all->steps[RUN_PROGRAM].text, "a.sh b");
+    assert_string_equal(all->steps[RUN_PROGRAM].text, "a.sh $b");
     assert_string_equal(all->steps[RUN_NOTIFY].text, "Nearly there.");
     assert_string_equal(all->steps[RUN_FAILOVER].text, "us-east-1");
     assert_string_equal(all->steps[RUN_SWITCHOVER].text, "us-west-2");
