@@ -128,6 +128,16 @@ uint32_t message_told_of_run(const struct run *run, const char *receiver) {
     return find_told(run->told, run->told_count, receiver, message_incident_of(run).id);
 }
 
+/* After receivers were renamed, a newcomer would take another's place, and both would be told of
+ * the beginning again and again. */
+static bool run_has_place(const struct run *run, uint64_t incident) {
+    uint32_t taken = 0;
+    for (uint32_t i = 0; i < run->told_count; i++) {
+        taken += run->told[i].epoch == incident;
+    }
+    return taken < RECEIVER_MAX;
+}
+
 uint32_t message_due_of_run(const struct run *run, const char *receiver,
                             const struct message_times *times) {
     const struct run_step *step = &run->steps[run->step];
@@ -142,8 +152,8 @@ uint32_t message_due_of_run(const struct run *run, const char *receiver,
     if (told != MESSAGE_NONE) {
         return progress_due(told, incident.start_wall_ms, times);
     }
-    return span_ms(incident.start_wall_ms, times->wall_ms) >= times->delay_ms ? MESSAGE_FIRST
-                                                                              : MESSAGE_NONE;
+    bool has_lasted = span_ms(incident.start_wall_ms, times->wall_ms) >= times->delay_ms;
+    return has_lasted && run_has_place(run, incident.id) ? MESSAGE_FIRST : MESSAGE_NONE;
 }
 
 /* --- TOLD --- */

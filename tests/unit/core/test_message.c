@@ -267,6 +267,19 @@ static void test_wrong_entries_about_runs_change_nothing(void **state) {
     assert_int_equal(message_told_of_run(run, "chat"), 3);
 }
 
+static void test_full_run_takes_no_further_receiver(void **state) {
+    struct group *group = *state;
+    struct run *run = add_run(group);
+    go_to(group, run, WORK);
+    for (; run->told_count < RECEIVER_MAX; run->told_count++) {
+        run->told[run->told_count] = (struct told){"renamed", INITIAL + 1, MESSAGE_FIRST};
+    }
+    assert_int_equal(due_of(group, run, 0), MESSAGE_NONE);
+    run->told[3].epoch--; /* of an earlier incident */
+    assert_int_equal(due_of(group, run, 0), MESSAGE_FIRST);
+    run->told_count = 0;
+}
+
 static void test_move_knows_its_run(void **state) {
     struct group *group = *state;
     begin_move(group);
@@ -293,6 +306,7 @@ int main(void) {
         ADOPTED(test_incident_of_a_run_gets_updates_and_an_end),
         ADOPTED(test_delay_counts_from_each_incident_of_a_run),
         ADOPTED(test_wrong_entries_about_runs_change_nothing),
+        ADOPTED(test_full_run_takes_no_further_receiver),
         ADOPTED(test_move_knows_its_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
