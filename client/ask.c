@@ -339,6 +339,21 @@ static void tell_dns_answers(const struct options *options, struct connection *c
     }
 }
 
+/* A repair that continues a move's raise stays open when its own steps are done. */
+static bool only_raises(const struct options *options, struct connection *connection,
+                        const char *service, uint64_t epoch) {
+    int status = EXIT_INTERNAL;
+    json_t *document = ask_on(connection, "service", service, 0, &status);
+    const json_t *execution = json_object_get(document, "execution");
+    bool raises = field_u64(execution, "epoch") == epoch && field_true(execution, "only_raises");
+    if (raises && options->output == OUTPUT_TABLE) {
+        (void)printf("epoch %" PRIu64 " done; it continues to raise the copies: %s\n", epoch,
+                     ADVICE(capacity, service));
+    }
+    json_decref(document);
+    return raises;
+}
+
 static int wait_for_move(const struct options *options, struct connection *connection,
                          const char *service, uint64_t epoch, uint64_t index) {
     struct error error = {ERROR_OK, ""};
@@ -353,6 +368,12 @@ static int wait_for_move(const struct options *options, struct connection *conne
         return complain(&error);
     }
     int status = result_of_epoch(options, connection, service, epoch);
+    if (status == EXIT_STILL_RUNNING) {
+        /* The raise may end between the two questions. */
+        status = only_raises(options, connection, service, epoch)
+                     ? EXIT_DONE
+                     : result_of_epoch(options, connection, service, epoch);
+    }
     if (status == EXIT_DONE) {
         tell_dns_answers(options, connection, service, epoch);
     }

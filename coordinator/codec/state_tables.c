@@ -133,6 +133,15 @@ static const struct bind_row record_rows[] = {
 static const struct bind_table record_table =
     BIND_TABLE(struct runbook_record, noctua__runbook_record__descriptor, record_rows);
 
+static const struct bind_row raise_rows[] = {
+    ROW_INDEX(struct raise, epoch),
+    ROW_TIME(struct raise, wall_ms),
+    ROW_PLACES_NUMBERS(struct raise, asked, COPIES_MAX),
+    ROW_PLACES_NUMBERS(struct raise, unmet, COPIES_MAX),
+};
+static const struct bind_table raise_table =
+    BIND_TABLE(struct raise, noctua__raise__descriptor, raise_rows);
+
 static const struct bind_row service_rows[] = {
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
@@ -160,6 +169,7 @@ static const struct bind_row service_rows[] = {
     ROW_BOOL(struct service, armed),
     ROW_MESSAGE(struct service, roster, roster_table),
     ROW_PLACES_NUMBERS(struct service, back_ms, TIME_MAX_MS),
+    ROW_MESSAGE(struct service, raise, raise_table),
 };
 const struct bind_table service_table =
     BIND_TABLE(struct service, noctua__service__descriptor, service_rows);

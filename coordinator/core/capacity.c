@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "apply/apply.h"
+#include "base/text.h"
 #include "core/policy.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
@@ -81,6 +82,68 @@ const char *capacity_objection(const struct state *state, uint32_t service) {
     }
     enum core_error error = check_overrides(state, service, execution->to, skip);
     return error == CORE_OK ? NULL : core_error_text(error);
+}
+
+uint32_t capacity_of_step(const struct spec_service *spec, const struct step *step) {
+    static const char prefix[] = "scale-";
+    bool raises = step->kind == STEP_SCALE && text_starts_with(step->name, prefix);
+    return raises ? spec_find_capacity(spec, step->name + strlen(prefix)) : NONE_INDEX;
+}
+
+uint32_t capacity_still_raised(const struct service *service, uint32_t region) {
+    const struct execution *execution = &service->execution;
+    uint32_t places = 0;
+    for (uint32_t i = 0; i < execution->step_count && execution->to == region; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step->kind == STEP_SCALE && !step_is_ended(step->phase)) {
+            places |= UINT32_C(1) << (step->zone - PLACE_OF_CAPACITY);
+        }
+    }
+    return places;
+}
+
+bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
+                           uint32_t to) {
+    return state->feature_level >= 3 && to == state->services[service].active &&
+           (kind == EXECUTION_REPAIR || kind == EXECUTION_READMIT || kind == EXECUTION_ADOPT);
+}
+
+bool capacity_only_continues(const struct execution *execution) {
+    bool raises = false;
+    bool others = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step->kind == STEP_SCALE) {
+            raises = raises || !step_is_ended(step->phase);
+        } else {
+            others = others || !step_is_ended(step->phase) || !step_satisfies(step);
+        }
+    }
+    return raises && !others && !execution_kind_moves(execution->kind);
+}
+
+struct raise capacity_last_raise(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    struct raise raise = s->raise;
+    if (execution->to != s->active) {
+        return raise; /* the execution hasn't switched, or lowers a standby */
+    }
+    if (execution->from != execution->to || s->released) {
+        raise = (struct raise){.epoch = 0};
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        uint32_t capacity = capacity_of_step(&state->spec.services[service], step);
+        if (capacity != NONE_INDEX) {
+            raise.epoch = execution->epoch;
+            raise.wall_ms = execution->start_wall_ms;
+            /* A person who releases the step does without its copies. */
+            raise.asked[capacity] = step->phase == STEP_RELEASED ? 0 : step->number;
+            raise.unmet[capacity] = step->phase == STEP_DONE ? 0 : raise.asked[capacity];
+        }
+    }
+    return raise;
 }
 
 enum core_error apply_peak(struct apply *a) {

@@ -2,6 +2,7 @@
 
 #include "apply/apply.h"
 #include "base/text.h"
+#include "core/capacity.h"
 #include "core/lease.h"
 #include "mongo/judge.h"
 #include "plan_rules.h"
@@ -32,10 +33,11 @@ static uint64_t bit_of(uint32_t step) {
     return UINT64_C(1) << step;
 }
 
-/* "scale-app", "lower-app". */
-static void add_copies(const struct spec_service *spec, enum step_kind kind, struct plan *plan) {
+/* "scale-app", "lower-app", for the capacities among the bits of `places`. */
+static void add_copies(const struct spec_service *spec, enum step_kind kind, uint32_t places,
+                       struct plan *plan) {
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
-        if (kind == STEP_LOWER && !spec->capacity[i].has_standby) {
+        if ((places >> i & 1) == 0 || (kind == STEP_LOWER && !spec->capacity[i].has_standby)) {
             continue;
         }
         char suffix[NAME_SIZE] = "-";
@@ -50,13 +52,22 @@ static void add_copies(const struct spec_service *spec, enum step_kind kind, str
 static uint64_t add_capacity(const struct spec_service *spec, enum execution_kind kind,
                              struct plan *plan) {
     if (kind == EXECUTION_STANDBY) {
-        add_copies(spec, STEP_LOWER, plan);
+        add_copies(spec, STEP_LOWER, UINT32_MAX, plan);
     }
     if (spec->capacity_count == 0 || !execution_kind_moves(kind)) {
         return 0;
     }
-    add_copies(spec, STEP_SCALE, plan);
+    add_copies(spec, STEP_SCALE, UINT32_MAX, plan);
     return bit_of(add_step(plan, STEP_CAPACITY, ""));
+}
+
+/* The last move gives way to this execution, and its raise must not end with it. */
+static void continue_raise(const struct state *state, uint32_t service, enum execution_kind kind,
+                           uint32_t to, struct plan *plan) {
+    if (plan->count > 0 && capacity_may_continue(state, service, kind, to)) {
+        add_copies(&state->spec.services[service], STEP_SCALE,
+                   capacity_still_raised(&state->services[service], to), plan);
+    }
 }
 
 /* Returns its bit, or none without a latch. Only what prepares it waits for it: the bucket may not
@@ -286,6 +297,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     }
     if (readmits) {
         (void)add_on_set(ret, STEP_READMIT, before);
+        continue_raise(state, service, kind, to, ret);
         return CORE_OK;
     }
     if (execution_kinds[kind].switches) {
@@ -298,6 +310,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     }
     latch_waits_for(ret, debts.latch);
     zones_wait_for(ret, debts.zones);
+    continue_raise(state, service, kind, to, ret);
     return ret->count > 0 ? CORE_OK : CORE_PLAN;
 }
 
@@ -506,7 +519,8 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
     bool stands_by = kind == EXECUTION_STANDBY;
     bool waived = (skipped_gates & GATE_BIT(GATE_DEBTS)) != 0;
     return (facts.steps[STEP_SWITCH] != 0) == execution_kinds[kind].switches &&
-           facts.places[STEP_SCALE] == (moves ? capacities(spec, false) : 0) &&
+           (facts.places[STEP_SCALE] == (moves ? capacities(spec, false) : 0) ||
+            capacity_may_continue(state, service, kind, to)) &&
            (facts.steps[STEP_CAPACITY] != 0) == (moves && spec->capacity_count > 0) &&
            facts.places[STEP_LOWER] == (stands_by ? capacities(spec, true) : 0) &&
            (facts.steps[STEP_READMIT] != 0) == readmits &&

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "explain/document_memory.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
@@ -16,15 +17,15 @@ static bool event_fits(const struct api_watch *watch, const struct event *event)
            text_equal(watch->service, event->service);
 }
 
-/* The move that the watch waits for has ended. */
+/* The move that the watch waits for has ended. Nobody who waits for a repair waits for copies. */
 static bool move_has_ended(const struct api_watch *watch, const struct state *state) {
     uint32_t service = state_find_service(state, watch->service);
     if (watch->epoch == 0 || service == NONE_INDEX) {
         return watch->epoch != 0;
     }
     const struct service *s = &state->services[service];
-    return s->epoch > watch->epoch ||
-           (s->epoch == watch->epoch && !execution_is_open(&s->execution));
+    bool is_over = !execution_is_open(&s->execution) || capacity_only_continues(&s->execution);
+    return s->epoch > watch->epoch || (s->epoch == watch->epoch && is_over);
 }
 
 /* Takes up to a batch of events that fit; those of others are passed over. */

@@ -211,6 +211,9 @@ static struct execution *open_execution(struct apply *a, uint32_t service, uint3
                                         const struct plan *plan) {
     struct service *s = &a->state->services[service];
     execution_give_way(a, service);
+    if (a->state->feature_level >= 3) {
+        s->raise = capacity_last_raise(a->state, service);
+    }
     uint32_t from = s->active;
     if (to == s->active && execution_kind_moves(kind)) {
         /* Continues a half-moved one, which another may have failed to reverse meanwhile. */

@@ -3,6 +3,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/capacity.h"
 #include "core/steady.h"
 #include "words.h"
 
@@ -179,6 +180,12 @@ void execution_settle(struct apply *a, uint32_t service) {
     }
     if (needs_no_capacity(execution)) {
         end_steps(a, execution, true, cancelling ? WORDS_CANCELLED_SENT : WORDS_NEEDS);
+    }
+    if (capacity_only_continues(execution) && execution->kind != EXECUTION_READMIT &&
+        result_of(execution) == RESULT_DONE) {
+        /* As at its end: missing copies must not keep a repaired service from failing over. */
+        struct service *s = &a->state->services[service];
+        s->half_moved = s->promoted_away;
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         all_ended = all_ended && step_is_ended(execution->steps[i].phase);

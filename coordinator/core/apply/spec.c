@@ -74,19 +74,23 @@ static void move_regions(struct service *service, const struct spec *from, const
     }
 }
 
-/* What the new spec has under the same name keeps its peak. */
+/* What the new spec has under the same name keeps its peak, and its part of the last raise. */
 static void move_peaks(struct service *service, const struct spec *from, const struct spec *to) {
     const struct spec_service *old = &from->services[spec_find_service(from, service->name)];
     const struct spec_service *new = &to->services[spec_find_service(to, service->name)];
     uint32_t kept[CAPACITY_MAX] = {0};
+    struct raise raise = {.epoch = service->raise.epoch, .wall_ms = service->raise.wall_ms};
     for (uint32_t i = 0; i < old->capacity_count; i++) {
         for (uint32_t j = 0; j < new->capacity_count; j++) {
             if (text_equal(old->capacity[i].name, new->capacity[j].name)) {
                 kept[j] = service->peaks[i];
+                raise.asked[j] = service->raise.asked[i];
+                raise.unmet[j] = service->raise.unmet[i];
             }
         }
     }
     memcpy(service->peaks, kept, sizeof kept);
+    service->raise = raise;
 }
 
 /* What became of a runbook goes with its name; a new schedule counts from now. */

@@ -8,6 +8,7 @@
 #include "dns.h"
 #include "core/steady.h"
 #include "capacity.h"
+#include "core/capacity.h"
 #include "checks.h"
 #include "errors.h"
 #include "forced.h"
@@ -322,6 +323,7 @@ json_t *document_execution(const struct api_facts *facts, uint32_t service) {
     document_set(object, "phase", document_text(execution_phase_text(execution->phase)));
     document_set(object, "result", document_text(execution_result_text(execution->result)));
     document_set(object, "open", document_bool(execution_is_open(execution)));
+    document_set(object, "only_raises", document_bool(capacity_only_continues(execution)));
     document_set(object, "from", document_region(state, execution->from));
     document_set(object, "to", document_region(state, execution->to));
     document_set(object, "actor", document_text(execution->actor));

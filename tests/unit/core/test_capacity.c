@@ -99,7 +99,10 @@ static void test_a_new_spec_keeps_the_peaks(void **state) {
     service->capacity[0] = service->capacity[1];
     memset(&service->capacity[1], 0, sizeof service->capacity[1]);
     service->capacity_count = 1;
+    group_service(group)->raise = (struct raise){.epoch = 1, .asked = {12, 7}, .unmet = {0, 7}};
     assert_int_equal(group_spec(group, spec), CORE_OK);
+    assert_int_equal(group_service(group)->raise.asked[0], 7);
+    assert_int_equal(group_service(group)->raise.unmet[0], 7);
     assert_int_equal(group_service(group)->peaks[0], 7);
     assert_int_equal(group_service(group)->peaks[1], 0);
     free(spec);
@@ -157,6 +160,88 @@ static void test_missing_copies_give_way(void **state) {
     assert_int_equal(group_service(group)->epoch, epoch + 1);
     assert_int_equal(group->state->moves[1].result, RESULT_DONE);
     assert_int_equal(group->state->moves[1].epoch, epoch);
+}
+
+/* Users are in the west, where all of `worker` and too little of `app` is ready. */
+static void fail_over_short(struct group *group) {
+    assert_int_equal(peak(group, 0, 12), CORE_OK);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(capacity_last_raise(group->state, 0).epoch, 0);
+    group_carry_out(group);
+    struct execution *execution = &group_service(group)->execution;
+    execution->phase = EXECUTION_RUNNING;
+    execution->steps[place_of(group, "scale-app")].phase = STEP_ATTEMPTED;
+    assert_false(capacity_only_continues(execution));
+}
+
+static void carry_out_all_but_the_raise(struct group *group) {
+    struct command *next;
+    while (!capacity_only_continues(group_execution(group)) &&
+           (next = group_next_step(group, 0)) != NULL) {
+        assert_int_equal(group_do(group, next), CORE_OK);
+    }
+    assert_true(execution_is_open(group_execution(group)));
+}
+
+static void expect_raise(const struct group *group, uint32_t asked, uint32_t unmet) {
+    struct raise raise = capacity_last_raise(group->state, 0);
+    assert_int_equal(raise.asked[0], asked);
+    assert_int_equal(raise.unmet[0], unmet);
+}
+
+static void test_a_repair_continues_the_raise(void **state) {
+    struct group *group = *state;
+    fail_over_short(group);
+    assert_int_equal(capacity_still_raised(group_service(group), WEST), 1);
+    assert_int_equal(capacity_still_raised(group_service(group), EAST), 0);
+    const enum execution_kind kinds[] = {EXECUTION_REPAIR, EXECUTION_ADOPT};
+    for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
+        assert_int_equal(group_move(group, "us-west-2", kinds[i], 0), CORE_OK);
+        group_service(group)->half_moved = true;
+        assert_int_equal(find_step(group, "scale-app")->number, 12);
+        assert_int_equal(capacity_still_raised(group_service(group), WEST), 1);
+        carry_out_all_but_the_raise(group);
+        assert_false(group_service(group)->half_moved);
+        expect_raise(group, 12, 12);
+    }
+    group_carry_out(group);
+    assert_int_equal(group_execution(group)->result, RESULT_DONE);
+    expect_raise(group, 12, 0);
+    assert_int_equal(capacity_last_raise(group->state, 0).asked[1], 1);
+    assert_true(capacity_may_continue(group->state, 0, EXECUTION_READMIT, WEST));
+    assert_false(capacity_may_continue(group->state, 0, EXECUTION_ADOPT, EAST));
+}
+
+static void test_older_nodes_neither_continue_nor_remember(void **state) {
+    struct group *group = *state;
+    group->state->feature_level = 2;
+    fail_over_short(group);
+    expect_raise(group, 12, 12);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
+    assert_int_equal(capacity_still_raised(group_service(group), WEST), 0);
+    assert_int_equal(group_service(group)->raise.epoch, 0);
+}
+
+static void test_a_raise_is_remembered_while_the_service_stays(void **state) {
+    struct group *group = *state;
+    fail_over_short(group);
+    struct step *scale = &group_service(group)->execution.steps[place_of(group, "scale-app")];
+    scale->phase = STEP_RELEASED;
+    expect_raise(group, 0, 0);
+    scale->phase = STEP_UNKNOWN;
+    const struct {
+        const char *to;
+        enum execution_kind kind;
+        uint32_t left;
+    } rows[] = {{"us-west-2", EXECUTION_REPAIR, 12},
+                {"us-east-1", EXECUTION_STANDBY, 12},
+                {"us-west-2", EXECUTION_RELEASE, 0},
+                {"us-east-1", EXECUTION_ADOPT, 0}};
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        assert_int_equal(group_move(group, rows[i].to, rows[i].kind, 0), CORE_OK);
+        group_carry_out(group);
+        expect_raise(group, rows[i].left, rows[i].left);
+    }
 }
 
 /* The dead region's successor dies while its capacity still rises: the cooldown holds. */
@@ -406,6 +491,9 @@ int main(void) {
         SCALED(test_a_new_spec_keeps_the_peaks),
         SCALED(test_a_failover_switches_behind_its_capacity),
         SCALED(test_missing_copies_give_way),
+        SCALED(test_a_repair_continues_the_raise),
+        SCALED(test_older_nodes_neither_continue_nor_remember),
+        SCALED(test_a_raise_is_remembered_while_the_service_stays),
         SCALED(test_a_rising_move_counts_for_the_cooldown),
         SCALED(test_a_switchover_prepares_first),
         SCALED(test_a_person_may_not_wait),

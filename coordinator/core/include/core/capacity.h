@@ -27,4 +27,22 @@ bool capacity_awaits_checks(const struct state *state, uint32_t service);
  * standby that isn't. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
+/* The place in today's spec of the capacity that a step raises: the spec may have changed since the
+ * execution ended. NONE_INDEX: the step raises nothing, or the spec has lost the capacity. */
+uint32_t capacity_of_step(const struct spec_service *spec, const struct step *step);
+
+/* The capacities that the open execution still raises in the region, as bits of their places. */
+uint32_t capacity_still_raised(const struct service *service, uint32_t region);
+
+/* Whether an execution of this kind moves nothing, and may continue the raise of the move whose
+ * place it takes (from feature level 3 on). */
+bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
+                           uint32_t to);
+
+/* Whether the open execution has done its own work, and only continues a move's raise. */
+bool capacity_only_continues(const struct execution *execution);
+
+/* The raise in the active region, including the open or last execution. */
+struct raise capacity_last_raise(const struct state *state, uint32_t service);
+
 #endif

@@ -33,6 +33,7 @@
  *      `switchover_needs_dns`
  *      runbooks: more open runs, `on`, `by`, `inputs`; a program that never began starts after a
  *      restart; a person declares a step's node dead; reports tell of missing programs
+ *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -106,6 +107,15 @@ struct debt {
 #define STEADY_DOWN TIME_MAX_MS          /* in back_ms: it hasn't come back */
 #define STEADY_UNDATED (TIME_MAX_MS - 1) /* it has, since the last TICK */
 
+/* What the move that brought a service to its active region asked for there. Arrays are by the
+ * capacity's place in the spec; 0: nothing. */
+struct raise {
+    uint64_t epoch;   /* of the last execution that worked on the raise; 0: there was no raise */
+    uint64_t wall_ms; /* when that execution began */
+    uint32_t asked[CAPACITY_MAX];
+    uint32_t unmet[CAPACITY_MAX]; /* the same number, if the step never saw that many ready */
+};
+
 struct service {
     char name[NAME_SIZE];
     bool adopted;
@@ -145,6 +155,7 @@ struct service {
     struct roster roster;
     /* By region: the time at which it came back after it was voted down. 0: it is steady. */
     uint64_t back_ms[REGION_MAX];
+    struct raise raise; /* before `execution`: read it with capacity_last_raise */
 };
 
 enum override_kind {
