@@ -224,22 +224,25 @@ static const char *cell_copies(const json_t *region, const char *key, char cell[
 
 static void print_capacity(const json_t *capacities, FILE *out) {
     struct table table;
-    table_init(&table, 6);
+    table_init(&table, 7);
     table_add(&table, (const char *const[]){"CAPACITY", "REGION", "READY", "ASKED", "FOR A MOVE",
-                                            "TROUBLE"});
+                                            "AGE", "TROUBLE"});
     for (size_t i = 0; i < json_array_size(capacities); i++) {
         const json_t *capacity = json_array_get(capacities, i);
         const json_t *regions = json_object_get(capacity, "regions");
         for (size_t r = 0; r < json_array_size(regions); r++) {
             const json_t *region = json_array_get(regions, r);
             char name[CELL_SIZE], ready[CELL_SIZE], asked[CELL_SIZE], wanted[CELL_SIZE];
+            char age[CELL_SIZE];
             (void)snprintf(name, sizeof name, "%s%s", field_text(region, "region"),
                            field_true(region, "active") ? " *" : "");
-            table_add(&table, (const char *const[]){field_text(capacity, "name"), name,
-                                                    cell_copies(region, "ready", ready),
-                                                    cell_copies(region, "asked", asked),
-                                                    cell_u64(field_u64(capacity, "wanted"), wanted),
-                                                    field_text(region, "trouble")});
+            table_add(&table,
+                      (const char *const[]){
+                          field_text(capacity, "name"), name, cell_copies(region, "ready", ready),
+                          cell_copies(region, "asked", asked),
+                          cell_u64(field_u64(capacity, "wanted"), wanted),
+                          cell_duration(json_object_get(region, "read_ms_ago"), age),
+                          field_text(region, "trouble")});
         }
     }
     table_print(&table, out);

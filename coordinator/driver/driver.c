@@ -1,6 +1,7 @@
 #include "driver/driver.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -34,13 +35,39 @@ void driver_copy_words(char *to, size_t size, const char *words) {
 void driver_describe_copies(struct driver_seen *seen, const char *more) {
     const struct driver_copies *copies = &seen->copies;
     char floor[64] = "";
+    char ready[16] = "?";
+    if (!copies->lacks_ready) {
+        (void)snprintf(ready, sizeof ready, "%" PRIu32, copies->ready);
+    }
     if (more[0] == '\0' && copies->floor != NONE_INDEX) {
         (void)snprintf(floor, sizeof floor, ", an autoscaler keeps at least %" PRIu32,
                        copies->floor);
     }
-    (void)snprintf(seen->words, sizeof seen->words,
-                   "%" PRIu32 " asked for, %" PRIu32 " ready%s%s%s%.140s", copies->asked,
-                   copies->ready, floor, more, copies->against[0] == '\0' ? "" : ": ",
+    (void)snprintf(seen->words, sizeof seen->words, "%" PRIu32 " asked for, %s ready%s%s%s%.140s",
+                   copies->asked, ready, floor, more, copies->against[0] == '\0' ? "" : ": ",
                    copies->against);
     (void)text_clean(seen->words);
+}
+
+void driver_caution(struct driver_seen *seen, const char *format, ...) {
+    char words[sizeof seen->caution];
+    size_t used = strlen(seen->caution);
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(words, sizeof words, format, arguments);
+    va_end(arguments);
+    if (used > 0) {
+        (void)text_copy(seen->caution + used, sizeof seen->caution - used, "; ");
+        used = strlen(seen->caution);
+    }
+    driver_copy_words(seen->caution + used, sizeof seen->caution - used, words);
+}
+
+void driver_check_ceiling(struct driver_seen *seen, uint32_t number) {
+    if (seen->copies.floor != NONE_INDEX && seen->copies.ceiling < number) {
+        driver_caution(seen,
+                       "the maximum is %" PRIu32 ": a move raises it to %" PRIu32
+                       ", which leaves no room to scale further",
+                       seen->copies.ceiling, number);
+    }
 }

@@ -20,8 +20,9 @@
 #define SOON_MS 10000
 #define TROUBLE_AGAIN_MS 2000 /* half of it at least */
 #define SILENT_MS 10000       /* an API that answers nothing for so long is waited for no longer */
+#define STUCK_MS 5000 /* a platform tells of a refused copy before it counts those that start */
 #define UNDONE_AGAIN_MS 30000 /* somebody set the number back: raised again after that ... */
-#define RAISE_MAX 3           /* ... so often in all */
+#define RAISE_AGAIN_MAX 3     /* ... so often */
 #define FAILED_AGAIN_MS 30000 /* at last: each time is an entry in the log */
 #define RAISE_FOR_MS 900000   /* beyond `ready_within`: then it is left to people */
 #define WAKE_AGAIN_MS 20000   /* a target that has backed off: somebody may have raised a quota */
@@ -50,7 +51,11 @@ static void end_in_trouble(struct task *task, const char *trouble) {
 
 /* "6 of 12 ready: exceeded quota ..." */
 static void describe(const struct driver_copies *copies, uint32_t wanted, char *text, size_t size) {
-    (void)snprintf(text, size, "%" PRIu32 " of %" PRIu32 " ready%s%.180s", copies->ready, wanted,
+    char ready[16] = "?";
+    if (!copies->lacks_ready) {
+        (void)snprintf(ready, sizeof ready, "%" PRIu32, copies->ready);
+    }
+    (void)snprintf(text, size, "%s of %" PRIu32 " ready%s%.180s", ready, wanted,
                    copies->against[0] == '\0' ? "" : ": ", copies->against);
 }
 
@@ -73,37 +78,38 @@ static void raise_again(struct task *task, uint32_t service, const struct driver
         look_again(task); /* somebody may raise it by hand */
         return;
     }
+    task->wakes = false;
     if (step->attempts == 0 || task->acted_ms == 0 || task->refusals > 0) {
         task_attempt(task, service, task_change_capacity);
         return;
     }
-    if (task->was_raised && step->attempts >= RAISE_MAX + task->wakes) {
+    /* A controller may be so quick that no look ever sees the raised number. */
+    bool is_set_back = task->was_raised || task->raises > 1;
+    const char *who = seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager;
+    if (since_ms < (is_set_back ? UNDONE_AGAIN_MS : TASK_ACT_AGAIN_MS)) {
+        if (is_set_back) {
+            (void)snprintf(task->trouble, sizeof task->trouble, "set back by %.60s: %.180s", who,
+                           seen->words);
+        } else {
+            (void)TEXT_COPY(task->trouble, seen->words);
+        }
+        look_again(task);
+    } else if (task->raises > RAISE_AGAIN_MAX) {
         char why[REASON_SIZE];
         (void)snprintf(why, sizeof why,
-                       "%.60s sets the number back to %" PRIu32 ", and wins: raise it there",
-                       seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager,
+                       "%.60s sets the number back to %" PRIu32 ", and wins: raise it there", who,
                        seen->copies.asked);
         give_up(task, service, why);
-        return;
+    } else {
+        task_attempt(task, service, task_change_capacity);
     }
-    if (since_ms < (task->was_raised ? UNDONE_AGAIN_MS : TASK_ACT_AGAIN_MS)) {
-        (void)snprintf(task->trouble, sizeof task->trouble, "%s%.60s%s%.180s",
-                       task->was_raised ? "set back by " : "",
-                       !task->was_raised                 ? ""
-                       : seen->copies.manager[0] == '\0' ? "somebody"
-                                                         : seen->copies.manager,
-                       task->was_raised ? ": " : "", seen->words);
-        look_again(task);
-        return;
-    }
-    task_attempt(task, service, task_change_capacity);
 }
 
 /* Enough is asked for, and not all of it is ready. */
 static void await_copies(struct task *task, uint32_t service, const struct driver_seen *seen) {
     task->was_raised = true;
     if (seen->needs_waking && executor_now(task->executor) - task->acted_ms >= WAKE_AGAIN_MS) {
-        task->wakes++;
+        task->wakes = true;
         task_attempt(task, service, task_change_capacity);
     } else {
         look_again(task);
@@ -175,10 +181,15 @@ static void on_look(void *context, const struct error *error, const struct drive
                   LOG_TEXT("step", step->name), LOG_TEXT("fence", ""),
                   LOG_U64("action", seen->holds), LOG_TEXT("why", seen->words));
     }
+    bool has_grown = seen->copies.ready > task->copies.ready;
     task->heard_ms = executor_now(task->executor);
     task->copies = seen->copies;
     /* What is said of fewer copies, before the raise landed, says nothing of more. */
-    task->is_stuck = seen->copies.is_stuck && seen->holds && step->attempts > 0;
+    if (!seen->copies.is_stuck || !seen->holds || step->attempts == 0) {
+        task->stuck_ms = 0;
+    } else if (task->stuck_ms == 0 || has_grown) {
+        task->stuck_ms = task->heard_ms;
+    }
     task->refusals = seen->holds ? 0 : task->refusals;
     task->is_refused = task->is_refused && task->refusals > 0;
     task->delay_ms = 0;
@@ -214,6 +225,7 @@ static void on_changed(void *context, const struct driver_sent *sent) {
         TEST_POINT("after-reply");
         task->delay_ms = 0;
         task->refusals = 0;
+        task->raises += !task->wakes;
         task_end(task, 0);
         return;
     }
@@ -262,6 +274,13 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     return now_ms > least_ms ? now_ms - from_ms - TICK_IN_WINDOW_MS : own_ms;
 }
 
+/* A refused request counts only while too few are asked for: copies that are asked for come without
+ * Noctua. */
+static bool gets_no_more(const struct task *task, const struct step *step) {
+    return (task->is_refused && task->copies.asked < step->number) ||
+           (task->stuck_ms != 0 && task->heard_ms - task->stuck_ms >= STUCK_MS);
+}
+
 enum standing { CAPACITY_ENOUGH, CAPACITY_RISES, CAPACITY_HOPELESS };
 
 static enum standing standing_of(const struct task *waiting, uint32_t service, uint32_t i,
@@ -283,9 +302,15 @@ static enum standing standing_of(const struct task *waiting, uint32_t service, u
     }
     uint64_t heard_ms = task == NULL || task->heard_ms == 0 ? waiting->first_ms : task->heard_ms;
     bool silent = executor_now(waiting->executor) - heard_ms >= SILENT_MS;
-    bool refused = task != NULL && (task->is_refused || task->is_stuck);
+    bool refused = task != NULL && gets_no_more(task, step);
     /* Nobody is in a hurry for a switchover, and an API may come back. */
     return !prepares && (silent || refused) ? CAPACITY_HOPELESS : CAPACITY_RISES;
+}
+
+static bool is_all_ready(const struct task *waiting, const struct step *step, uint32_t i) {
+    const struct task *task = task_beside(waiting, i);
+    return step->phase == STEP_DONE ||
+           (task != NULL && task->heard_ms != 0 && task->copies.ready >= step->number);
 }
 
 /* "app 6 of 12 ready", for each that isn't. */
@@ -333,6 +358,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     bool prepares = execution->kind == EXECUTION_SWITCHOVER;
     bool late = true;
+    bool all_ready = true;
     uint64_t waited_ms = time_waited_ms(task, service);
     uint32_t rising = 0, hopeless = 0;
     char missing[REASON_SIZE] = "";
@@ -343,6 +369,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
         enum standing standing = standing_of(task, service, i, waited_ms);
         uint32_t place = execution->steps[i].zone - PLACE_OF_CAPACITY;
         late = late && waited_ms >= state->spec.services[service].capacity[place].ready_within_ms;
+        all_ready = all_ready && is_all_ready(task, &execution->steps[i], i);
         rising += standing == CAPACITY_RISES;
         hopeless += standing == CAPACITY_HOPELESS;
         if (standing != CAPACITY_ENOUGH) {
@@ -362,6 +389,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
         (void)TEXT_COPY(task->trouble, missing);
         task_end(task, TASK_WAIT_MS);
     } else {
-        end_waiting(task, service, late, missing);
+        end_waiting(task, service, late,
+                    all_ready && missing[0] == '\0' ? "all copies are ready" : missing);
     }
 }

@@ -8,7 +8,8 @@
 #include "core/capacity.h"
 #include "target.h"
 
-#define GAP_MS 100 /* between two readings: a region's API serves others as well */
+#define GAP_MS 100   /* between two readings: a region's API serves others as well */
+#define SOON_MS 5000 /* to the next round, if an answer lacked a number */
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 
 /* The busiest moment that this leader has seen. */
@@ -21,7 +22,11 @@ struct capacity_watch {
     struct capacity_watch_options options;
     uv_timer_t timer;
     bool leads, closing, busy;
+    bool rests;        /* between two rounds */
+    uint64_t pause_ms; /* after this round */
+    uint64_t changes;  /* count_changes, at the last poke */
     uint64_t term, asked_term;
+    uint64_t asked_epoch;               /* for capacity_reading */
     uint64_t spec_index;                /* whose places these are */
     uint32_t service, capacity, region; /* whose turn it is */
     uint32_t proposals;                 /* that have not come back */
@@ -97,6 +102,15 @@ static void judge_peak(struct capacity_watch *watch, uint32_t ready) {
     }
 }
 
+static void take_count(struct capacity_watch *watch, const struct driver_copies *copies) {
+    if (copies->lacks_ready) {
+        watch->pause_ms = watch->pause_ms < SOON_MS ? watch->pause_ms : SOON_MS;
+    } else {
+        /* While pods are replaced, there are more of them than are asked for. */
+        judge_peak(watch, copies->ready < copies->asked ? copies->ready : copies->asked);
+    }
+}
+
 static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
     struct capacity_watch *watch = context;
     watch->busy = false;
@@ -113,11 +127,11 @@ static void on_look(void *context, const struct error *error, const struct drive
         (void)TEXT_COPY(found->words, error != NULL              ? error->message
                                       : seen->warning[0] != '\0' ? seen->warning
                                                                  : seen->copies.against);
+        (void)TEXT_COPY(found->caution, error != NULL ? "" : seen->caution);
         if (error == NULL) {
-            found->asked = seen->copies.asked;
-            found->ready = seen->copies.ready;
-            /* While pods are replaced, there are more of them than are asked for. */
-            judge_peak(watch, found->ready < found->asked ? found->ready : found->asked);
+            found->copies = seen->copies;
+            found->epoch = watch->asked_epoch;
+            take_count(watch, &seen->copies);
         }
         watch->region++;
     }
@@ -154,6 +168,8 @@ static void look(struct capacity_watch *watch) {
                        capacity_wanted(state, watch->service, watch->capacity), &watch->target);
     watch->target.rehearses =
         service_is_managed(service) && service->active != watch->region && !is_raised;
+    uint32_t rising = capacity_still_raised(service, watch->region);
+    watch->asked_epoch = (rising >> watch->capacity & 1) != 0 ? 0 : service->epoch;
     watch->asked_term = watch->term;
     watch->busy = true;
     driver_look(watch->options.drivers[kind], &watch->target, DRIVER_RAISED, eid, on_look, watch);
@@ -171,9 +187,11 @@ static void on_timer(uv_timer_t *timer) {
         watch->service = watch->capacity = watch->region = 0;
         watch->spec_index = state->spec_index;
     }
-    if (!find_next(watch, &state->spec)) {
+    watch->rests = !find_next(watch, &state->spec);
+    if (watch->rests) {
         watch->service = watch->capacity = watch->region = 0;
-        continue_in(watch, watch->options.every_ms);
+        continue_in(watch, watch->pause_ms);
+        watch->pause_ms = watch->options.every_ms;
         return;
     }
     look(watch);
@@ -183,6 +201,7 @@ struct capacity_watch *capacity_watch_create(const struct capacity_watch_options
     struct capacity_watch *watch = calloc(1, sizeof *watch);
     if (watch != NULL) {
         watch->options = *options;
+        watch->pause_ms = options->every_ms;
         (void)uv_timer_init(options->loop, &watch->timer);
         watch->timer.data = watch;
     }
@@ -197,6 +216,37 @@ void capacity_watch_lead(struct capacity_watch *watch, bool leads, uint64_t term
         (void)uv_timer_stop(&watch->timer);
     }
     continue_in(watch, 0);
+}
+
+/* A number that differs whenever another step on copies has ended, or the service has switched to
+ * the region of such a step. */
+static uint64_t count_changes(const struct state *state) {
+    uint64_t changes = 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct service *service = &state->services[s];
+        const struct execution *execution = &service->execution;
+        for (uint32_t i = 0; i < execution->step_count; i++) {
+            const struct step *step = &execution->steps[i];
+            if (step_kinds[step->kind].target == TARGET_COPIES) {
+                changes += step_is_ended(step->phase) ? execution->epoch : 0;
+                changes += service->active == execution->to ? execution->epoch : 0;
+            }
+        }
+    }
+    return changes;
+}
+
+void capacity_watch_poke(struct capacity_watch *watch) {
+    uint64_t changes = watch->leads ? count_changes(state_of(watch)) : watch->changes;
+    if (changes == watch->changes) {
+        return;
+    }
+    watch->changes = changes;
+    if (watch->rests) {
+        continue_in(watch, 0);
+    } else {
+        watch->pause_ms = GAP_MS; /* this round may have passed the place already */
+    }
 }
 
 const struct capacity_reading *capacity_watch_find(const struct capacity_watch *watch,

@@ -17,6 +17,8 @@
 #define HTTP_TIMEOUT_MS 5000
 #define ACT_WITHIN_MS 10000
 #define ACT_AGAIN_MS 30000 /* what somebody else has set back meanwhile */
+/* A restart in AWS takes minutes, and a whole account shares the rate limit. */
+#define AWS_RESTART_EVERY_MS 5000
 #define TOLD_WITHIN_MS 10000
 #define REFUSED_FOR_MS 30000 /* a gate may be closed just now, or a node restart */
 
@@ -31,6 +33,7 @@ struct work {
     bool is_hopeless; /* a restart was refused for good, or undone: `trouble` says how */
     uint64_t acted_ms, holds_since_ms; /* CLOCK_BOOTTIME; 0: not yet, it doesn't */
     uint64_t seen_ms;                  /* CLOCK_BOOTTIME when this leader first saw the step so */
+    uint64_t next_ms;                  /* no request to a capacity before */
     uint64_t wanted_ms;                /* since when its move or program should have begun */
     char trouble[REASON_SIZE];
 };
@@ -232,6 +235,12 @@ static void work_on_capacity(struct work *work, const struct run *run,
     if (capacity == NONE_INDEX || region == NONE_INDEX) {
         propose(work, RUN_STEP_FAILED, "the spec has it no more");
         return;
+    }
+    if (now_ms < work->next_ms) {
+        return;
+    }
+    if (aim == DRIVER_RESTARTED && spec->capacity[capacity].kind != KIND_KUBERNETES) {
+        work->next_ms = now_ms + AWS_RESTART_EVERY_MS;
     }
     struct driver *driver = runs->options.drivers[spec->capacity[capacity].kind];
     target_of_capacity(state, service, capacity, region, step->what.copies, &target);

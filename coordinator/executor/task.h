@@ -65,9 +65,10 @@ struct task {
     uint64_t heard_ms;           /* when the target answered last; 0: never */
     struct driver_copies copies; /* as it said then */
     bool was_raised;             /* ... and so many were asked for as are wanted */
-    bool is_stuck;               /* ... and waiting brings no more, though this step has raised */
     bool is_refused;             /* the target said no since */
-    uint32_t wakes;              /* of the step's attempts, those that only woke the target */
+    bool wakes;                  /* the last attempt only woke the target */
+    uint32_t raises;             /* that the target accepted from this leader, without the wakes */
+    uint64_t stuck_ms;           /* since when no more copies come, after the raise; 0: they may */
 };
 
 struct executor {

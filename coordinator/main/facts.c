@@ -58,11 +58,18 @@ static bool copies(const void *context, uint32_t service, uint32_t capacity, uin
         capacity_watch_find(node->capacity_watch, service, capacity, region);
     *ret = (struct copies_facts){.words = "not read yet"};
     if (found != NULL) {
+        const struct driver_copies *read = &found->copies;
+        bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
         *ret = (struct copies_facts){.known = !found->failed,
-                                     .asked = found->asked,
-                                     .ready = found->ready,
+                                     .lacks_ready = read->lacks_ready,
+                                     .asked = read->asked,
+                                     .ready = read->ready,
+                                     .scales_to = is_scaled ? read->ceiling : 0,
                                      .read_ms = found->read_ms,
-                                     .words = found->words};
+                                     .epoch = found->epoch,
+                                     .words = found->words,
+                                     .caution = found->caution[0] == '\0' ? NULL : found->caution,
+                                     .manager = read->manager[0] == '\0' ? NULL : read->manager};
     }
     return ret->known;
 }

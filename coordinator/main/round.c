@@ -42,6 +42,7 @@ static void lead(struct noctuad *node) {
     executor_poke(node->executor);
     /* 3. Check: read the targets that a move or a spec has changed (executor/inspector.c). */
     inspector_poke(node->inspector);
+    capacity_watch_poke(node->capacity_watch);
     /* 4. Run: take the next step of each runbook (executor/runs.c). */
     runs_poke(node->runs);
 }

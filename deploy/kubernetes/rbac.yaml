@@ -25,6 +25,10 @@ rules:
     resources: [horizontalpodautoscalers]
     resourceNames: [nocturnal-app] # the autoscaler's own name
     verbs: [patch]
+  # `noctuactl ready` tells whether a quota has room for a raise.
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,11 +1,13 @@
-/* What an API server says of an object and of the autoscalers beside it, [object, list]; and the
- * settings of a capacity, as text. A patch is JSON, and once it is applied its aim holds. */
+/* What an API server says of an object and of the autoscalers beside it, [object, list, quotas];
+ * and the settings of a capacity, as text. A patch is JSON, and once it is applied its aim holds.
+ */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "fuzz.h"
+#include "quota.h"
 #include "settings.h"
 #include "want.h"
 
@@ -44,7 +46,8 @@ static void run_reading(const uint8_t *data, size_t size, enum driver_aim aim, u
     assert(text_is_line(seen.words) && text_is_line(seen.copies.against));
     (void)kubernetes_objection(&reading, &want);
     kubernetes_foresee(&reading, seen.warning, sizeof seen.warning);
-    assert(text_is_line(seen.warning));
+    kubernetes_check_quotas(json_array_get(both, 2), object, number, &seen);
+    assert(text_is_line(seen.warning) && text_is_line(seen.caution));
     bool is_done = true;
     for (unsigned part = 0; part < KUBERNETES_PART_COUNT; part++) {
         struct buffer patch;

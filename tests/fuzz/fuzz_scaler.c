@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         if (kind->hear(question, (const char *)data, length, &reading, &error) != ERROR_OK) {
             return 0;
         }
-        assert(text_is_line(reading.against));
+        assert(text_is_line(reading.against) && text_is_line(reading.blocked));
         length += end != NULL;
         data += length;
         size -= length;

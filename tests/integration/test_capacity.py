@@ -162,6 +162,10 @@ def test_who_sets_it_back_is_named(tmp_path):
         assert "set back by argocd: 2 asked for" in steps(group)["scale-app"]["trouble"]
 
 
+def too_little(group):
+    return next((c["text"] for c in group.ask("status", check=False)["concerns"] if c["alarm"] == "capacity"), "")
+
+
 def ready_row(group, what="capacity app"):
     return next(row for row in group.ask("ready", "nocturnal", check=False)["rows"] if row["what"] == what)
 
@@ -176,12 +180,33 @@ def test_ready_warns_of_a_raise_that_would_be_refused(group):
     assert scales(group) == []
 
 
-def patch_app(group, patch):
-    address = group.world.addresses["regions"]["us-east-1"]["kubernetes"]
+def patch_app(group, patch, region="us-east-1", manager="a-person"):
+    address = group.world.addresses["regions"][region]["kubernetes"]
     request = urllib.request.Request(
         f"http://{address}/apis/apps/v1/namespaces/nocturnal/deployments/nocturnal-app", json.dumps(patch).encode(),
-        {"Content-Type": "application/merge-patch+json"}, method="PATCH")
+        {"Content-Type": "application/merge-patch+json", "User-Agent": manager}, method="PATCH")
     urllib.request.urlopen(request, timeout=10).close()
+
+
+@pytest.mark.slow
+def test_a_quota_from_the_warning_to_the_last_pod(tmp_path):
+    with scaled(tmp_path, SPEC.replace("20s", "2m").replace("50%", "100%")) as group:
+        group.world.kubernetes("us-west-2", object=APP, quota=5, ready_ms=7000)
+        noctua.wait_until(lambda: "room for 5 of 6 pods" in group.ctl("ready", "nocturnal", check=False).stdout, 20,
+                          "ready warns")
+        assert ready_row(group, "raise app")["result"] == "warning"
+        assert " ago)" in ready_row(group)["value"]
+        group.ctl("failover", "nocturnal", "--to", "us-west-2", "--reason", "drill", "--yes")
+        group.wait_for_active("us-west-2", 60)
+        assert steps(group)["capacity"]["detail"].startswith("app: 5 of 6 ready")
+        noctua.wait_until(lambda: steps(group)["dns"]["phase"] == "done", 30, "the records have changed")
+        assert "continues to raise" in group.ctl("repair", "nocturnal", "--yes", "--wait", "60").stdout
+        noctua.wait_until(lambda: "5 of 6 ready" in too_little(group), 20, "the alarm stays")
+        group.world.kubernetes("us-west-2", object=APP, quota=100, ready_ms=0)
+        noctua.wait_until(lambda: not group.execution()["open"] and not too_little(group), 30, "the last pod comes")
+        patch_app(group, {"spec": {"replicas": 2}}, "us-west-2", "argocd")
+        noctua.wait_until(lambda: "argocd has set the number back to 2 of 6" in too_little(group), 20, "it pages")
+        assert scales(group) == [(2, 6), (6, 2)]
 
 
 @pytest.mark.slow

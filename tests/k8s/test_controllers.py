@@ -76,6 +76,32 @@ def test_the_replica_set_is_woken_after_a_quota(app):
     app.wait_for(lambda look: app.driver.act("raised", 4) and look["ready"] == 4, "the last pod comes", number=4)
 
 
+def test_a_quota_is_foreseen(app):
+    app.create(2)
+    app.kubectl("create", "quota", "small", "--hard=pods=5")
+    app.wait_for(lambda look: look["caution"] == "the quota small has room for 5 of 6 pods: raise its pods",
+                 "the quota's controller has counted", number=6, rehearses=True)
+    assert app.driver.look("raised", 5, rehearses=True)["caution"] == ""
+
+
+@pytest.mark.parametrize("way", ["client-side", "server-side"])
+def test_replicas_leave_the_manifest_as_the_readme_says(app, way):
+    def apply(manifest, *options):
+        app.kubectl("apply", *options, "-f", "-", input=json.dumps(manifest))
+
+    options = ["--server-side"] if way == "server-side" else []
+    manifest = control_plane.workload("Deployment", 3)
+    apply(manifest, *options)
+    del manifest["spec"]["replicas"]
+    if way == "server-side":
+        apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "nocturnal-app"},
+               "spec": {"replicas": 3}}, "--server-side", "--field-manager=handover", "--validate=false")
+    else:
+        apply(manifest, "set-last-applied")
+    apply(manifest, *options)
+    assert app.get()["spec"]["replicas"] == 3
+
+
 def test_recreate_is_not_restarted(app):
     app.create(2, strategy={"type": "Recreate"})
     sent = app.driver.act("restarted", eid=RESTART)

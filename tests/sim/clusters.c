@@ -238,7 +238,7 @@ static bool find_copies(const struct wire *wire, uint32_t *ret_service, uint32_t
     return text_equal(name, names[0]) || text_equal(name, names[1]);
 }
 
-/* A quota, say. */
+/* A quota, say, and every pod that it has let through is ready. */
 static bool is_refused_more(const json_t *status) {
     size_t i;
     const json_t *condition;
@@ -249,7 +249,8 @@ static bool is_refused_more(const json_t *status) {
             (text_equal(json_string_value(json_object_get(condition, "type")), "ReplicaFailure") &&
              text_equal(json_string_value(json_object_get(condition, "status")), "True"));
     }
-    return refused;
+    return refused && json_integer_value(json_object_get(status, "replicas")) <=
+                          json_integer_value(json_object_get(status, "availableReplicas"));
 }
 
 static void judge_reply(const struct wire *wire, const json_t *object) {

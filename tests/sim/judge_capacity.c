@@ -98,7 +98,8 @@ void judge_scaled(struct sim *sim, const struct copies *copies, const char *eid,
 
 /* --- what the log says --- */
 
-/* Users come: there is enough, or waiting was of no use. */
+/* Users come: there is enough, or waiting was of no use. A refused pod is no excuse while others
+ * are starting (clusters.c). */
 static void judge_users(struct sim *sim, const struct state *state, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     const struct execution *execution = &state->services[s].execution;

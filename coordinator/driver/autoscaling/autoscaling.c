@@ -9,6 +9,9 @@
 
 enum { GROUP, ACTIVITY, REFRESH, POLICY, QUESTION_COUNT };
 
+/* Each launch is an activity: a failed one may stand behind those of the other zones. */
+#define ACTIVITIES_READ "20"
+
 /* `parameters`: room for two before those that are given. */
 static void write_form(struct scaler_request *request, const char *action,
                        struct aws_parameter *parameters, uint32_t count) {
@@ -22,13 +25,13 @@ static void write_form(struct scaler_request *request, const char *action,
 static void ask(const struct aws_place *place, enum driver_aim aim,
                 const struct scaler_reading *reading, unsigned question,
                 struct scaler_request *request) {
-    /* The newest of each is enough. */
     struct aws_parameter parameters[] = {
         {0}, {0}, {"AutoScalingGroupName", place->name}, {"MaxRecords", "1"}};
     if (question == GROUP) {
         parameters[2].name = "AutoScalingGroupNames.member.1";
         write_form(request, "DescribeAutoScalingGroups", parameters, 3);
     } else if (question == ACTIVITY && aim == DRIVER_RAISED && reading->ready < reading->desired) {
+        parameters[3].value = ACTIVITIES_READ;
         write_form(request, "DescribeScalingActivities", parameters, 4);
     } else if (question == REFRESH && aim == DRIVER_RESTARTED) {
         write_form(request, "DescribeInstanceRefreshes", parameters, 4);
@@ -45,33 +48,42 @@ static const char *text_in(const struct xml_document *xml, const struct xml_node
     return text == NULL ? "" : text;
 }
 
-static uint32_t number_in(const struct xml_document *xml, const struct xml_node *node,
-                          const char *key) {
-    uint64_t number = 0;
-    (void)text_to_u64(text_in(xml, node, key), 0, INT64_MAX, &number);
-    return driver_count((int64_t)number);
+static enum error_code read_number(const struct xml_document *xml, const struct xml_node *node,
+                                   const char *key, uint32_t *ret, struct error *error) {
+    uint64_t number;
+    if (!text_to_u64(text_in(xml, node, key), 0, INT64_MAX, &number)) {
+        return scaler_lacks_number(key, error);
+    }
+    *ret = driver_count((int64_t)number);
+    return ERROR_OK;
 }
 
 /* Instances may have weights, and the group's numbers then mean their sums. */
-static uint32_t count_ready(const struct xml_document *xml, const struct xml_node *instances) {
-    uint32_t ready = 0;
+static void count_instances(const struct xml_document *xml, const struct xml_node *instances,
+                            struct scaler_reading *reading) {
     const struct xml_node *one = xml_first_child(xml, instances);
     for (; one != NULL; one = xml_next(xml, one)) {
-        if (text_equal(text_in(xml, one, "LifecycleState"), "InService") &&
+        const char *state = text_in(xml, one, "LifecycleState");
+        reading->is_starting = reading->is_starting || text_starts_with(state, "Pending");
+        if (text_equal(state, "InService") &&
             text_equal(text_in(xml, one, "HealthStatus"), "Healthy")) {
-            uint32_t weight = number_in(xml, one, "WeightedCapacity");
-            ready = driver_count((int64_t)ready + (weight == 0 ? 1 : weight));
+            uint32_t weight = 1;
+            (void)read_number(xml, one, "WeightedCapacity", &weight, NULL);
+            reading->ready = driver_count((int64_t)reading->ready + weight);
         }
     }
-    return ready;
 }
 
-static void find_suspension(const struct xml_document *xml, const struct xml_node *processes,
-                            struct scaler_reading *reading) {
+static void find_suspensions(const struct xml_document *xml, const struct xml_node *processes,
+                             struct scaler_reading *reading) {
     const struct xml_node *one = xml_first_child(xml, processes);
     for (; one != NULL; one = xml_next(xml, one)) {
-        if (text_equal(text_in(xml, one, "ProcessName"), "Launch")) {
-            (void)TEXT_COPY(reading->against, "the group's process Launch is suspended: resume it");
+        const char *name = text_in(xml, one, "ProcessName");
+        if (text_equal(name, "Launch")) {
+            (void)TEXT_COPY(reading->blocked, "the group's process Launch is suspended: resume it");
+        } else if (text_equal(name, "AddToLoadBalancer")) {
+            reading->caution = "the group's process AddToLoadBalancer is suspended, so new "
+                               "instances would get no traffic: resume it";
         }
     }
 }
@@ -81,23 +93,32 @@ static enum error_code hear_of_group(const struct xml_document *xml, const struc
     if (group == NULL) {
         return error_set(error, ERROR_NOT_FOUND, "there is no such Auto Scaling group");
     }
-    reading->desired = number_in(xml, group, "DesiredCapacity");
-    reading->floor = number_in(xml, group, "MinSize");
-    reading->ceiling = number_in(xml, group, "MaxSize");
-    reading->ready = count_ready(xml, xml_child(xml, group, "Instances"));
-    if (reading->ready < reading->desired) {
-        find_suspension(xml, xml_child(xml, group, "SuspendedProcesses"), reading);
+    if (read_number(xml, group, "DesiredCapacity", &reading->desired, error) != ERROR_OK ||
+        read_number(xml, group, "MinSize", &reading->floor, error) != ERROR_OK ||
+        read_number(xml, group, "MaxSize", &reading->ceiling, error) != ERROR_OK) {
+        return ERROR_PROTOCOL;
     }
+    count_instances(xml, xml_child(xml, group, "Instances"), reading);
+    find_suspensions(xml, xml_child(xml, group, "SuspendedProcesses"), reading);
     return ERROR_OK;
 }
 
-/* Why the group's last try to launch something failed: no quota, no machines of that type. */
-static void hear_of_activity(const struct xml_document *xml, const struct xml_node *activity,
-                             struct scaler_reading *reading) {
-    if (reading->against[0] == '\0' && text_equal(text_in(xml, activity, "StatusCode"), "Failed") &&
-        aws_parse_time(text_in(xml, activity, "StartTime"), &reading->against_ms)) {
-        driver_copy_words(reading->against, sizeof reading->against,
-                          text_in(xml, activity, "StatusMessage"));
+/* Whether a launch is under way, and why the last one that failed did so: no quota, no machines of
+ * that type. The newest activity comes first. */
+static void hear_of_activities(const struct xml_document *xml, const struct xml_node *one,
+                               struct scaler_reading *reading) {
+    for (; one != NULL; one = xml_next(xml, one)) {
+        const char *status = text_in(xml, one, "StatusCode");
+        if (text_starts_with(text_in(xml, one, "Description"), "Terminating")) {
+            continue;
+        }
+        if (!text_equal(status, "Failed") && !text_equal(status, "Cancelled")) {
+            reading->is_starting = reading->is_starting || !text_equal(status, "Successful");
+        } else if (reading->against[0] == '\0' &&
+                   aws_parse_time(text_in(xml, one, "StartTime"), &reading->against_ms)) {
+            driver_copy_words(reading->against, sizeof reading->against,
+                              text_in(xml, one, "StatusMessage"));
+        }
     }
 }
 
@@ -136,8 +157,10 @@ static enum error_code hear(unsigned question, const char *body, size_t size_byt
         code = hear_of_group(&xml, first, reading, error);
     } else if (question == POLICY) {
         reading->is_scaled = first != NULL;
+    } else if (question == ACTIVITY) {
+        hear_of_activities(&xml, first, reading);
     } else if (first != NULL) {
-        (question == ACTIVITY ? hear_of_activity : hear_of_refresh)(&xml, first, reading);
+        hear_of_refresh(&xml, first, reading);
     }
     xml_finish(&xml);
     return code;

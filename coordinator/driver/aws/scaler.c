@@ -17,8 +17,10 @@ enum { BODY_MAX = 4096, REQUEST_TIMEOUT_MS = 5000, CONNECT_TIMEOUT_MS = 2000 };
 
 /* AWS's Date and some of its times are in whole seconds. */
 #define CLOCK_STEP_MS 1000
-/* A group tries a failed launch again within minutes: an older failure says nothing of now. */
-#define AGAINST_MS 300000
+/* A group tries a failed launch again within minutes. An older failure ends no wait, and a much
+ * older one explains nothing. */
+#define STUCK_MS 300000
+#define AGAINST_MS 1800000
 
 struct scaler {
     struct driver base;
@@ -39,7 +41,7 @@ struct operation {
     uint32_t number;
     unsigned question; /* that is asked; question_count: the change */
     struct scaler_reading reading;
-    bool has_new_keys;
+    bool has_new_keys, rehearses;
     uint64_t begun_ms, deadline_ms; /* CLOCK_BOOTTIME */
     uint64_t asked_ms_ago;          /* when it began */
     uint64_t now_ms, asked_ms;      /* by AWS's clock, at the last answer */
@@ -87,27 +89,57 @@ static bool holds(const struct operation *op) {
     if (op->aim == DRIVER_RESTARTED) {
         return has_restart(op) && reading->is_restarted;
     }
-    /* Copies below the floor come by themselves. */
-    return (op->aim == DRIVER_RAISED && reading->floor != NONE_INDEX &&
-            reading->floor >= op->number) ||
-           !scaler_find_change(reading, op->aim, op->number, &numbers);
+    /* A floor alone proves nothing: a deployment may set ECS's desired count below it. */
+    return !scaler_find_change(reading, op->aim, op->number, &numbers);
+}
+
+enum error_code scaler_lacks_number(const char *key, struct error *error) {
+    return error_set(error, ERROR_PROTOCOL, "the answer has no number for %s", key);
+}
+
+/* AWS has no code for it. EC2: "your current vCPU limit", "Your quota allows for 0 more"; ECS:
+ * "You've reached the limit on the number of ...". A rate limit passes. */
+static bool names_quota(const char *words) {
+    return (strcasestr(words, "quota") != NULL || strcasestr(words, "limit") != NULL) &&
+           strcasestr(words, "request limit") == NULL && strcasestr(words, "rate limit") == NULL;
+}
+
+static void find_obstacle(const struct operation *op, struct driver_copies *copies) {
+    const struct scaler_reading *reading = &op->reading;
+    uint64_t found_ms = reading->against_ms == 0 ? op->now_ms : reading->against_ms;
+    if (reading->blocked[0] != '\0' && reading->ready < reading->desired) {
+        (void)TEXT_COPY(copies->against, reading->blocked);
+        copies->is_stuck = !reading->is_starting;
+    } else if (found_ms + AGAINST_MS > op->now_ms) {
+        (void)TEXT_COPY(copies->against, reading->against);
+        copies->is_stuck = !reading->is_starting && names_quota(reading->against) &&
+                           found_ms + STUCK_MS > op->now_ms;
+    }
+}
+
+/* AWS has no dry run for these changes: the reading is all that there is. */
+static void foresee(const struct operation *op, struct driver_seen *seen) {
+    (void)TEXT_COPY(seen->warning, op->reading.blocked);
+    if (op->reading.caution != NULL) {
+        driver_caution(seen, "%s", op->reading.caution);
+    }
+    driver_check_ceiling(seen, op->number);
 }
 
 static void see(const struct operation *op, struct driver_seen *ret) {
     const struct scaler_reading *reading = &op->reading;
-    bool has_floor = reading->floor != NONE_INDEX;
-    bool is_stuck = reading->against[0] != '\0' &&
-                    (reading->against_ms == 0 || reading->against_ms + AGAINST_MS > op->now_ms);
     *ret = (struct driver_seen){
         .holds = holds(op),
         .is_undone = op->aim == DRIVER_RESTARTED && has_restart(op) && reading->is_undone,
-        .copies = {.asked =
-                       has_floor ? greater(reading->desired, reading->floor) : reading->desired,
+        .copies = {.asked = reading->desired,
                    .ready = reading->ready,
                    .floor = reading->floor,
-                   .is_stuck = is_stuck},
+                   .ceiling = reading->ceiling},
     };
-    (void)TEXT_COPY(ret->copies.against, is_stuck ? reading->against : "");
+    find_obstacle(op, &ret->copies);
+    if (op->rehearses) {
+        foresee(op, ret);
+    }
     driver_describe_copies(ret, op->aim != DRIVER_RESTARTED ? ""
                                 : ret->holds                ? ", all started again"
                                 : ret->is_undone  ? ", the restart has failed or was undone"
@@ -317,6 +349,7 @@ static struct operation *begin(struct driver *driver, const struct driver_target
     op->scaler = scaler;
     op->aim = aim;
     op->number = target->number;
+    op->rehearses = target->rehearses && aim == DRIVER_RAISED;
     op->reading.floor = NONE_INDEX;
     op->asked_ms_ago = target->asked_ms_ago;
     op->begun_ms = clock_boottime_ms(scaler->clock);

@@ -22,8 +22,11 @@ struct scaler_reading {
     uint32_t desired, ready; /* copies */
     uint32_t floor, ceiling; /* that an autoscaler keeps to; floor NONE_INDEX: there is none */
     bool is_scaled;          /* copies above the floor go by themselves when the load allows */
-    char against[256];       /* why no more copies come; "": nothing is known to be in the way */
+    bool is_starting;        /* some copies are on their way */
+    char blocked[256];       /* why no copy can start, however many are asked for; "": one can */
+    char against[256];       /* why the last copy didn't start, or the restart waits; "": unknown */
     uint64_t against_ms;     /* when that was found, by AWS's clock; 0: it is so */
+    const char *caution;     /* for driver_seen; NULL: none */
     uint64_t restart_ms;     /* when the last restart of all copies began, by AWS's clock */
     bool is_restarted;       /* ... and it is over */
     bool is_undone;          /* ... or it has failed, was cancelled, or is rolled back */
@@ -53,6 +56,9 @@ extern const struct scaler_kind autoscaling_kind, ecs_kind;
 /* Pure. False: all is as the aim wants it. Raising lowers nothing, and lowering raises nothing. */
 bool scaler_find_change(const struct scaler_reading *reading, enum driver_aim aim, uint32_t number,
                         struct scaler_numbers *ret);
+
+/* PROTOCOL, for an answer that lacks a number: a change that took it for 0 could stop copies. */
+enum error_code scaler_lacks_number(const char *key, struct error *error);
 
 enum error_code scaler_create(const struct scaler_kind *kind,
                               const struct capacity_options *options, struct driver **ret_driver,

@@ -2,6 +2,7 @@
  * it does the rest; else the desired count.
  * Source: ECS and Application Auto Scaling API references. */
 #include <jansson.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -43,8 +44,14 @@ static void ask(const struct aws_place *place, enum driver_aim aim,
     }
 }
 
-static uint32_t number_in(const json_t *json, const char *key) {
-    return driver_count(json_integer_value(json_object_get(json, key)));
+static enum error_code read_number(const json_t *json, const char *key, uint32_t *ret,
+                                   struct error *error) {
+    const json_t *number = json_object_get(json, key);
+    if (!json_is_integer(number) || json_integer_value(number) < 0) {
+        return scaler_lacks_number(key, error);
+    }
+    *ret = driver_count(json_integer_value(number));
+    return ERROR_OK;
 }
 
 static const char *text_in(const json_t *json, const char *key) {
@@ -52,12 +59,29 @@ static const char *text_in(const json_t *json, const char *key) {
     return text == NULL ? "" : text;
 }
 
-/* Its newest event says so as long as it is so. */
+/* Events come newest first. ECS doesn't repeat a complaint for hours, so every complaint since the
+ * last steady state may still be true. */
 static void find_obstacle(const json_t *service, struct scaler_reading *reading) {
-    const char *message = text_in(json_array_get(json_object_get(service, "events"), 0), "message");
-    if (reading->ready < reading->desired && strstr(message, "unable to place a task") != NULL) {
-        driver_copy_words(reading->against, sizeof reading->against, message);
+    size_t i;
+    const json_t *event;
+    json_array_foreach(json_object_get(service, "events"), i, event) {
+        const char *message = text_in(event, "message");
+        if (strstr(message, "has reached a steady state") != NULL) {
+            return;
+        }
+        if (strstr(message, " unable to ") != NULL || strstr(message, " failed to ") != NULL) {
+            driver_copy_words(reading->against, sizeof reading->against, message);
+            return;
+        }
     }
+}
+
+/* Without a rollback the failed deployment stays PRIMARY, and starts no more tasks. */
+static void block_by(const json_t *deployment, struct scaler_reading *reading) {
+    char words[sizeof reading->blocked];
+    (void)snprintf(words, sizeof words, "the deployment has failed and starts no tasks. %.200s",
+                   text_in(deployment, "rolloutStateReason"));
+    driver_copy_words(reading->blocked, sizeof reading->blocked, words);
 }
 
 /* A deployment replaces every task; it is over when no older one is left. After a rollback the
@@ -70,8 +94,11 @@ static void find_deployment(const json_t *service, struct scaler_reading *readin
         double created_s = json_number_value(json_object_get(deployment, "createdAt"));
         uint64_t created_ms = created_s > 0 && created_s < 1e11 ? (uint64_t)(created_s * 1000) : 0;
         bool has_failed = text_equal(text_in(deployment, "rolloutState"), "FAILED");
-        if ((has_failed || text_equal(text_in(deployment, "status"), "PRIMARY")) &&
-            created_ms > reading->restart_ms) {
+        bool is_primary = text_equal(text_in(deployment, "status"), "PRIMARY");
+        if (has_failed && is_primary) {
+            block_by(deployment, reading);
+        }
+        if ((has_failed || is_primary) && created_ms > reading->restart_ms) {
             reading->restart_ms = created_ms;
             reading->is_undone = has_failed;
         }
@@ -86,20 +113,31 @@ static enum error_code hear_of_service(const json_t *answer, struct scaler_readi
     if (!text_equal(text_in(service, "status"), "ACTIVE")) {
         return error_set(error, ERROR_NOT_FOUND, "the cluster has no such service, or no more");
     }
-    reading->desired = number_in(service, "desiredCount");
-    reading->ready = number_in(service, "runningCount");
-    find_obstacle(service, reading);
+    if (read_number(service, "desiredCount", &reading->desired, error) != ERROR_OK ||
+        read_number(service, "runningCount", &reading->ready, error) != ERROR_OK) {
+        return ERROR_PROTOCOL;
+    }
+    /* Without the number, tasks may be starting. */
+    uint32_t pending = 1;
+    (void)read_number(service, "pendingCount", &pending, NULL);
+    reading->is_starting = pending > 0;
+    if (reading->ready < reading->desired) {
+        find_obstacle(service, reading);
+    }
     find_deployment(service, reading);
     return ERROR_OK;
 }
 
-static void hear_of_scaling(const json_t *answer, struct scaler_reading *reading) {
+static enum error_code hear_of_scaling(const json_t *answer, struct scaler_reading *reading,
+                                       struct error *error) {
     const json_t *target = json_array_get(json_object_get(answer, "ScalableTargets"), 0);
     reading->is_scaled = target != NULL;
-    if (target != NULL) {
-        reading->floor = number_in(target, "MinCapacity");
-        reading->ceiling = number_in(target, "MaxCapacity");
+    if (target != NULL &&
+        (read_number(target, "MinCapacity", &reading->floor, error) != ERROR_OK ||
+         read_number(target, "MaxCapacity", &reading->ceiling, error) != ERROR_OK)) {
+        return ERROR_PROTOCOL;
     }
+    return ERROR_OK;
 }
 
 static enum error_code hear(unsigned question, const char *body, size_t size_bytes,
@@ -111,7 +149,7 @@ static enum error_code hear(unsigned question, const char *body, size_t size_byt
     } else if (question == SERVICE) {
         code = hear_of_service(answer, reading, error);
     } else {
-        hear_of_scaling(answer, reading);
+        code = hear_of_scaling(answer, reading, error);
     }
     json_decref(answer);
     return code;

@@ -11,6 +11,7 @@
 struct kubernetes_connection {
     char server[512];          /* https://HOST[:PORT][/PATH], without a slash at its end */
     const char *authorization; /* "Authorization: Bearer ..."; NULL: none (a client certificate) */
+    const char *namespace;     /* of the kubeconfig's context; NULL: none */
     struct http_tls tls;       /* http_client.h */
 };
 

@@ -2,8 +2,8 @@
  *
  * The driver: reads the object, then the namespace's autoscalers, and sends what is to be changed.
  * A rehearsal sends the same patches with dryRun=All: they pass authorization, validation and
- * admission webhooks, and are not stored. One operation has one request under way: with the access,
- * which finds the way to the cluster, or with the HTTP client. */
+ * admission webhooks, and are not stored. Then it reads the quotas. One operation has one request
+ * under way: with the access, which finds the way to the cluster, or with the HTTP client. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -13,6 +13,7 @@
 #include "access.h"
 #include "base/text.h"
 #include "base/allocate.h"
+#include "quota.h"
 #include "refusal.h"
 #include "want.h"
 
@@ -21,6 +22,7 @@
 #define URL_MAX 1024
 #define PATCH_MAX 4096
 #define AUTOSCALERS "horizontalpodautoscalers"
+#define QUOTAS "resourcequotas"
 
 struct kubernetes_driver {
     struct driver base;
@@ -32,13 +34,15 @@ struct kubernetes_driver {
     void *closed_context;
 };
 
-enum step { READ_OBJECT, READ_AUTOSCALERS, CHANGE_AUTOSCALER, CHANGE_OBJECT };
+enum step { READ_OBJECT, READ_AUTOSCALERS, READ_QUOTAS, CHANGE_AUTOSCALER, CHANGE_OBJECT };
 
 struct operation {
     struct kubernetes_driver *driver;
     struct kubernetes_place place;
     struct kubernetes_want want;
     char eid[EID_SIZE];
+    /* The kubeconfig's namespace, if the spec names none and `default` differs; else "". */
+    char other_namespace[KUBERNETES_NAMESPACE_SIZE];
     enum step step;
     unsigned turn;            /* of the part that is changed next */
     bool rehearses;           /* a look that tries the patches */
@@ -64,7 +68,20 @@ static void free_operation(struct operation *op) {
     free(op);
 }
 
+/* kubectl would work in the kubeconfig's namespace, so the spec's author may expect that of us. */
+#define OTHER_NAMESPACE                                                                            \
+    "the spec names no `namespace`, so Noctua uses default, but the kubeconfig means %s"
+
 static void end_look(struct operation *op, const struct error *error) {
+    struct error explained;
+    if (op->other_namespace[0] != '\0' && error == NULL) {
+        driver_caution(&op->seen, OTHER_NAMESPACE, op->other_namespace);
+    } else if (op->other_namespace[0] != '\0' &&
+               (error->code == ERROR_NOT_FOUND || error->code == ERROR_DENIED)) {
+        explained = *error;
+        (void)error_prefix(&explained, OTHER_NAMESPACE, op->other_namespace);
+        error = &explained;
+    }
     op->on_look(op->context, error, error == NULL ? &op->seen : NULL);
     free_operation(op);
 }
@@ -89,10 +106,26 @@ static void end_rehearsal(struct operation *op, const struct kubernetes_refusal 
     end_look(op, NULL);
 }
 
+/* A raise needs no right to quotas, so the reading stands. */
+static void end_without_quotas(struct operation *op, const struct error *error) {
+    if (error->code == ERROR_DENIED) {
+        driver_caution(&op->seen,
+                       "quotas are not checked: add {apiGroups: [\"\"], resources: [" QUOTAS
+                       "], verbs: [list]} to Noctua's Role");
+    } else if (error->code != ERROR_NOT_FOUND) {
+        driver_caution(&op->seen, "quotas are not checked: %s", error->message);
+    }
+    end_look(op, NULL);
+}
+
 static void end_refused(struct operation *op, const struct kubernetes_refusal *refusal) {
     struct driver_sent sent = {.reply = refusal->reply,
                                .retry_later = refusal->retry_later,
                                .for_good = refusal->for_good};
+    if (op->step == READ_QUOTAS) {
+        end_without_quotas(op, &refusal->error);
+        return;
+    }
     if (op->rehearses && op->step >= CHANGE_AUTOSCALER) {
         end_rehearsal(op, refusal);
         return;
@@ -123,7 +156,7 @@ static bool is_at_object(const struct operation *op) {
 }
 
 static const char *resource_of(const struct operation *op) {
-    return is_at_object(op) ? op->place.resource : AUTOSCALERS;
+    return is_at_object(op) ? op->place.resource : op->step == READ_QUOTAS ? QUOTAS : AUTOSCALERS;
 }
 
 static const json_t *autoscaler_of(const struct operation *op) {
@@ -133,7 +166,12 @@ static const json_t *autoscaler_of(const struct operation *op) {
 /* A patch through autoscaling/v1 converts the whole autoscaler there and back, and not every metric
  * survives that. */
 static const char *api_of(const struct operation *op) {
-    return is_at_object(op) ? "apps/v1" : op->lacks_v2 ? "autoscaling/v1" : "autoscaling/v2";
+    if (op->step == READ_QUOTAS) {
+        return "api/v1";
+    }
+    return is_at_object(op) ? "apis/apps/v1"
+           : op->lacks_v2   ? "apis/autoscaling/v1"
+                            : "apis/autoscaling/v2";
 }
 
 static bool write_url(const struct operation *op, const char *server, char url[URL_MAX]) {
@@ -143,7 +181,7 @@ static bool write_url(const struct operation *op, const char *server, char url[U
                            ? json_string_value(json_object_get(metadata, "name"))
                            : "";
     bool is_dry = op->rehearses && op->step >= CHANGE_AUTOSCALER;
-    int length = snprintf(url, URL_MAX, "%s/apis/%s/namespaces/%s/%s%s%s%s", server, api_of(op),
+    int length = snprintf(url, URL_MAX, "%s/%s/namespaces/%s/%s%s%s%s", server, api_of(op),
                           op->place.namespace, resource_of(op), name[0] == '\0' ? "" : "/", name,
                           is_dry ? "?dryRun=All" : "");
     return length < URL_MAX;
@@ -191,6 +229,11 @@ static void on_connection(void *context, const struct error *error,
     } else if (error != NULL) {
         http_client_fail(op->driver->http, error, on_response, op);
     } else {
+        if (!op->place.names_namespace && connection->namespace != NULL &&
+            !text_equal(connection->namespace, op->place.namespace)) {
+            driver_copy_words(op->other_namespace, sizeof op->other_namespace,
+                              connection->namespace);
+        }
         send_request(op, connection);
     }
 }
@@ -224,6 +267,10 @@ static void change_next(struct operation *op) {
             return;
         }
     }
+    if (op->rehearses && op->seen.copies.ready < op->want.number) {
+        ask(op, READ_QUOTAS, false);
+        return;
+    }
     if (op->rehearses) {
         end_look(op, NULL);
         return;
@@ -241,6 +288,7 @@ static void conclude_reading(struct operation *op) {
         end_failed(op, &error);
     } else if (op->rehearses) {
         kubernetes_foresee(&reading, op->seen.warning, sizeof op->seen.warning);
+        driver_check_ceiling(&op->seen, op->want.number);
         change_next(op);
     } else if (op->on_look != NULL) {
         end_look(op, NULL);
@@ -265,6 +313,10 @@ static void take_reading(struct operation *op, const struct http_response *respo
     } else if (op->step == READ_OBJECT) {
         op->object = json;
         ask(op, READ_AUTOSCALERS, false);
+    } else if (op->step == READ_QUOTAS) {
+        kubernetes_check_quotas(json, op->object, op->want.number, &op->seen);
+        json_decref(json);
+        end_look(op, NULL);
     } else {
         op->scalers = json;
         conclude_reading(op);

@@ -305,6 +305,11 @@ static void read_context(struct reader *r, const char *name) {
         return;
     }
     read_cluster(r, cluster);
+    /* Only for a warning: whatever stands there is no error. */
+    const struct yaml_node *namespace = yaml_find(context, "namespace");
+    if (namespace != NULL && namespace->kind == YAML_SCALAR && !yaml_is_null(namespace)) {
+        r->config->namespace = namespace->text;
+    }
     if (user_name != NULL) {
         const struct yaml_node *user = find_named(r, "user", user_name, yaml_find(context, "user"));
         if (user != NULL) {

@@ -28,6 +28,7 @@ struct kubeconfig {
                        */
     const char *ca_file, *ca_data; /* data: base64 of PEM, here and below */
     const char *server_name, *proxy;
+    const char *namespace;
     bool insecure;
     const char *token, *token_file;
     const char *username, *password;

@@ -33,6 +33,7 @@ static void login_end(struct login *login, const struct error *error) {
     }
     struct kubernetes_connection connection = {
         .authorization = login->authorization.data,
+        .namespace = login->config.namespace,
         .tls = {.ca = login->ca.data,
                 .certificate = login->certificate.data,
                 .key = login->key.data,

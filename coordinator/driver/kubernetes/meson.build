@@ -8,6 +8,7 @@ driver_sources += files(
   'in_cluster.c',
   'kubeconfig.c',
   'kubeconfig_login.c',
+  'quota.c',
   'refusal.c',
   'want.c',
 )

@@ -59,6 +59,8 @@ static void tell(const struct needs *needs, const char *settings, const char *re
     needs->on_rbac(needs->context,
                    &(struct rbac_need){label, place.namespace, "autoscaling", AUTOSCALERS, NULL,
                                        .verbs = {"list", "patch"}});
+    needs->on_rbac(needs->context, &(struct rbac_need){label, place.namespace, "", "resourcequotas",
+                                                       NULL, .verbs = {"list"}});
 }
 
 void kubernetes_needs(const struct needs *needs, uint32_t service) {

@@ -61,8 +61,10 @@ const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *objec
 
 /* Its controllers have looked at the object as it is; before that its status is of an older one. */
 static bool is_observed(const json_t *object) {
-    return json_integer_value(part_of(object, "status", "observedGeneration")) >=
-           json_integer_value(part_of(object, "metadata", "generation"));
+    const json_t *observed = part_of(object, "status", "observedGeneration");
+    return json_is_integer(observed) &&
+           json_integer_value(observed) >=
+               json_integer_value(part_of(object, "metadata", "generation"));
 }
 
 /* Who wrote the field below `spec` last, and when; "": not known. Times are in UTC, of one form. */
@@ -110,7 +112,9 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
     if (obstacle == NULL && strcmp(text_in(standstill, "lastUpdateTime"), written) >= 0) {
         obstacle = standstill;
     }
-    copies->is_stuck = obstacle != NULL;
+    /* Pods that exist and aren't ready are starting, unless they have stood still for minutes. */
+    bool is_starting = number_in(object, "status", "replicas") > copies->ready;
+    copies->is_stuck = obstacle != NULL && (obstacle == standstill || !is_starting);
     driver_copy_words(copies->against, sizeof copies->against, text_in(obstacle, "message"));
 }
 
@@ -140,13 +144,17 @@ void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, si
 static void count_copies(const struct kubernetes_reading *reading, struct driver_copies *ret) {
     const json_t *object = reading->object;
     uint32_t replicas = replicas_of(reading);
-    *ret = (struct driver_copies){.asked = replicas, .floor = NONE_INDEX};
+    *ret = (struct driver_copies){
+        .asked = replicas, .floor = NONE_INDEX, .lacks_ready = !is_observed(object)};
     const char *written = find_manager(object, "f:replicas", ret->manager);
     if (reading->autoscaler != NULL) {
         ret->floor = floor_of(reading->autoscaler);
         /* One that is awake gets there by itself, some seconds later. */
         ret->asked = replicas > 0 && ret->floor > replicas ? ret->floor : replicas;
-        (void)find_manager(reading->autoscaler, "f:minReplicas", ret->manager);
+        ret->ceiling = number_in(reading->autoscaler, "spec", "maxReplicas");
+        if (replicas > 0) { /* 0 is never the autoscaler's number */
+            (void)find_manager(reading->autoscaler, "f:minReplicas", ret->manager);
+        }
     }
     if (is_observed(object)) {
         ret->ready = number_in(object, "status",
@@ -335,7 +343,7 @@ enum error_code kubernetes_see(const struct kubernetes_reading *reading,
     *ret = (struct driver_seen){.holds = false};
     count_copies(reading, &ret->copies);
     ret->holds = holds(reading, want, &ret->copies);
-    ret->needs_waking = ret->copies.is_stuck && find_refusal(reading->object) != NULL;
+    ret->needs_waking = ret->copies.against[0] != '\0' && find_refusal(reading->object) != NULL;
     ret->is_undone = want->aim == DRIVER_RESTARTED && !is_marked_restarted(reading, want->eid);
     write_words(reading, want, ret);
     return ERROR_OK;

@@ -9,6 +9,10 @@
 #include "base/text.h"
 #include "core/capacity.h"
 
+/* For so long after a move, an autoscaler that could run more is expected to keep the move's
+ * number. */
+#define FLOOR_WATCHED_MS (UINT64_C(24) * 3600 * 1000)
+
 struct copies_facts document_read_copies(const struct api_facts *facts, uint32_t service,
                                          uint32_t capacity, uint32_t region) {
     struct copies_facts copies = {.words = "only the leader reads it"};
@@ -32,6 +36,15 @@ json_t *document_copies_then(const struct api_facts *facts, uint32_t service, en
     return document_format("%" PRIu32, copies);
 }
 
+/* What stands in the way of a raise comes first. */
+static json_t *trouble_of(const struct copies_facts *copies) {
+    if (copies->caution == NULL) {
+        return document_text(copies->words);
+    }
+    return document_format("%s%s%s", copies->words, copies->words[0] == '\0' ? "" : "; ",
+                           copies->caution);
+}
+
 static json_t *region_row(const struct api_facts *facts, uint32_t service, uint32_t capacity,
                           uint32_t region) {
     struct copies_facts copies = document_read_copies(facts, service, capacity, region);
@@ -39,10 +52,11 @@ static json_t *region_row(const struct api_facts *facts, uint32_t service, uint3
     document_set(row, "region", document_region(facts->state, region));
     document_set(row, "active", document_bool(facts->state->services[service].active == region));
     document_set(row, "asked", copies.known ? document_number(copies.asked) : NULL);
-    document_set(row, "ready", copies.known ? document_number(copies.ready) : NULL);
+    document_set(row, "ready",
+                 copies.known && !copies.lacks_ready ? document_number(copies.ready) : NULL);
     document_set(row, "read_ms_ago",
                  copies.read_ms == 0 ? NULL : document_number(facts->now_ms - copies.read_ms));
-    document_set(row, "trouble", document_text(copies.words));
+    document_set(row, "trouble", trouble_of(&copies));
     return row;
 }
 
@@ -80,41 +94,36 @@ struct copies_line document_copies_line(const struct api_facts *facts, uint32_t 
                                         uint32_t capacity, uint32_t region) {
     const struct state *state = facts->state;
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
+    const char *name = document_region_name(state, region);
     uint32_t wanted = capacity_wanted(state, service, capacity);
     struct copies_facts copies = document_read_copies(facts, service, capacity, region);
-    struct copies_line line = {.would_be_enough = copies.known};
-    char within[DURATION_TEXT_SIZE];
+    struct copies_line line = {.would_be_enough = copies.known && copies.words[0] == '\0'};
+    char duration[DURATION_TEXT_SIZE];
+    char age[DURATION_TEXT_SIZE + 16] = "";
+    char ready[16] = "?";
     (void)snprintf(line.limit, sizeof line.limit, "%" PRIu32, wanted);
+    if (copies.read_ms != 0) {
+        uint64_t age_ms = (facts->now_ms - copies.read_ms) / 1000 * 1000;
+        (void)snprintf(age, sizeof age, " (read %s ago)", document_duration(age_ms, duration));
+    }
+    if (!copies.lacks_ready) {
+        (void)snprintf(ready, sizeof ready, "%" PRIu32, copies.ready);
+    }
     if (!copies.known) {
-        line.value = document_format("not known in %s: %s", document_region_name(state, region),
-                                     copies.words);
+        line.value = document_format("not known in %s: %s", name, copies.words);
     } else if (copies.words[0] != '\0') {
-        line.would_be_enough = false;
-        line.value = document_format("%s would serve with %" PRIu32 " of today's %" PRIu32 ": %s",
-                                     document_region_name(state, region), copies.ready, wanted,
-                                     copies.words);
+        line.value = document_format("%s would serve with %s of today's %" PRIu32 "%s: %s", name,
+                                     ready, wanted, age, copies.words);
     } else if (copies.ready >= wanted) {
-        line.value = document_format("%" PRIu32 " ready in %s", copies.ready,
-                                     document_region_name(state, region));
+        line.value = document_format("%s ready in %s%s", ready, name, age);
     } else {
-        line.value = document_format("%s would serve with %" PRIu32 " of today's %" PRIu32
-                                     "; a move raises them, and waits %s for %" PRIu32,
-                                     document_region_name(state, region), copies.ready, wanted,
-                                     document_duration(spec->ready_within_ms, within),
+        line.value = document_format("%s would serve with %s of today's %" PRIu32
+                                     "%s; a move raises them, and waits %s for %" PRIu32,
+                                     name, ready, wanted, age,
+                                     document_duration(spec->ready_within_ms, duration),
                                      capacity_enough(spec, wanted));
     }
     return line;
-}
-
-/* The place in today's spec, which may have changed since the move; NONE_INDEX: it is gone. */
-static uint32_t find_capacity(const struct spec_service *spec, const struct step *step) {
-    static const char prefix[] = "scale-";
-    for (uint32_t c = 0; c < spec->capacity_count && text_starts_with(step->name, prefix); c++) {
-        if (text_equal(step->name + strlen(prefix), spec->capacity[c].name)) {
-            return c;
-        }
-    }
-    return NONE_INDEX;
 }
 
 /* Users were sent to a cold standby that no majority of the nodes has seen alive since the move was
@@ -133,34 +142,77 @@ static bool has_not_warmed_up(const struct state *state, uint32_t service) {
     return witnesses * 2 <= state->node_count && !votes_say_alive(state, service, s->active);
 }
 
-/* Only of the move that brought the service there: later an autoscaler may need fewer, and so may
- * the spec. */
+/* The step of the open or last execution that raises the capacity in the active region. */
+static uint32_t find_raising_step(const struct state *state, uint32_t service, uint32_t capacity) {
+    const struct service *s = &state->services[service];
+    for (uint32_t i = 0; i < s->execution.step_count && s->execution.to == s->active; i++) {
+        if (capacity_of_step(&state->spec.services[service], &s->execution.steps[i]) == capacity) {
+            return i;
+        }
+    }
+    return NONE_INDEX;
+}
+
+/* The copies that the move wanted have never all come. The spec may want fewer by now. */
+static bool is_unmet(const struct api_facts *facts, uint32_t service, uint32_t capacity,
+                     const struct raise *raise, char why[REASON_SIZE]) {
+    const struct service *s = &facts->state->services[service];
+    struct copies_facts copies = document_read_copies(facts, service, capacity, s->active);
+    uint32_t wanted = capacity_wanted(facts->state, service, capacity);
+    uint32_t place = find_raising_step(facts->state, service, capacity);
+    const struct step *step = place == NONE_INDEX ? NULL : &s->execution.steps[place];
+    bool is_open = step != NULL && !step_is_ended(step->phase);
+    bool is_unread = copies.known ? copies.lacks_ready : copies.read_ms == 0;
+    wanted = wanted < raise->unmet[capacity] ? wanted : raise->unmet[capacity];
+    if (wanted == 0 || (is_unread && !is_open) || (copies.known && copies.ready >= wanted)) {
+        return false;
+    }
+    if (is_open && facts->trouble != NULL) {
+        (void)text_copy(why, REASON_SIZE, facts->trouble(facts->trouble_context, s->name, place));
+    } else {
+        (void)text_copy(why, REASON_SIZE, step != NULL ? step->detail : copies.words);
+    }
+    return true;
+}
+
+/* The copies came, and somebody has asked for fewer since. Only a reading from after the raise
+ * counts. The tenth that a peak has to spare may go: a deployment restores the usual number. */
+static bool is_set_back(const struct api_facts *facts, uint32_t service, uint32_t capacity,
+                        const struct raise *raise, char why[REASON_SIZE]) {
+    const struct state *state = facts->state;
+    const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
+    struct copies_facts copies =
+        document_read_copies(facts, service, capacity, state->services[service].active);
+    uint32_t wanted = capacity_wanted(state, service, capacity);
+    wanted = wanted < raise->asked[capacity] ? wanted : raise->asked[capacity];
+    uint32_t spare = spec->replicas == 0 && copies.asked >= spec->minimum ? copies.asked / 10 : 0;
+    bool follows_load =
+        copies.scales_to >= wanted && facts->wall_ms >= raise->wall_ms + FLOOR_WATCHED_MS;
+    if (copies.epoch < raise->epoch || copies.asked + spare >= wanted || follows_load) {
+        return false;
+    }
+    (void)snprintf(why, REASON_SIZE,
+                   "%.60s has set the number back to %" PRIu32 " of %" PRIu32
+                   ", and Noctua doesn't raise it again",
+                   copies.manager == NULL ? "somebody" : copies.manager, copies.asked, wanted);
+    return true;
+}
+
 bool document_short_of_capacity(const struct api_facts *facts, uint32_t service, char *text,
                                 size_t size) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    const struct execution *execution = &s->execution;
-    for (uint32_t i = 0; i < execution->step_count && s->active == execution->to; i++) {
-        const struct step *step = &execution->steps[i];
-        uint32_t capacity = find_capacity(&state->spec.services[service], step);
-        if (step->kind != STEP_SCALE || step->phase == STEP_DONE || step->phase == STEP_RELEASED ||
-            capacity == NONE_INDEX) {
-            continue;
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct raise raise = capacity_last_raise(state, service);
+    char why[REASON_SIZE];
+    for (uint32_t c = 0; c < spec->capacity_count; c++) {
+        if (is_unmet(facts, service, c, &raise, why) ||
+            is_set_back(facts, service, c, &raise, why)) {
+            (void)snprintf(text, size, "%s has too little of %s%s%.150s; %s",
+                           document_region_name(state, s->active), spec->capacity[c].name,
+                           why[0] == '\0' ? "" : ": ", why, ADVICE(capacity, s->name));
+            return true;
         }
-        struct copies_facts copies = document_read_copies(facts, service, capacity, execution->to);
-        uint32_t wanted = capacity_wanted(state, service, capacity);
-        wanted = wanted < step->number ? wanted : step->number;
-        bool unread = step_is_ended(step->phase) && !copies.known && copies.read_ms == 0;
-        if (unread || (copies.known && copies.ready >= wanted)) {
-            continue;
-        }
-        bool open = !step_is_ended(step->phase) && facts->trouble != NULL;
-        const char *why = open ? facts->trouble(facts->trouble_context, s->name, i) : step->detail;
-        (void)snprintf(text, size, "%s has too little of %s%s%.150s; %s",
-                       document_region_name(state, execution->to),
-                       state->spec.services[service].capacity[capacity].name,
-                       why[0] == '\0' ? "" : ": ", why, ADVICE(capacity, s->name));
-        return true;
     }
     if (has_not_warmed_up(state, service)) {
         (void)snprintf(text, size, "%s took over as a cold standby, and its checks don't pass; %s",

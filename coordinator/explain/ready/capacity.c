@@ -40,6 +40,18 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
            copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
 }
 
+/* A row of its own, which never fails: the raise may well work. */
+static void add_caution(struct ready *ready, uint32_t capacity, const char *what) {
+    uint32_t to = ready->rehearsal->to;
+    struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);
+    if (copies.caution != NULL) {
+        ready_add(ready, what,
+                  document_format("in %s, %s", document_region_name(ready->facts->state, to),
+                                  copies.caution),
+                  "no obstacle", READY_WARNING);
+    }
+}
+
 void ready_add_capacity(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
@@ -50,6 +62,8 @@ void ready_add_capacity(struct ready *ready) {
         ready_add(ready, what, line.value, line.limit,
                   would_stay_empty(ready, c) ? READY_FAIL
                                              : ready_warn_unless(line.would_be_enough));
+        (void)snprintf(what, sizeof what, "raise %s", spec->capacity[c].name);
+        add_caution(ready, c, what);
         (void)snprintf(what, sizeof what, "peak %s", spec->capacity[c].name);
         add_peak(ready, c, what);
     }

@@ -5,7 +5,7 @@
 #include "access.h"
 
 extern struct access_double {
-    const char *server;
+    const char *server, *namespace;
     struct error error; /* OK: there is a way */
     bool is_silent;     /* answers when it is closed, and not before */
     unsigned asked, refused;

@@ -55,13 +55,13 @@ static void on_look(void *context, const struct error *error, const struct drive
         return;
     }
     const struct driver_copies *copies = &seen->copies;
-    answer(id,
-           json_pack("{s:b,s:s,s:i,s:i,s:o,s:b,s:s,s:s,s:b,s:b,s:s}", "holds", seen->holds, "words",
-                     seen->words, "asked", (int)copies->asked, "ready", (int)copies->ready, "floor",
-                     copies->floor == NONE_INDEX ? json_null() : json_integer(copies->floor),
-                     "is_stuck", copies->is_stuck, "against", copies->against, "manager",
-                     copies->manager, "needs_waking", seen->needs_waking, "is_undone",
-                     seen->is_undone, "warning", seen->warning));
+    answer(id, json_pack("{s:b,s:s,s:i,s:i,s:o,s:b,s:s,s:s,s:b,s:b,s:s,s:s}", "holds", seen->holds,
+                         "words", seen->words, "asked", (int)copies->asked, "ready",
+                         (int)copies->ready, "floor",
+                         copies->floor == NONE_INDEX ? json_null() : json_integer(copies->floor),
+                         "is_stuck", copies->is_stuck, "against", copies->against, "manager",
+                         copies->manager, "needs_waking", seen->needs_waking, "is_undone",
+                         seen->is_undone, "warning", seen->warning, "caution", seen->caution));
 }
 
 static void on_sent(void *context, const struct driver_sent *sent) {

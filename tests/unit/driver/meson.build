@@ -23,6 +23,7 @@ foreach name : [
   'desired',
   'kubeconfig',
   'kubernetes_access',
+  'kubernetes_quota',
   'kubernetes_want',
   'latch',
   'mongo_config',

@@ -111,10 +111,12 @@ static void test_contexts(void **state) {
     static const char text[] =
         HEAD CLUSTERS USERS "- name: v\n  user: {username: me, tokenFile: ''}\n"
                             "contexts:\n- name: prod\n  context: {cluster: c, user: u}\n"
-                            "- name: other\n  context: {cluster: c, user: v}\n";
+                            "- name: other\n  context: {cluster: c, user: v, namespace: shop}\n";
     assert_reads(text, "");
     assert_string_equal(config.token, "abc");
+    assert_null(config.namespace);
     assert_reads(text, "other");
+    assert_string_equal(config.namespace, "shop");
     assert_string_equal(config.username, "me");
     assert_null(config.token);
     assert_int_equal(read_text(text, "othr"), ERROR_NOT_FOUND);

@@ -16,6 +16,7 @@
 
 #define OBJECT_PATH "/apis/apps/v1/namespaces/nocturnal/deployments/nocturnal-app"
 #define SCALERS_PATH "/apis/autoscaling/v2/namespaces/nocturnal/horizontalpodautoscalers"
+#define QUOTAS_PATH "/api/v1/namespaces/nocturnal/resourcequotas"
 #define OLD_SCALERS_PATH "/apis/autoscaling/v1/namespaces/nocturnal/horizontalpodautoscalers"
 #define OBJECT(replicas)                                                                           \
     "{\"kind\":\"Deployment\",\"metadata\":{\"name\":\"nocturnal-app\",\"resourceVersion\":\"7\"," \
@@ -39,7 +40,7 @@ static struct scene {
     const char *refusal, *refused_method;
     unsigned refusals_left;
     bool is_cut, is_silent; /* instead of an answer to a PATCH */
-    bool lacks_v2;
+    bool lacks_v2, hides_quotas;
     /* What it got: */
     char log[2048]; /* "GET PATH\n" ... */
     char patch[1024];
@@ -68,6 +69,8 @@ static bool answer(void *context, const struct stub_request *request, struct buf
     }
     if (scene.lacks_v2 && strstr(request->path, "/v2/") != NULL) {
         stub_reply(reply, 404, "{}");
+    } else if (scene.hides_quotas && text_equal(request->path, QUOTAS_PATH)) {
+        stub_reply(reply, 403, "{\"message\":\"User \\\"n1\\\" cannot list resource\"}");
     } else if (scene.refusals_left > 0 && text_equal(request->method, scene.refused_method)) {
         scene.refusals_left--;
         stub_reply(reply, scene.status, scene.refusal);
@@ -216,8 +219,10 @@ static void a_rehearsal_sends_dry_runs(void **state) {
     scene.target.rehearses = true;
     scene.scalers = SCALERS("2");
     look();
-    assert_string_equal(scene.log, "GET " OBJECT_PATH "\nGET " SCALERS_PATH "\nPATCH " SCALERS_PATH
-                                   "/app?dryRun=All\nPATCH " OBJECT_PATH "?dryRun=All\n");
+    assert_string_equal(scene.log,
+                        "GET " OBJECT_PATH "\nGET " SCALERS_PATH "\nPATCH " SCALERS_PATH
+                        "/app?dryRun=All\nPATCH " OBJECT_PATH "?dryRun=All\nGET " QUOTAS_PATH "\n");
+    assert_string_equal(scene.seen.caution, "");
     assert_string_equal(scene.seen.warning, "");
     /* A refusal leaves the numbers known. */
     scene.status = 403;
@@ -238,6 +243,53 @@ static void a_rehearsal_sends_dry_runs(void **state) {
     look();
     assert_int_equal(scene.refusals_left, 0);
     assert_string_equal(scene.seen.warning, "");
+}
+
+static void a_rehearsal_cautions(void **state) {
+    (void)state;
+    scene.target.rehearses = true;
+    scene.target.number = 60;
+    scene.scalers = SCALERS("2");
+    scene.hides_quotas = true;
+    look();
+    assert_string_equal(scene.seen.caution,
+                        "the maximum is 50: a move raises it to 60, which leaves no room to scale "
+                        "further; quotas are not checked: add {apiGroups: [\"\"], resources: "
+                        "[resourcequotas], verbs: [list]} to Noctua's Role");
+    /* A Role from before this check still raises. */
+    assert_string_equal(scene.seen.warning, "");
+    assert_false(scene.seen.lacks_rights);
+}
+
+static void another_namespace_in_the_kubeconfig_is_told(void **state) {
+#define IN_DEFAULT "kubeconfig file:kube\nnamespace default\ndeployment nocturnal-app\n"
+    static const struct {
+        const char *settings, *of_kubeconfig;
+        bool is_told;
+    } rows[] = {
+        {IN_DEFAULT, "shop", true},
+        {IN_DEFAULT, "default", false},
+        {IN_DEFAULT, NULL, false},
+        {IN_DEFAULT "namespace default\n", "shop", false},
+        {"kubeconfig file:kube\nnamespace nocturnal\ndeployment nocturnal-app\n", "shop", false},
+    };
+    (void)state;
+    scene.status = 404;
+    scene.refusal = "{\"message\":\"not found\"}";
+    scene.refused_method = "GET";
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        (void)TEXT_COPY(scene.target.settings, rows[i].settings);
+        access_double.namespace = rows[i].of_kubeconfig;
+        look();
+        assert_int_equal(strstr(scene.seen.caution, "kubeconfig means shop") != NULL,
+                         rows[i].is_told);
+        scene.refusals_left = 1;
+        look();
+        assert_int_equal(scene.error.code, ERROR_NOT_FOUND);
+        assert_int_equal(strstr(scene.error.message, "kubeconfig means shop") != NULL,
+                         rows[i].is_told);
+    }
+    assert_null(strstr(scene.log, "/shop/"));
 }
 
 static json_t *find_transcript(const char *name) {
@@ -455,6 +507,8 @@ int main(int count, char **arguments) {
         TEST(a_sleeping_autoscaler_gets_its_floor_first),
         TEST(an_old_server_is_asked_through_v1),
         TEST(a_rehearsal_sends_dry_runs),
+        TEST(a_rehearsal_cautions),
+        TEST(another_namespace_in_the_kubeconfig_is_told),
         TEST(refusals_say_what_to_do),
         TEST(a_raise_that_met_another_change_reads_again),
         TEST(a_refused_reading_sends_nothing),

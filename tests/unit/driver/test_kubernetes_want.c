@@ -198,7 +198,11 @@ static void each_aim_has_its_patch(void **state) {
 static void copies_are_counted(void **state) {
     static const struct {
         const char *object, *scaler;
-        struct driver_copies copies;
+        struct {
+            uint32_t asked, ready, floor;
+            bool is_stuck;
+            const char *against, *manager;
+        } copies;
         const char *words;
     } rows[] = {
         {DEPLOYMENT("", "\"replicas\":3",
@@ -215,8 +219,8 @@ static void copies_are_counted(void **state) {
         {DEPLOYMENT("", "\"replicas\":3", "\"observedGeneration\":2,\"availableReplicas\":3"),
          NULL,
          {3, 0, NONE_INDEX, false, "", ""},
-         "3 asked for, 0 ready"},
-        {DEPLOYMENT("", "\"replicas\":3", ""), NULL, {3, 0, NONE_INDEX, false, "", ""}, "3 asked"},
+         "3 asked for, ? ready"},
+        {DEPLOYMENT("", "\"replicas\":3", ""), NULL, {3, 0, NONE_INDEX, false, "", ""}, "? ready"},
         {DEPLOYMENT("", "\"replicas\":3", "\"observedGeneration\":3,\"availableReplicas\":3"),
          SCALER("", "\"minReplicas\":6,\"maxReplicas\":9"),
          {6, 3, 6, false, "", ""},
@@ -240,6 +244,20 @@ static void copies_are_counted(void **state) {
          NULL,
          {3, 0, NONE_INDEX, true, "has timed out", "argocd-controller"},
          "has timed out"},
+        /* ... of one pod, while two others start */
+        {DEPLOYMENT(
+             "", "\"replicas\":5",
+             "\"observedGeneration\":3,\"replicas\":4,\"availableReplicas\":2,"
+             "\"conditions\":[" CONDITION("ReplicaFailure", "True", "quota", "12:00:00") "]"),
+         NULL,
+         {5, 2, NONE_INDEX, false, "quota", ""},
+         "5 asked for, 2 ready: quota"},
+        /* an autoscaler never sets 0 */
+        {DEPLOYMENT(MANAGERS, "\"replicas\":0", ""),
+         SCALER(",\"managedFields\":[" WRITTEN("noctua", "f:minReplicas", "09:00:00") "]",
+                "\"minReplicas\":6,\"maxReplicas\":9"),
+         {0, 0, 6, false, "", "argocd-controller"},
+         "0 asked for"},
         /* ... an older rollout told, before the number was written */
         {DEPLOYMENT(MANAGERS, "\"replicas\":3",
                     "\"observedGeneration\":3,\"conditions\":[" CONDITION(
@@ -274,7 +292,7 @@ static void copies_are_counted(void **state) {
         json_t *scaler = load(rows[i].scaler);
         const struct kubernetes_reading reading = {object, scaler};
         const struct kubernetes_want want = {DRIVER_RAISED, 0, ""};
-        const struct driver_copies *wanted = &rows[i].copies;
+        const __typeof__(rows[i].copies) *wanted = &rows[i].copies;
         struct driver_seen seen;
         struct error error;
         assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_OK);

@@ -207,7 +207,7 @@ static void ecs_changes_what_its_number_follows(void **state) {
         {DRIVER_RAISED, false, SERVICE("9", "9", NO_MORE), SCALING("2", "4"),
          REGISTER "\"MinCapacity\":6,\"MaxCapacity\":9}\n"},
         /* Or below the floor: any change lets AWS add them. */
-        {DRIVER_RAISED, true, SERVICE("1", "1", NO_MORE), SCALING("8", "9"),
+        {DRIVER_RAISED, false, SERVICE("1", "1", NO_MORE), SCALING("8", "9"),
          REGISTER "\"MinCapacity\":8}\n"},
         {DRIVER_RAISED, true, SERVICE("8", "1", NO_MORE), SCALING("8", "9"), NULL},
         {DRIVER_LOWERED, false, SERVICE("9", "9", NO_MORE), NO_SCALING,
@@ -250,22 +250,83 @@ static void copies_are_counted(void **state) {
     (void)state;
     play_ecs(SERVICE("4", "3", NO_MORE), SCALING("6", "9"));
     look(DRIVER_RAISED);
-    assert_int_equal(scene.seen.copies.asked, 6);
+    assert_int_equal(scene.seen.copies.asked, 4);
     assert_int_equal(scene.seen.copies.ready, 3);
     assert_int_equal(scene.seen.copies.floor, 6);
     assert_false(scene.seen.copies.is_stuck);
-    assert_string_equal(scene.seen.words, "6 asked for, 3 ready, an autoscaler keeps at least 6");
-#define EVENT(text) "],\"events\":[{\"message\":\"" text "\"},{\"message\":\"older\"}]"
-    play_ecs(SERVICE("6", "3", EVENT("(service api) was unable to place a task. Reason: limit")),
-             NO_SCALING);
+    assert_string_equal(scene.seen.words, "4 asked for, 3 ready, an autoscaler keeps at least 6");
+}
+
+#define EVENT(text) "{\"message\":\"(service api) " text "\"}"
+#define EVENTS(pending, list) "],\"pendingCount\":" pending ",\"events\":[" list "]"
+#define NO_MACHINE EVENT("was unable to place a task because no container instance met")
+#define AT_LIMIT EVENT("was unable to place a task. Reason: You've reached the limit on vCPUs")
+#define BROKEN(status)                                                                             \
+    ",{\"status\":\"" status "\",\"rolloutState\":\"FAILED\",\"rolloutStateReason\":\"breaker\"}"
+
+static void expect_obstacle(const char *words, bool is_stuck) {
+    const struct driver_copies *copies = &scene.seen.copies;
     look(DRIVER_RAISED);
-    assert_true(scene.seen.copies.is_stuck);
-    assert_int_equal(scene.seen.copies.floor, NONE_INDEX);
-    assert_string_equal(scene.seen.words, "6 asked for, 3 ready: (service api) was unable to place "
-                                          "a task. Reason: limit");
-    play_ecs(SERVICE("6", "3", EVENT("(service api) has started 3 tasks")), NO_SCALING);
+    assert_true(scene.has_seen);
+    if (strstr(copies->against, words) == NULL || copies->is_stuck != is_stuck ||
+        (words[0] == '\0' && copies->against[0] != '\0')) {
+        fail_msg("'%s', stuck %d; wanted '%s', %d", copies->against, copies->is_stuck, words,
+                 is_stuck);
+    }
+}
+
+static void ecs_tells_why_tasks_are_missing(void **state) {
+    static const struct {
+        const char *service, *words;
+        bool is_stuck;
+    } rows[] = {
+        {SERVICE("6", "3", EVENTS("0", AT_LIMIT)), "reached the limit", true},
+        {SERVICE("6", "3", EVENTS("2", AT_LIMIT)), "reached the limit", false},
+        {SERVICE("6", "3", EVENTS("0", EVENT("has started 1 tasks") "," NO_MACHINE)),
+         "no container", false},
+        {SERVICE("6", "3", EVENTS("0", EVENT("has reached a steady state.") "," AT_LIMIT)), "",
+         false},
+        {SERVICE("6", "6", EVENTS("0", AT_LIMIT)), "", false},
+        {SERVICE("6", "3", BROKEN("PRIMARY") EVENTS("0", "")), "starts no tasks. breaker", true},
+        {SERVICE("6", "3", BROKEN("ACTIVE") EVENTS("0", "")), "", false}, /* rolled back */
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        play_ecs(rows[i].service, NO_SCALING);
+        expect_obstacle(rows[i].words, rows[i].is_stuck);
+    }
+}
+
+/* All tasks of the standby run. */
+static void ecs_foresees_a_raise(void **state) {
+    (void)state;
+    scene.target.rehearses = true;
+    play_ecs(SERVICE("2", "2", NO_MORE), SCALING("2", "6"));
     look(DRIVER_RAISED);
-    assert_false(scene.seen.copies.is_stuck);
+    assert_true(scene.seen.warning[0] == '\0' && scene.seen.caution[0] == '\0');
+    play_ecs(SERVICE("2", "2", BROKEN("PRIMARY") NO_MORE), SCALING("2", "4"));
+    look(DRIVER_RAISED);
+    assert_non_null(strstr(scene.seen.warning, "the deployment has failed"));
+    assert_non_null(strstr(scene.seen.caution, "the maximum is 4"));
+}
+
+static void ecs_takes_no_missing_number_for_zero(void **state) {
+    static const struct {
+        const char *service, *scaling, *key;
+    } rows[] = {
+        {SERVICE("null", "10", NO_MORE), NO_SCALING, "desiredCount"},
+        {SERVICE("-1", "10", NO_MORE), NO_SCALING, "desiredCount"},
+        {SERVICE("2", "\"2\"", NO_MORE), NO_SCALING, "runningCount"},
+        {SERVICE("2", "2", NO_MORE), SCALING("null", "20"), "MinCapacity"},
+        {SERVICE("2", "2", NO_MORE), SCALING("2", "null"), "MaxCapacity"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        play_ecs(rows[i].service, rows[i].scaling);
+        act(DRIVER_RAISED);
+        assert_int_equal(scene.sent.reply, DRIVER_REPLY_NOT_SENT);
+        assert_non_null(strstr(scene.sent.message, rows[i].key));
+    }
 }
 
 /* The last deployment began 1.5 s before the server's Date. */
@@ -470,31 +531,60 @@ static void healthy_instances_in_service_are_ready(void **state) {
     look(DRIVER_RAISED);
     assert_int_equal(scene.seen.copies.asked, 9);
     assert_int_equal(scene.seen.copies.ready, 5);
-    assert_string_equal(scene.log, ASK_GROUP ASK_NEWEST("DescribeScalingActivities"));
+    assert_string_equal(
+        scene.log,
+        ASK_GROUP FORM("DescribeScalingActivities") "MaxRecords=20&Version=2011-01-01\n");
 }
 
 /* The stub's Date is 21:03:05. */
 static void a_failed_launch_is_told(void **state) {
-#define FAILED_AT(time)                                                                            \
-    ACTIVITIES("<member><StatusCode>Failed</StatusCode><StatusMessage>no t3.large</StatusMessage>" \
-               "<StartTime>2026-11-23T" time "Z</StartTime></member>")
+#define LAUNCH(status, words, time)                                                                \
+    "<member><StatusCode>" status "</StatusCode><StatusMessage>" words                             \
+    "</StatusMessage><StartTime>2026-11-23T" time "Z</StartTime></member>"
+#define OVER_QUOTA(time) LAUNCH("Failed", "your current vCPU limit", time)
+#define SUSPENDED(process)                                                                         \
+    "<SuspendedProcesses><member><ProcessName>" process                                            \
+    "</ProcessName></member></SuspendedProcesses>"
+#define RISING(more) GROUP("9", "9", "9", more)
+#define PENDING "<Instances>" INSTANCE("Pending:Wait", "Healthy", "") "</Instances>"
+    static const struct {
+        const char *group, *activities, *words;
+        bool is_stuck;
+    } rows[] = {
+        /* The group tries another zone. */
+        {RISING(""), ACTIVITIES(LAUNCH("Failed", "no t3.large", "21:01:00.5")), "no t3.large",
+         false},
+        {RISING(""), ACTIVITIES(OVER_QUOTA("21:01:00")), "vCPU", true},
+        {RISING(PENDING), ACTIVITIES(OVER_QUOTA("21:01:00")), "vCPU", false},
+        {RISING(""), ACTIVITIES(OVER_QUOTA("21:01:00") LAUNCH("InProgress", "", "21:00:59")),
+         "vCPU", false},
+        {RISING(""), ACTIVITIES(LAUNCH("Successful", "", "21:01:01") OVER_QUOTA("21:01:00")),
+         "vCPU", true},
+        {RISING(""), ACTIVITIES(OVER_QUOTA("20:50:00")), "vCPU", false},
+        {RISING(""), ACTIVITIES(OVER_QUOTA("20:01:00")), "", false},
+        {RISING(SUSPENDED("Launch")), ACTIVITIES(""), "Launch is suspended", true},
+        {RISING(SUSPENDED("Launch") PENDING), ACTIVITIES(""), "Launch is suspended", false},
+    };
     (void)state;
-    play_group(GROUP("2", "9", "9", ""), "");
-    play("DescribeScalingActivities", FAILED_AT("21:01:00.5"), 0);
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        play_group(rows[i].group, "");
+        play("DescribeScalingActivities", rows[i].activities, 0);
+        expect_obstacle(rows[i].words, rows[i].is_stuck);
+    }
+}
+
+/* No instance of the standby is missing. */
+static void a_group_foresees_a_raise(void **state) {
+    (void)state;
+    scene.target.rehearses = true;
+    play_group(GROUP("0", "0", "4", SUSPENDED("Launch")), "");
     look(DRIVER_RAISED);
-    assert_true(scene.seen.copies.is_stuck);
-    assert_string_equal(scene.seen.copies.against, "no t3.large");
-    play("DescribeScalingActivities", FAILED_AT("20:01:00"), 0);
+    assert_non_null(strstr(scene.seen.warning, "Launch is suspended"));
+    assert_non_null(strstr(scene.seen.caution, "the maximum is 4"));
+    play_group(GROUP("0", "0", "6", SUSPENDED("AddToLoadBalancer")), "");
     look(DRIVER_RAISED);
-    assert_false(scene.seen.copies.is_stuck);
-    assert_string_equal(scene.seen.copies.against, "");
-    play_group(GROUP("2", "9", "9",
-                     "<SuspendedProcesses><member><ProcessName>Launch</ProcessName></member>"
-                     "</SuspendedProcesses>"),
-               "");
-    look(DRIVER_RAISED);
-    assert_true(scene.seen.copies.is_stuck);
-    assert_non_null(strstr(scene.seen.copies.against, "Launch is suspended"));
+    assert_string_equal(scene.seen.warning, "");
+    assert_non_null(strstr(scene.seen.caution, "would get no traffic"));
 }
 
 static void a_group_is_refreshed_once(void **state) {
@@ -521,6 +611,13 @@ static void a_group_is_refreshed_once(void **state) {
     scene.log[0] = '\0';
     act(DRIVER_RESTARTED);
     assert_null(strstr(scene.log, "Start"));
+    static const char *const ended[] = {REFRESH("Cancelled", ""), REFRESH("RollbackFailed", ""),
+                                        REFRESH("RollbackSuccessful", "")};
+    for (size_t i = 0; i < ARRAY_LENGTH(ended); i++) {
+        play("DescribeInstanceRefreshes", ended[i], 0);
+        look(DRIVER_RESTARTED);
+        assert_true(scene.seen.is_undone && !scene.seen.holds);
+    }
     /* An older one is under way: this one has to wait. */
     scene.target.asked_ms_ago = 2000;
     play("StartInstanceRefresh",
@@ -540,6 +637,9 @@ static void strange_answers_are_told(void **state) {
     } rows[] = {
         {RESULT("DescribeAutoScalingGroups", "AutoScalingGroups", ""), ERROR_NOT_FOUND,
          "web+1 in us-west-2: there is no such Auto Scaling group"},
+        {GROUP("", "2", "9", ""), ERROR_PROTOCOL, "no number for MinSize"},
+        {GROUP("2", "two", "9", ""), ERROR_PROTOCOL, "no number for DesiredCapacity"},
+        {GROUP("2", "2", "", ""), ERROR_PROTOCOL, "no number for MaxSize"},
         {"<html/>", ERROR_PROTOCOL, "the answer is none of Auto Scaling's"},
         {"{}", ERROR_PROTOCOL, ""},
     };
@@ -559,6 +659,9 @@ int main(void) {
         TEST(ecs_changes_what_its_number_follows),
         TEST(each_service_is_asked_by_its_own_name),
         TEST(copies_are_counted),
+        TEST(ecs_tells_why_tasks_are_missing),
+        TEST(ecs_foresees_a_raise),
+        TEST(ecs_takes_no_missing_number_for_zero),
         TEST(a_restart_is_done_once),
         TEST(refusals_are_told),
         TEST(old_keys_are_renewed),
@@ -568,6 +671,7 @@ int main(void) {
         TEST_GROUP(a_groups_minimum_is_changed),
         TEST_GROUP(healthy_instances_in_service_are_ready),
         TEST_GROUP(a_failed_launch_is_told),
+        TEST_GROUP(a_group_foresees_a_raise),
         TEST_GROUP(a_group_is_refreshed_once),
         TEST_GROUP(strange_answers_are_told),
     };

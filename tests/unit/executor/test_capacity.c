@@ -96,24 +96,6 @@ static void test_a_move_that_is_committed_late_waits_too(void **state) {
 static const struct driver_seen stuck = {
     .copies = {.asked = 2, .ready = 1, .floor = NONE_INDEX, .is_stuck = true}};
 
-static void test_an_old_obstacle_is_no_verdict(void **state) {
-    struct scene *scene = *state;
-    struct driver_seen raised = stuck;
-    raised.holds = true;
-    begin_failover(scene);
-    scene_show_seen(scene, scene_read(scene), &stuck);
-    scene_commit(scene, COMMAND_ATTEMPT);
-    scene_pass_ms(scene, 1000);
-    scene_turn(scene);
-    assert_int_equal(scene->proposal_count, 0);
-    scene_accept(scene, scene_send(scene));
-    scene_show_seen(scene, scene_read(scene), &raised);
-    scene_pass_ms(scene, 1000);
-    scene_turn(scene);
-    scene_commit(scene, COMMAND_OUTCOME);
-    assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
-}
-
 /* For so long the capacity's API shows `seen`, and answers each change with `reply`. */
 static void play_api(struct scene *scene, uint32_t for_ms, const struct driver_seen *seen,
                      enum driver_reply reply) {
@@ -139,6 +121,65 @@ static void play_api(struct scene *scene, uint32_t for_ms, const struct driver_s
         scene_pass_ms(scene, 250);
         scene_turn(scene);
     }
+}
+
+static bool waits(const struct scene *scene) {
+    return !step_is_ended(scene_step(scene, 0, CAPACITY)->phase);
+}
+
+/* The API says so of the standby's two copies, and doesn't show the raise yet. */
+static void test_an_old_obstacle_is_no_verdict(void **state) {
+    struct scene *scene = *state;
+    begin_failover(scene);
+    play_api(scene, 20000, &stuck, DRIVER_REPLY_ACCEPTED);
+    assert_true(waits(scene));
+}
+
+/* A quota has room for 11 of 12. */
+static void test_copies_that_come_are_waited_for(void **state) {
+    struct scene *scene = *state;
+    struct driver_seen seen = {.holds = true,
+                               .copies = {.asked = 12, .ready = 1, .against = "quota"}};
+    begin_failover(scene);
+    /* The refusal shows before the copies that start are counted. */
+    seen.copies.is_stuck = true;
+    play_api(scene, 3000, &seen, DRIVER_REPLY_ACCEPTED);
+    seen.copies.is_stuck = false;
+    play_api(scene, 20000, &seen, DRIVER_REPLY_ACCEPTED);
+    seen.copies.is_stuck = true;
+    for (seen.copies.ready = 2; seen.copies.ready < 5; seen.copies.ready++) {
+        play_api(scene, 3000, &seen, DRIVER_REPLY_ACCEPTED);
+    }
+    assert_true(waits(scene));
+    play_api(scene, 8000, &seen, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
+    assert_string_equal(scene_step(scene, 0, CAPACITY)->detail, "app: 5 of 12 ready: quota");
+}
+
+/* Enough is asked for already, and only Noctua's mark is refused. */
+static void test_copies_come_without_the_right_to_write(void **state) {
+    struct scene *scene = *state;
+    const struct driver_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
+    begin_failover(scene);
+    play_api(scene, READY_WITHIN_MS - 2000, &seen, DRIVER_REPLY_REFUSED);
+    assert_true(waits(scene));
+    play_api(scene, 4000, &seen, DRIVER_REPLY_REFUSED);
+    assert_false(waits(scene));
+}
+
+/* The controller is quicker than any look. Attempts that got no answer don't count. */
+static void test_a_number_is_raised_again_three_times(void **state) {
+    struct scene *scene = *state;
+    const struct driver_seen seen = {.copies = {.asked = 2, .ready = 2, .manager = "argocd"}};
+    begin_failover(scene);
+    const struct step *step = scene_step(scene, 0, SCALE);
+    play_api(scene, 20000, &seen, DRIVER_REPLY_UNKNOWN);
+    uint32_t unanswered = step->attempts;
+    assert_true(unanswered >= 3);
+    play_api(scene, 200000, &seen, DRIVER_REPLY_ACCEPTED);
+    assert_int_equal(step->attempts, unanswered + 4);
+    assert_int_equal(step->phase, STEP_UNKNOWN);
+    assert_string_equal(step->detail, "argocd sets the number back to 2, and wins: raise it there");
 }
 
 static void test_a_target_that_backed_off_is_woken(void **state) {
@@ -193,6 +234,7 @@ static void test_a_cold_standby_is_waited_for_until_its_checks_pass(void **state
     survivors_see(scene, WEST, OPINION_UP);
     play_api(scene, 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
     assert_int_equal(group_service(&scene->group)->active, WEST);
+    assert_string_equal(scene_step(scene, 0, CAPACITY)->detail, "all copies are ready");
 }
 
 /* Unlike a warm one, also when its API refuses: nothing would answer users there. */
@@ -253,6 +295,9 @@ int main(void) {
         SCALED(test_a_persons_move_begins_when_it_is_asked_for),
         SCALED(test_a_move_that_is_committed_late_waits_too),
         SCALED(test_an_old_obstacle_is_no_verdict),
+        SCALED(test_copies_that_come_are_waited_for),
+        SCALED(test_copies_come_without_the_right_to_write),
+        SCALED(test_a_number_is_raised_again_three_times),
         SCALED(test_a_target_that_backed_off_is_woken),
         SCALED(test_what_is_forbidden_is_asked_for_seldom),
         SCALED(test_a_cold_standby_is_waited_for_until_its_checks_pass),

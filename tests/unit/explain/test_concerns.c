@@ -325,6 +325,41 @@ static void test_too_little_capacity(void **state) {
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
 }
 
+/* All 13 copies came: the peak of 12, and a tenth to spare. */
+static void test_a_number_that_is_set_back(void **state) {
+    (void)state;
+    struct copies_facts copies = {
+        .known = true, .asked = 2, .read_ms = 1, .words = "", .manager = "argocd"};
+    struct api_facts facts;
+    char text[512];
+    (void)spec_add_capacity(&group.state->spec, "app");
+    group_service(&group)->peaks[0] = 13;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    group_carry_out(&group);
+    uint64_t epoch = group_service(&group)->epoch;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
+    group_carry_out(&group);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.copies = tell_copies;
+    facts.trouble_context = &copies;
+    copies.epoch = epoch - 1; /* the standby's number, before the move */
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    copies.epoch = epoch;
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_non_null(strstr(text, "argocd has set the number back to 2 of 13"));
+    copies.asked = 12;
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    copies.asked = 2;
+    copies.scales_to = 20;
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    facts.wall_ms += 86400000; /* the autoscaler follows the load again */
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    copies.scales_to = 4;
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+    group.state->spec.services[0].capacity[0].replicas = 2;
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+}
+
 static struct run *add_run(uint64_t number, enum run_phase phase) {
     struct run *run = &group.state->runs[group.state->run_count++];
     *run = (struct run){.number = number, .service = "nocturnal", .runbook = "restore"};
@@ -401,6 +436,7 @@ int main(void) {
         SHOWN(test_what_is_not_read_yet_is_no_concern),
         SHOWN(test_a_step_that_waits),
         SHOWN(test_too_little_capacity),
+        SHOWN(test_a_number_that_is_set_back),
         SHOWN(test_a_record_that_only_a_person_can_correct),
         SHOWN(test_a_zone_that_is_gone),
         SHOWN(test_a_cure_skips_what_would_refuse_it),

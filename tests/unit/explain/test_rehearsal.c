@@ -372,6 +372,12 @@ static void test_a_peak_that_was_never_read(void **state) {
                "the peak of 13 may be out of date, as us-east-1 can't be read: Forbidden");
     copies[EAST] = (struct copies_facts){.known = true, .asked = 12, .ready = 12, .words = ""};
     expect_no_doubt(); /* that a move will raise copies is no warning */
+    copies[WEST].caution = "the quota is small";
+    copies[WEST].lacks_ready = true;
+    copies[WEST].words = "no answer";
+    assert_true(is_ready());
+    expect_row("raise app", "warning", "in us-west-2, the quota is small");
+    expect_row("capacity app", "warning", "us-west-2 would serve with ? of today's 13: no answer");
 }
 
 static void test_the_last_week_of_a_certificate(void **state) {

@@ -183,6 +183,31 @@ static json_t *call_list(const struct call *call) {
                      json_sprintf("%llu", (unsigned long long)cluster->version), "items", items);
 }
 
+/* ResourceQuotas aren't stored. A namespace has one for each workload whose manner has a quota.
+ * NULL: the path is another one. */
+static json_t *call_list_quotas(const struct call *call) {
+    const struct cluster *cluster = call->cluster;
+    char path[512];
+    (void)snprintf(path, sizeof(path), "/api/v1/namespaces/%s/resourcequotas", call->namespace);
+    if (!text_equal(call->request->path, path)) {
+        return NULL;
+    }
+    json_t *items = json_array();
+    for (size_t i = 0; i < cluster->object_count; i++) {
+        const struct cluster_workload *workload = cluster->objects[i]->workload;
+        if (workload != NULL && workload->manner.quota < CLUSTER_REPLICAS_MAX &&
+            text_equal(cluster->objects[i]->namespace, call->namespace)) {
+            (void)json_array_append_new(
+                items, json_pack("{s:{s:s},s:{s:{s:o},s:{s:o}}}", "metadata", "name", "pods",
+                                 "status", "hard", "pods",
+                                 json_sprintf("%llu", (unsigned long long)workload->manner.quota),
+                                 "used", "pods", json_sprintf("%zu", workload->count)));
+        }
+    }
+    return json_pack("{s:s,s:s,s:o}", "kind", "ResourceQuotaList", "apiVersion", "v1", "items",
+                     items);
+}
+
 /* --- changing --- */
 
 static json_t *call_parse_body(struct call *call) {
@@ -436,6 +461,10 @@ static json_t *call_serve(struct call *call) {
     json_t *discovered = found ? NULL : cluster_discover(call->request->path);
     if (discovered != NULL) {
         return discovered;
+    }
+    json_t *quotas = call_list_quotas(call);
+    if (quotas != NULL) {
+        return quotas;
     }
     if (!found && !call_is_group(call->request->path)) {
         call->refusal.code = 404; /* not from the API itself, but from the server around it */

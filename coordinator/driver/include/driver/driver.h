@@ -88,9 +88,13 @@ struct driver_copies {
     uint32_t asked; /* the target is told to run so many */
     uint32_t ready; /* so many can serve now */
     uint32_t floor; /* an autoscaler keeps at least so many; NONE_INDEX: there is no autoscaler */
-    bool is_stuck;  /* waiting brings no more copies: a quota, say; `against` says which */
+    /* No copy is starting, and a lasting obstacle such as a quota refuses the next one. A shortage
+     * of machines is no such obstacle: the platform tries again, or elsewhere. */
+    bool is_stuck;
     char against[256]; /* "": nothing is known to be in the way */
     char manager[64];  /* who set the number last, where the target knows; "": not known */
+    bool lacks_ready;  /* the answer doesn't tell how many are ready; `ready` is 0 */
+    uint32_t ceiling;  /* an autoscaler runs at most so many; only with a floor */
 };
 
 struct driver_seen {
@@ -102,6 +106,7 @@ struct driver_seen {
     bool is_undone;    /* RESTARTED: a restart that `act` began can never end; `words` say why */
     char warning[256]; /* of a rehearsal: why a raise would fail; "": no reason is known */
     bool lacks_rights; /* ... and that reason is this node's identity, not the object */
+    char caution[256]; /* of a rehearsal: what a person should check, though a raise may work */
 };
 
 enum driver_reply {
@@ -265,5 +270,10 @@ struct error driver_error_on_the_way(const struct error *error);
 uint32_t driver_count(int64_t number);
 void driver_copy_words(char *to, size_t size, const char *words);
 void driver_describe_copies(struct driver_seen *seen, const char *more);
+/* Adds a sentence to seen->caution. */
+__attribute__((format(printf, 2, 3))) void driver_caution(struct driver_seen *seen,
+                                                          const char *format, ...);
+/* Cautions if the autoscaler's maximum is below the wanted number. */
+void driver_check_ceiling(struct driver_seen *seen, uint32_t number);
 
 #endif

@@ -23,9 +23,11 @@ struct capacity_watch_options {
 /* What was read last. */
 struct capacity_reading {
     uint64_t read_ms; /* CLOCK_BOOTTIME; 0: not yet */
-    bool failed;      /* the last reading; the numbers are of the one before */
-    uint32_t asked, ready;
-    char words[REASON_SIZE]; /* why it failed, or what is in the way of a raise; "": nothing */
+    uint64_t epoch;   /* the service's when `copies` were asked for; 0: a raise was under way */
+    struct driver_copies copies;
+    bool failed;               /* the last reading; `copies` and `epoch` are of the one before */
+    char caution[REASON_SIZE]; /* driver_seen's */
+    char words[REASON_SIZE];   /* why it failed, or what is in the way of a raise; "": nothing */
 };
 
 struct capacity_watch;
@@ -33,6 +35,8 @@ struct capacity_watch;
 /* Never fails but for memory (NULL). */
 struct capacity_watch *capacity_watch_create(const struct capacity_watch_options *options);
 void capacity_watch_lead(struct capacity_watch *watch, bool leads, uint64_t term);
+/* An entry was applied: if a step has finished changing copies, the watch reads them again. */
+void capacity_watch_poke(struct capacity_watch *watch);
 /* Places of today's spec. NULL: nothing was read. */
 const struct capacity_reading *capacity_watch_find(const struct capacity_watch *watch,
                                                    uint32_t service, uint32_t capacity,

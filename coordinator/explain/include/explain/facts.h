@@ -90,10 +90,15 @@ struct waiting_facts {
 
 /* What runs of a capacity in a region, as the leader read it last. */
 struct copies_facts {
-    bool known;
+    uint64_t read_ms;    /* CLOCK_BOOTTIME */
+    uint64_t epoch;      /* `asked` was read after this epoch's raise had ended; 0: during one */
+    const char *words;   /* why it isn't known, or what is in the way; "": nothing */
+    const char *caution; /* what a person should check before a raise; NULL: nothing */
+    const char *manager; /* who set the number last; NULL: not known */
     uint32_t asked, ready;
-    uint64_t read_ms;  /* CLOCK_BOOTTIME */
-    const char *words; /* why it isn't known, or what is in the way; "": nothing */
+    uint32_t scales_to; /* an autoscaler sets the number, up to this maximum; 0: none does */
+    bool known;
+    bool lacks_ready; /* only `asked` is known */
 };
 
 /* What the leader knows of a service's latch, beside its target_facts (zone LATCH_NAME). */

@@ -1,0 +1,132 @@
+"""Capacity in ECS and Auto Scaling, against an API whose copies are ready at once."""
+
+import contextlib
+import http.server
+import json
+import re
+import threading
+import time
+import urllib.parse
+
+import noctua
+import pytest
+from conftest import running_group, running_world, serve
+
+pytestmark = pytest.mark.slow
+
+SPEC = """    capacity:
+      api: {ecs: {cluster: main, service: api}, replicas: 6}
+      web: {autoscaling: {group: web}, replicas: 6}
+    runbooks:
+      again: [{restart: web, on_failure: stop}]
+"""
+INSTANCE = "<member><LifecycleState>InService</LifecycleState><HealthStatus>Healthy</HealthStatus></member>"
+
+
+class Aws(http.server.ThreadingHTTPServer):
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.copies = {region: {"api": count, "web": count} for region, count in (("us-east-1", 6), ("us-west-2", 2))}
+        self.writes = 0
+        self.refresh = None  # its status
+        self.refresh_reads = []  # when
+
+    def handle_error(self, request, client_address):
+        """Nodes that end reset their connections."""
+
+    def of_ecs(self, copies, action, body):
+        if action == "UpdateService":
+            copies["api"] = body["desiredCount"]
+            self.writes += 1
+        return {"ScalableTargets": [],
+                "services": [{"status": "ACTIVE", "desiredCount": copies["api"], "runningCount": copies["api"]}]}
+
+    def of_group(self, copies, action, form):
+        if action == "UpdateAutoScalingGroup":
+            copies["web"] = int(form["MinSize"])
+            self.writes += 1
+        elif action == "StartInstanceRefresh":
+            self.refresh = "InProgress"
+        elif action == "DescribeInstanceRefreshes" and self.refresh:
+            self.refresh_reads.append(time.monotonic())
+            return (f"<InstanceRefreshes><member><Status>{self.refresh}</Status><StartTime>"
+                    f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())}</StartTime></member></InstanceRefreshes>")
+        count = copies["web"]
+        return (f"<AutoScalingGroups><member><MinSize>{count}</MinSize><MaxSize>9</MaxSize><DesiredCapacity>{count}"
+                f"</DesiredCapacity><Instances>{INSTANCE * count}</Instances></member></AutoScalingGroups>")
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        copies = self.server.copies[re.search(r"/\d{8}/([\w-]+)/", self.headers["Authorization"]).group(1)]
+        if "X-Amz-Target" in self.headers:
+            text = json.dumps(self.server.of_ecs(copies, self.headers["X-Amz-Target"].split(".")[1], json.loads(body)))
+        else:
+            form = dict(urllib.parse.parse_qsl(body))
+            name = form["Action"]
+            result = self.server.of_group(copies, name, form)
+            text = f"<{name}Response><{name}Result>{result}</{name}Result></{name}Response>"
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(text)))
+        self.end_headers()
+        self.wfile.write(text.encode())
+
+    def log_message(self, *arguments):
+        pass
+
+
+@contextlib.contextmanager
+def scaled(tmp_path, **config):
+    with Aws() as aws, running_world(tmp_path / "world") as world:
+        threading.Thread(target=aws.serve_forever, daemon=True).start()
+        environment = {f"AWS_ENDPOINT_URL_{name}": f"http://127.0.0.1:{aws.server_port}"
+                       for name in ("ECS", "APPLICATION_AUTO_SCALING", "AUTO_SCALING")}
+        try:
+            with running_group(tmp_path / "group", world, lambda made: made.environment.update(environment),
+                               **config) as group:
+                group.wait_for_level()
+                serve(group, extra=SPEC)
+                yield aws, group
+        finally:
+            aws.shutdown()
+
+
+def too_little(group):
+    return next((c["text"] for c in group.ask("status", check=False)["concerns"] if c["alarm"] == "capacity"), "")
+
+
+def test_a_number_that_is_set_back_pages(tmp_path):
+    with scaled(tmp_path, inspect="200ms") as (aws, group):
+        group.ctl("switchover", "nocturnal", "--to", "us-west-2", "--yes", "--wait", "60")
+        assert not too_little(group)
+        writes = aws.writes
+        for name in ("api", "web"):
+            aws.copies["us-west-2"][name] = 2
+            words = f"{name}: somebody has set the number back to 2 of 6"
+            noctua.wait_until(lambda: words in too_little(group), 20, "it pages")
+            aws.copies["us-west-2"][name] = 6
+            noctua.wait_until(lambda: not too_little(group), 20, "the alarm ends")
+        assert aws.writes == writes
+
+
+def test_copies_are_read_again_after_a_change(tmp_path):
+    def asked():
+        return [row["asked"] for capacity in group.detail()["capacity"] for row in capacity["regions"]]
+
+    with scaled(tmp_path, inspect="10m") as (_, group):
+        group.ctl("switchover", "nocturnal", "--to", "us-west-2", "--yes", "--wait", "60")
+        noctua.wait_until(lambda: asked() == [6] * 4, 30, "the new numbers show")
+        assert " AGE " in group.ctl("capacity", "nocturnal").stdout
+
+
+def test_a_refresh_is_read_seldom_until_it_is_cancelled(tmp_path):
+    with scaled(tmp_path) as (aws, group):
+        term = group.ask("status", check=False)["term"]
+        began = time.monotonic()
+        group.ctl("run", "nocturnal", "again", "--yes")
+        noctua.wait_until(lambda: len(aws.refresh_reads) >= 2, 40, "the refresh is read twice")
+        # Each new leader reads at once.
+        assert aws.refresh_reads[1] - began > 9 or group.ask("status", check=False)["term"] != term
+        aws.refresh = "Cancelled"
+        noctua.wait_until(lambda: "has failed or was undone" in group.ctl("runs", check=False).stdout, 30, "it ends")
