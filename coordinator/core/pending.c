@@ -125,6 +125,19 @@ bool state_holds_runs(const struct state *state, uint32_t service, bool run_move
     return holds && execution_is_moving(execution);
 }
 
+bool run_move_is_latched(const struct state *state, const struct run *run) {
+    uint32_t s = state_find_service(state, run->service);
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    bool is_written = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        is_written = is_written || (step_is_latch(step) && step->phase == STEP_DONE);
+    }
+    return is_written && service->armed && run->steps[run->step].epoch == execution->epoch &&
+           execution_is_moving(execution) && !state_holds_runs(state, s, false);
+}
+
 /* The wanted fence is there. It must also be durable: a change that the target accepted can still
  * be lost until it is in sync. */
 static enum step_action by_sync(enum target_sync sync, enum step_action proved, const char **why) {

@@ -496,7 +496,7 @@ enum core_error apply_run_step(struct apply *a) {
     case RUN_STEP_STARTED:
         return c->has_begun ? note_beginning(a, step) : start(a, run, step);
     case RUN_STEP_DONE:
-        if (!may_end) {
+        if (!may_end && !(run->phase == RUN_OPEN && run_move_is_latched(a->state, run))) {
             return CORE_PHASE;
         }
         end_step(a, step, RUN_STEP_DONE, c->detail);

@@ -20,7 +20,8 @@
 /* A restart in AWS takes minutes, and a whole account shares the rate limit. */
 #define AWS_RESTART_EVERY_MS 5000
 #define TOLD_WITHIN_MS 10000
-#define REFUSED_FOR_MS 30000 /* a gate may be closed just now, or a node restart */
+#define LATCHED_AFTER_MS 180000 /* a latch has moved users by then; records usually have, too */
+#define REFUSED_FOR_MS 30000    /* a gate may be closed just now, or a node restart */
 
 /* The current step of a run. */
 struct work {
@@ -398,6 +399,9 @@ static void carry_on(struct work *work, const struct run *run, const struct run_
         tell(work, run);
     } else if (run_step_moves(step->what.kind)) {
         (void)TEXT_COPY(work->trouble, "the move is under way");
+        if (passed_ms >= LATCHED_AFTER_MS && run_move_is_latched(state_of(work->runs), run)) {
+            propose(work, RUN_STEP_DONE, "the latch has moved the users; the records follow");
+        }
     } else if (is_done(work, &step->what)) {
         propose(work, RUN_STEP_DONE, work->trouble);
     } else if (work->is_hopeless || passed_ms >= step->what.timeout_ms) {

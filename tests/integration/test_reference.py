@@ -111,7 +111,7 @@ def metric_names(text):
 
 def test_every_metric_has_its_row():
     rows = "".join(re.findall(r"^\| `noctua_.*\n", METRICS, re.M))
-    sources = [*ROOT.glob("coordinator/api/metrics*.c"), ROOT / "coordinator/endpoints/endpoints.c"]
+    sources = [*ROOT.glob("coordinator/endpoints/metrics/*.c"), ROOT / "coordinator/endpoints/endpoints.c"]
     names = set.union(*(metric_names(source.read_text()) for source in sources))
     assert len(names) > 40 and metric_names(rows) == names
 

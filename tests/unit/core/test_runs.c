@@ -337,6 +337,41 @@ static enum core_error begin_move(struct group *group, const char *to, enum exec
     return group_do(group, command);
 }
 
+/* The plan is: scale twice, capacity, switch, dns, dns-latch. Route 53's API is dead. */
+static void test_a_move_by_the_latch_ends_its_step(void **state) {
+    struct group *group = *state;
+    struct service *service = group_service(group);
+    spec_add_latch(&group->state->spec);
+    assert_int_equal(start(group), CORE_OK);
+    struct run *run = find_last(group);
+    assert_int_equal(begin_move(group, "us-west-2", EXECUTION_SWITCHOVER), CORE_OK);
+    struct execution *execution = &service->execution;
+    service->armed = true;
+    group->state->feature_level = 3;
+    assert_int_equal(tell(group, RUN_STEP_DONE), CORE_PHASE);
+    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* it begins */
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        execution->steps[i].phase = execution->steps[i].zone == 0 ? STEP_WAITING : STEP_DONE;
+    }
+    assert_true(run_move_is_latched(group->state, run));
+    service->armed = false;
+    assert_false(run_move_is_latched(group->state, run));
+    service->armed = true;
+    execution->epoch++;
+    assert_false(run_move_is_latched(group->state, run));
+    execution->epoch--;
+    group->state->feature_level = 2;
+    assert_int_equal(tell(group, RUN_STEP_DONE), CORE_PHASE);
+    group->state->feature_level = 3;
+    run->phase = RUN_ASKS;
+    assert_int_equal(tell(group, RUN_STEP_DONE), CORE_PHASE);
+    run->phase = RUN_OPEN;
+    assert_int_equal(tell(group, RUN_STEP_DONE), CORE_OK);
+    assert_int_equal(tell(group, RUN_STEP_STARTED), CORE_OK);
+    assert_int_equal(run->step, PAUSE);
+    assert_false(run_move_is_latched(group->state, run));
+}
+
 static void test_a_drill_goes_there_and_back(void **state) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
@@ -448,6 +483,7 @@ int main(void) {
         RUNS(test_invariants_of_runs),
         RUNS(test_all_places_are_open),
         DRILL(test_a_drill_goes_there_and_back),
+        DRILL(test_a_move_by_the_latch_ends_its_step),
         DRILL(test_a_move_that_ends_otherwise_asks),
         DRILL(test_a_move_needs_the_starters_right),
         DRILL(test_a_spec_may_take_its_region_away),

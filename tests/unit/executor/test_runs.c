@@ -91,8 +91,60 @@ static void test_ends_while_it_asks(void **unused) {
     group_close(&leading.group);
 }
 
+static bool step_is_done;
+
+static void on_proposal(void *context, const struct command *command, propose_cb on_done,
+                        void *done_context) {
+    (void)context;
+    step_is_done = command->kind == COMMAND_RUN_STEP && command->run_step.phase == RUN_STEP_DONE;
+    on_done(done_context, ERROR_OK, CORE_OK, 1);
+}
+
+/* Whether the leader ends a failover step that began so long ago, while only the records wait. */
+static bool ends_latched_move(uint64_t ago_ms) {
+    static struct leading leading;
+    struct error error;
+    group_open_adopted(&leading.group);
+    struct state *state = leading.group.state;
+    leading.state = state;
+    state->feature_level = 3;
+    spec_add_latch(&state->spec);
+    assert_int_equal(group_move(&leading.group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    struct execution *execution = &state->services[0].execution;
+    execution->steps[0].phase = execution->steps[2].phase = STEP_DONE; /* switch, dns-latch */
+    state->services[0].armed = true;
+    add_run(state, 0);
+    struct run_step *step = &state->runs[0].steps[0];
+    step->what.kind = RUN_FAILOVER;
+    step->epoch = execution->epoch;
+    step->started_wall_ms -= ago_ms;
+    assert_int_equal(uv_loop_init(&leading.loop), 0);
+    struct runs_options options = {
+        .loop = &leading.loop,
+        .clock = &clock_system,
+        .proposer = {.propose = on_proposal, .state = state_now, .context = &leading}};
+    assert_int_equal(runs_create(&options, &leading.runs, &error), ERROR_OK);
+    step_is_done = false;
+    runs_lead(leading.runs, true, 1);
+    while (runs_trouble(leading.runs, state->runs[0].number)[0] == '\0' && !step_is_done) {
+        (void)uv_run(&leading.loop, UV_RUN_ONCE);
+    }
+    runs_close(leading.runs, on_closed, &leading);
+    assert_int_equal(uv_run(&leading.loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&leading.loop), 0);
+    group_close(&leading.group);
+    return step_is_done;
+}
+
+static void test_a_move_by_the_latch_lets_the_run_go_on(void **unused) {
+    (void)unused;
+    assert_false(ends_latched_move(0));
+    assert_true(ends_latched_move(180000));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_move_by_the_latch_lets_the_run_go_on),
         cmocka_unit_test(test_ends_while_it_asks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -85,6 +85,9 @@ bool step_is_of_set(const struct state *state, uint32_t service, uint32_t step);
  * on, an operation that only waits for DNS holds nothing but the runs' own moves (`run_moves`):
  * Route 53's API may be dead for hours. */
 bool state_holds_runs(const struct state *state, uint32_t service, bool run_moves);
+/* Whether the run's current step is a move whose users the latch has moved, and that only waits for
+ * DNS. The leader may then end the step, from feature level 3 on. */
+bool run_move_is_latched(const struct state *state, const struct run *run);
 /* Name of the fence record, zone and role that a step works on, or the latch's bucket; NULL: on
  * none, or not any more. */
 const struct spec_zone *step_zone(const struct state *state, uint32_t service, uint32_t step);
