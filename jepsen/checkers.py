@@ -1,0 +1,252 @@
+"""The judges. A checker reads the operations of a history, and nothing else. It returns a sentence about what it has
+seen, or raises Violation. The numbers are those of the invariants in docs/protocol.md."""
+
+import collections
+import math
+import re
+import types
+from typing import NamedTuple
+
+import invariants
+
+from jepsen.history import select
+
+PAGE_WITHIN_S = 64  # fall × interval + timeout + 60 s
+RECOVERY_S = 120
+# A run with fewer successful operations has tested too little.
+MINIMUM = {"read": 10, "cas": 5, "write": 20, "lease": 20, "poll": 50, "request": 20, "run": 1}
+
+
+class Violation(Exception):
+    pass
+
+
+def require(condition, complaint):
+    if not condition:
+        raise Violation(complaint)
+
+
+def at(operation):
+    return f"{operation.process} at {operation.begin:.2f} s"
+
+
+def final(history, f):
+    """What the harness has read at the end of the run."""
+    reads = select(history, f, "ok")
+    require(reads, f"the history has no successful `{f}`")
+    return reads[-1].value
+
+
+def grouped(operations, *keys):
+    groups = collections.defaultdict(list)
+    for operation in operations:
+        groups[tuple(operation.argument[key] for key in keys)].append(operation)
+    return groups
+
+
+def first_step_back(ranked):
+    """`ranked` has pairs of an operation and its rank. Finds an operation that began after another one with a higher
+    rank had ended, and returns both. An `info` has no end: it may take effect at any later time."""
+    ended = sorted((pair for pair in ranked if pair[0].type != "info"), key=lambda pair: pair[0].end, reverse=True)
+    highest = (None, -math.inf)
+    for operation, rank in sorted(ranked, key=lambda pair: pair[0].begin):
+        while ended and ended[-1][0].end < operation.begin:
+            highest = max(highest, ended.pop(), key=lambda pair: pair[1])
+        if rank < highest[1] and operation.type != "fail":
+            return highest[0], operation
+    return None
+
+
+def register_chain(reads, changes):
+    """The changes that took effect, and the position of each value. Values are unique, and each change names the
+    version that it replaces, so only one order is possible."""
+    value_of = {}
+    for read in reads:
+        known = value_of.setdefault(read.value["version"], read.value["value"])
+        require(known == read.value["value"], f"version {read.value['version']} has two values: {at(read)}")
+    seen = set(value_of.values())
+    require(len(seen) == len(value_of), "a value has two versions: a change took effect twice")
+    successors = {}
+    for change in changes:
+        if change.type == "ok" or change.argument["value"] in seen:
+            require(change.type != "fail", f"a refused change took effect: {at(change)}")
+            rival = successors.setdefault(value_of[change.argument["expected"]], change)
+            require(rival is change, f"two changes replaced the same version: {at(rival)} and {at(change)}")
+    value, positions = "first", {"first": 0}
+    while value in successors:
+        value = successors[value].argument["value"]
+        require(value not in positions, f"the changes form a circle at {value}")
+        positions[value] = len(positions)
+    require(seen <= positions.keys(), f"no chain of changes leads to {sorted(seen - positions.keys())[:3]}")
+    return successors.values(), positions, value_of
+
+
+def register(history):
+    """The spec is a linearizable register (17, 19)."""
+    reads, changes = select(history, "read", "ok"), select(history, "cas")
+    taken, positions, value_of = register_chain(reads, changes)
+    ranked = [(change, 2 * positions[change.argument["value"]]) for change in taken]
+    ranked += [(read, 2 * positions[read.value["value"]] + 1) for read in reads]
+    by_value = {change.argument["value"]: change for change in taken}
+    by_version = {change.argument["expected"]: change for change in taken}
+    for refused in select(changes, "cas", "fail"):
+        # A refusal has read some later version. An unknown change that nobody has read may have made that version.
+        expected = refused.argument["expected"]
+        causes = [by_version[expected]] if expected in by_version else [
+            change for change in select(changes, "cas", "info") if change.argument["expected"] == expected]
+        require(any(cause.begin < refused.end for cause in causes), f"the current version was refused: {at(refused)}")
+        ranked.append((refused, 2 * positions[value_of[expected]] + 3))
+    for read in reads:
+        change = by_value.get(read.value["value"])
+        require(change is None or change.begin < read.end, f"{at(read)} read a value before it was written")
+    if back := first_step_back(ranked):
+        raise Violation(f"{at(back[1])} saw an older version than {at(back[0])} had seen")
+    return f"{len(reads)} reads and {len(taken)} changes are linearizable"
+
+
+def writes(history):
+    """The replica set keeps every write that a majority has acknowledged (2)."""
+    kept = set(final(history, "final-writes"))
+    acknowledged = {write.argument for write in select(history, "write", "ok")}
+    require(acknowledged <= kept, f"{len(acknowledged - kept)} writes are lost: {sorted(acknowledged - kept)[:3]}")
+    possible = {write.argument for write in select(history, "write", "ok", "info")}
+    require(kept <= possible, f"values that nobody has sent: {sorted(kept - possible)[:3]}")
+    return f"{len(acknowledged)} acknowledged, none lost"
+
+
+def effects(history):
+    """Each change at Route 53 has a committed attempt, and took effect once (11 to 13)."""
+    ledger = final(history, "final-ledger")
+    world = types.SimpleNamespace(ledger=lambda: ledger)
+    invariants.check_ledger(world)
+    invariants.check_effects(world, final(history, "final-events"), clocks_are_true=False)
+    return f"{sum(map(invariants.is_of_group, ledger))} changes of records, each once"
+
+
+def programs(history):
+    """A program of a runbook starts once at most, and has started if its run is done (26)."""
+    starts = collections.Counter(final(history, "final-starts"))
+    twice = [name for name, count in starts.items() if count > 1]
+    require(not twice, f"started more than once: {twice[:3]}")
+    started = {int(re.search(r"\.r(\d+)/", name)[1]) for name in starts}
+    done = {run["number"] for runs in select(history, "runs", "ok") for run in runs.value if run["phase"] == "done"}
+    require(done <= started, f"done without a start: runs {sorted(done - started)[:3]}")
+    return f"{len(starts)} programs, each started once"
+
+
+def leases(history):
+    """Two regions never hold a service's lease at the same time (2)."""
+    grants = select(history, "lease", "ok")
+    for (service,), own in grouped(grants, "service").items():
+        held = {}  # region -> (until, grant)
+        for grant in sorted(own, key=lambda grant: grant.end):
+            region, until = grant.argument["region"], grant.begin + grant.value["expires_in_ms"] / 1000
+            for rival_until, rival in (held[name] for name in held if name != region):
+                overlap = min(until, rival_until) - grant.end
+                require(overlap <= 0, f"{service}: {at(rival)} and {at(grant)} overlap by {overlap:.3f} s")
+            held[region] = max(held.get(region, (0, None)), (until, grant), key=lambda pair: pair[0])
+    return f"{len(grants)} grants, no overlap"
+
+
+def epochs(history):
+    """Epochs only rise: in the logs, at each node's endpoints, and from one region's lease to the next (3, 20)."""
+    events = final(history, "final-events")
+    invariants.check_epochs(events)
+    for (service, node), polls in grouped(select(history, "poll", "ok"), "service", "node").items():
+        if back := first_step_back([(poll, poll.value["epoch"]) for poll in polls]):
+            raise Violation(f"{node} went back to epoch {back[1].value['epoch']} of {service}: {at(back[1])}")
+    for (service,), grants in grouped(select(history, "lease", "ok"), "service").items():
+        valid = [grant for grant in grants if grant.begin + grant.value["expires_in_ms"] / 1000 > grant.end]
+        valid.sort(key=lambda grant: grant.end)
+        for earlier, later in zip(valid, valid[1:]):
+            require(earlier.argument["region"] == later.argument["region"]
+                    or earlier.value["epoch"] < later.value["epoch"],
+                    f"{service}: the lease changed its region without a higher epoch: {at(later)}")
+    return f"{sum(event['kind'] == 'moving' for event, _ in events)} epochs, all rising"
+
+
+def outages(requests):
+    """(from, to) of each unbroken row of failed requests."""
+    begin = None
+    for request, following in zip(requests, requests[1:] + [None]):
+        if request.type != "ok":
+            begin = request.begin if begin is None else begin
+            if following is None or following.type == "ok":
+                yield begin, request.begin
+                begin = None
+
+
+def pages(history):
+    """No outage is silent: an incident about the service is open in time (30)."""
+    longest = 0
+    for (service,), requests in grouped(select(history, "request"), "service").items():
+        own = [page for page in select(history, "page") if service in page.value["services"]]
+        for begin, end in outages(requests):
+            longest = max(longest, end - begin)
+            before = {page.value["key"]: page.value["action"] for page in own if page.begin < begin}
+            during = [page.value["action"] for page in own if begin <= page.begin <= begin + PAGE_WITHIN_S]
+            require(end - begin < PAGE_WITHIN_S or "trigger" in [*before.values(), *during],
+                    f"{service} was down from {begin:.0f} s to {end:.0f} s, and nobody was paged in {PAGE_WITHIN_S} s")
+    return f"longest outage {longest:.0f} s; " + ("paged in time" if longest >= PAGE_WITHIN_S else "too short to judge")
+
+
+def is_settled(view):
+    """`view`: for each service, the region that each source names. None stands for no answer, or an open move."""
+    return all(None not in sources.values() and len(set(sources.values())) == 1 for sources in view.values())
+
+
+def recovery(history):
+    """After the faults, DNS, endpoints, leases and the primary agree, and every kind of client succeeds (22)."""
+    healed = select(history, "healed")
+    require(healed, "the faults were never healed")
+    since = healed[-1].begin
+    later = [operation for operation in history if since <= operation.begin and operation.end <= since + RECOVERY_S]
+    views = select(later, "view", "ok")
+    settled = [view.end for view in views if is_settled(view.value)]
+    require(settled, f"not settled within {RECOVERY_S} s: {views[-1].value if views else 'no view'}")
+    for f in ("request", "write", "read", "cas", "lease"):
+        require(select(later, f, "ok"), f"no successful `{f}` within {RECOVERY_S} s")
+    helped = len(select(later, "advice", "ok"))
+    return f"settled {settled[0] - since:.0f} s after the faults" + (f", by {helped} advised commands" * (helped > 0))
+
+
+def nodes(history):
+    """No node crashes or halts, and the group refuses a node that has lost data."""
+    for end in select(history, "exit"):
+        require(end.value["expected"] and end.value["status"] == 1,
+                f"{end.value['node']} ended with status {end.value['status']}: {end.value['said']}")
+    for admitted in select(history, "admitted"):
+        raise Violation(f"{admitted.value} kept running on a wiped or restored directory")
+    require(not [event for event, _ in final(history, "final-events") if event["kind"] == "halt"], "states differed")
+    return f"no crash; {len(select(history, 'exit'))} ended as they should"
+
+
+def coverage(history):
+    """The run has tested something."""
+    for error in select(history, "error"):
+        raise Violation(f"the run broke off: {error.value.strip().splitlines()[-1]}")
+    for f, minimum in MINIMUM.items():
+        count = len(select(history, f, "ok"))
+        require(count >= minimum, f"only {count} successful `{f}`, fewer than {minimum}")
+    moves = 0
+    for requests in grouped(select(history, "request", "ok", "fail"), "service").values():
+        moves += sum(a.value["region"] != b.value["region"] for a, b in zip(requests, requests[1:]))
+    require(moves > 0, "no service has moved")
+    require(select(history, "start"), "there was no fault")
+    return f"{len(select(history, 'start'))} faults, {moves} moves"
+
+
+CHECKERS = [register, writes, effects, programs, leases, epochs, pages, recovery, nodes, coverage]
+
+
+class Verdict(NamedTuple):
+    checker: str
+    holds: bool
+    words: str
+
+
+def judge(checker, history):
+    try:
+        return Verdict(checker.__name__, True, checker(history))
+    except (Violation, AssertionError) as violation:  # tests/support/invariants.py asserts
+        return Verdict(checker.__name__, False, str(violation))

@@ -1,0 +1,137 @@
+"""A network namespace for each region, with delayed links between them.
+
+The harness and the test world live in a fourth namespace, OUTSIDE. Each region has a link without delay to it.
+
+Every server has the address 127.0.0.1:PORT in every namespace, so the helpers of tests/ work unchanged. Each port
+has a home region, and NAT sends a connection over the link to that region. The test world plays some servers of a
+region. Connections to those servers travel to the region first, so the region's cuts and delays hit them too.
+"""
+
+import ctypes
+import itertools
+import os
+import socket
+import subprocess
+from pathlib import Path
+
+import noctua
+
+OUTSIDE = "outside"
+PLACES = [OUTSIDE, *noctua.REGIONS]
+PAIRS = list(itertools.combinations(noctua.REGIONS, 2))
+CLONE_NEWNET = 0x40000000
+
+RULES = """
+table ip noctua {
+    map next_hop { type inet_service : ipv4_addr; }
+    chain faults { type filter hook prerouting priority raw; }
+    chain leaving { type nat hook output priority -100; ip daddr 127.0.0.1 dnat to tcp dport map @next_hop; }
+    chain arriving {
+        type nat hook prerouting priority -100
+        dnat to tcp dport map @next_hop
+        meta l4proto tcp dnat to 127.0.0.1
+    }
+    chain source { type nat hook postrouting priority 100; oifname != "lo" masquerade; }
+}
+"""
+SETTINGS = [
+    "net.ipv4.ip_forward=1",
+    "net.ipv4.conf.all.route_localnet=1",
+    "net.netfilter.nf_conntrack_tcp_be_liberal=1",  # NAT must not reset a connection for a late packet
+]
+
+
+class Unavailable(Exception):
+    """This machine can't do what a run needs."""
+
+
+def system(*command, text=None):
+    done = subprocess.run([str(word) for word in command], input=text, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Unavailable(f"{' '.join(done.args)}: {' '.join(done.stderr.split())}")
+
+
+def inside(place):
+    """A command's wrapper: the command runs in this namespace."""
+    return ("nsenter", f"--net=/run/netns/{place}")
+
+
+def enter(place):
+    """Moves the calling thread. Its later sockets, threads and processes are in this namespace."""
+    with open(f"/run/netns/{place}", "rb") as namespace:
+        if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
+            raise OSError(ctypes.get_errno(), f"can't enter {place}")
+
+
+def address(place, towards):
+    """The address of `place` on its link to `towards`, from the range for tests (RFC 2544)."""
+    own, other = PLACES.index(place), PLACES.index(towards)
+    return f"198.18.{10 * min(own, other) + max(own, other)}.{own + 1}"
+
+
+class Network:
+    """Needs a network namespace and a /run of its own: `run` provides both. In each namespace, an interface has
+    the name of the place that it leads to."""
+
+    def __init__(self, directory, round_trips_ms):
+        self.directory = Path(directory)
+        self.round_trips_ms = dict(zip(PAIRS, round_trips_ms))
+        self.drops = []  # (sender, receiver, percent)
+        system("ip", "netns", "attach", OUTSIDE, os.getpid())
+        for region in noctua.REGIONS:
+            system("ip", "netns", "add", region)
+            system("ip", "link", "add", region, "type", "veth", "peer", "name", OUTSIDE, "netns", region)
+        for pair in PAIRS:
+            self._lay_wire(pair)
+        for place in PLACES:
+            steps = ["link set lo up"]
+            for other in (other for other in PLACES if other != place):
+                steps += [f"address add {address(place, other)}/24 dev {other}", f"link set {other} up"]
+            system(*inside(place), "ip", "-batch", "-", text="\n".join(steps))
+            system(*inside(place), "nft", "-f", "-", text=RULES)
+            system(*inside(place), "sysctl", "-q", *SETTINGS)
+
+    def _lay_wire(self, pair):
+        """A TAP device in each of two regions, and wirefilter between the devices."""
+        plugs = []
+        for own, other in (pair, pair[::-1]):
+            system(*inside(own), "ip", "tuntap", "add", "dev", other, "mode", "tap")
+            plugs.append([*inside(own), "vde_plug", f"tap://{other}"])
+        wire = ["wirefilter", "-M", self._console(pair), "-d", self.round_trips_ms[pair] / 2]
+        process = noctua.Process("wire", ["dpipe", *plugs[0], "=", *wire, "=", *plugs[1]], self.directory / "wires.log")
+        process.start()
+        noctua.wait_until(self._console(pair).exists, 30, f"wirefilter starts: see {process.log}")
+
+    @staticmethod
+    def _console(pair):
+        return Path("/run/wire-" + "-".join(pair))
+
+    def place(self, ports, home, played=False):
+        """These ports belong to servers in `home`. `played`: the servers' process runs OUTSIDE."""
+        for place in PLACES:
+            if place == (OUTSIDE if played else home):
+                continue
+            hop = address(OUTSIDE if place == home else home, place)
+            elements = ", ".join(f"{port} : {hop}" for port in ports)
+            system(*inside(place), "nft", f"add element ip noctua next_hop {{ {elements} }}")
+
+    def delay(self, pair, round_trip_ms=None, jitter_ms=0):
+        """Without a time, the link gets its usual delay back."""
+        one_way_ms = (round_trip_ms or self.round_trips_ms[pair]) / 2
+        with socket.socket(socket.AF_UNIX) as console, console.makefile("rw") as lines:
+            console.settimeout(30)
+            console.connect(str(self._console(pair)))
+            lines.write(f"delay {one_way_ms}+{jitter_ms}\n")
+            lines.flush()
+            answer = next(line for line in lines if "1000 Success" in line or "$ 10" in line)
+            assert "Success" in answer, answer
+
+    def set_drops(self, drops):
+        """Each receiver drops this percentage of the sender's packets. Replaces all earlier drops."""
+        self.drops = drops
+        for region in noctua.REGIONS:
+            rules = ["flush chain ip noctua faults"]
+            for sender, receiver, percent in drops:
+                chance = f"numgen random mod 100 < {percent}" if percent < 100 else ""
+                rules += [f'add rule ip noctua faults iifname "{sender}" {chance} drop'] if receiver == region else []
+            system(*inside(region), "nft", "-f", "-", text="\n".join(rules) + "\n")

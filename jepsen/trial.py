@@ -1,0 +1,198 @@
+"""One run: start the clients, inflict faults, heal, wait for the recovery, read what is left, and judge."""
+
+import contextlib
+import json
+import random
+import shlex
+import time
+import traceback
+
+import invariants
+import noctua
+import pymongo.errors
+
+from jepsen import checkers, nemeses, network, picture, workloads
+from jepsen.cluster import LAYOUT, SERVICES, SERVING, START_S, Cluster, mongo_version
+from jepsen.history import History, select
+
+CALM_S = 10  # between two faults, the system gets at most so long to serve again
+OVERTIME_S = 120  # on a slow machine the faults continue until enough has happened, at most so much longer
+
+
+def wait_for(condition, seconds):
+    """Giving up is no error here: the checkers judge."""
+    end = time.monotonic() + seconds
+    while not condition() and time.monotonic() < end:
+        time.sleep(0.5)
+
+
+def succeed_again(history, *functions):
+    """A condition: each of these functions has succeeded since now."""
+    since = len(history.lines)
+    return lambda: {line["f"] for line in history.lines[since:] if line["type"] == "ok"} >= set(functions)
+
+
+def inflict_faults(cluster, chosen, seconds, chance):
+    """The first round is always whole, so that a run has every fault of its nemeses."""
+    history = cluster.history
+    end = history.now() + seconds
+
+    def is_enough():
+        return history.now() >= end + OVERTIME_S or (
+            history.now() >= end and checkers.judge(checkers.coverage, history.operations()).holds)
+
+    is_first = True
+    while is_first or not is_enough():
+        for strikes in nemeses.one_round(chosen, chance):
+            if not is_first and is_enough():
+                return
+            wait_for(succeed_again(history, "cas", "write", "lease"), CALM_S)
+            time.sleep(chance.uniform(0, 3))
+            nemeses.inflict(cluster, chance, strikes)
+        is_first = False
+
+
+def look(cluster, service, detail, since):
+    """The region that each source names for the service."""
+    is_at_rest = detail and not detail["execution"]["open"] and not detail["half_moved"]
+    holders = {grant.argument["region"] for grant in select(cluster.history.operations(), "lease", "ok")
+               if grant.begin > since and grant.argument["service"] == service}
+    sources = {"status": detail["active"] if is_at_rest else None, "dns": cluster.dns_region(service),
+               "lease": holders.pop() if len(holders) == 1 else None}
+    for node in cluster.nodes:
+        kind, answer = workloads.ask_active(node, service)
+        sources[node.name] = answer["region"] if kind == "ok" else None
+    if service == "nocturnal":
+        primary = cluster.set.primary()
+        sources["primary"] = primary and LAYOUT[cluster.set.members.index(primary)]
+    return sources
+
+
+def advice(service, detail):
+    """What the person on call types: the end of an override, or the remedy for a move that ended unfinished."""
+    if detail["overrides"]:
+        return [{"veto": "unveto", "pause": "resume"}[detail["overrides"][0]["kind"]], service]
+    if detail["execution"]["open"] or detail["execution"]["result"] == "done":
+        return None
+    commands = [shlex.split(row["command"] or "")[1:] for row in detail["concerns"] + detail["choices"]]
+    remedies = [words for words in commands if words[:1] in (["repair"], ["failover"], ["switchover"])]
+    return remedies[0] + ["--yes", "--wait=30"] if remedies else None
+
+
+def await_recovery(cluster):
+    history = cluster.history
+    history.add("nemesis", "info", "healed")
+
+    def follow(words):
+        done = cluster.ctl(*words)
+        return "ok" if done.returncode == 0 else "info", done.stderr[-200:]
+
+    def is_recovered():
+        since = history.now() - 2
+        details = {service: cluster.detail(service) for service in SERVICES}
+        history.perform("on-call", "view", lambda: (
+            "ok", {service: look(cluster, service, details[service], since) for service in SERVICES}))
+        if checkers.judge(checkers.recovery, history.operations()).holds:
+            return True
+        for service, detail in details.items():
+            if words := detail and advice(service, detail):
+                history.perform("on-call", "advice", lambda: follow(words), words)
+        return False
+
+    wait_for(is_recovered, checkers.RECOVERY_S)
+
+
+def read_what_is_left(cluster):
+    def read_writes():
+        with contextlib.suppress(pymongo.errors.PyMongoError), workloads.connect(cluster) as client:
+            # A new primary's majority reads may be old until a write of its own term is committed.
+            workloads.written(client).update_one({"_id": "end"}, {"$inc": {"count": 1}}, upsert=True)
+            return "ok", [row["_id"] for row in workloads.written(client).find() if row["_id"] != "end"]
+        return "fail", None
+
+    def perform(f, action):
+        return cluster.history.perform("harness", f, action)[0] == "ok"
+
+    wait_for(lambda: perform("final-writes", read_writes), START_S)
+    perform("final-starts", lambda: ("ok", cluster.starts.read_text().split()))
+    perform("final-ledger", lambda: ("ok", cluster.world.ledger()))
+    for node in cluster.nodes:
+        cluster.kill(node)
+    perform("final-events", lambda: ("ok", invariants.committed_events(cluster.nodes + cluster.retired)))
+
+
+def play(cluster, chosen, seconds, seed):
+    cluster.start()
+    clients = workloads.start(workloads.bystanders(cluster, seed) + workloads.customers(cluster, seed))
+    wait_for(succeed_again(cluster.history, "run", "cas", "write", "lease"), START_S)
+    operators = workloads.start(workloads.operators(cluster, seed))
+    inflict_faults(cluster, chosen, seconds, random.Random(f"{seed} faults"))
+    workloads.stop(operators)
+    await_recovery(cluster)
+    workloads.stop(clients)
+    read_what_is_left(cluster)
+
+
+def conclude(directory, title, history):
+    """Judges, prints, and writes result.json and picture.png. Returns whether every checker holds."""
+    operations = history.operations()
+    verdicts = [checkers.judge(checker, operations) for checker in checkers.CHECKERS]
+    valid = all(verdict.holds for verdict in verdicts)
+    result = {"title": title, "valid": valid, "mongodb": mongo_version(), "verdicts": [v._asdict() for v in verdicts]}
+    (directory / "result.json").write_text(json.dumps(result, indent=2) + "\n")
+    for verdict in verdicts:
+        print(f"  {'ok    ' if verdict.holds else 'FAILED'} {verdict.checker:9} {verdict.words[:400]}")
+    picture.draw(directory, title, operations, verdicts)
+    print(f"  {'clean' if valid else 'NOT CLEAN'} after {history.now():.0f} s: {directory}/picture.png")
+    return valid
+
+
+def describe_set():
+    version = mongo_version()
+    return "the test world's replica set" if version.startswith("world") else f"real MongoDB {version}"
+
+
+def run(directory, chosen, seconds, seed, released):
+    chance = random.Random(f"{seed} links")
+    round_trips_ms = [chance.randint(40, 80) for _ in network.PAIRS]
+    title = f"{','.join(chosen)}, seed {seed}: {describe_set()}, round trips of {round_trips_ms} ms"
+    print(title)
+    history = History(directory / "history.jsonl")
+    needs = {need for name in chosen for need in nemeses.NEMESES[name].needs}
+    cluster = Cluster(directory, history, round_trips_ms, needs, released)
+    try:
+        play(cluster, chosen, seconds, seed)
+    except Exception:  # the history so far still gets its verdicts and its picture
+        traceback.print_exc()
+        history.add("harness", "info", "error", traceback.format_exc())
+    valid = conclude(directory, title, history)
+    if valid:
+        cluster.remove_data()
+    return valid
+
+
+def measure(directory, seed):
+    """At default settings, the active region dies with the leader. Prints the seconds until users are served."""
+    east, west = SERVING
+    history = History(directory / "history.jsonl")
+    cluster = Cluster(directory, history, [70] * len(network.PAIRS), {"defaults"})
+    cluster.start()
+    clients = workloads.start(workloads.bystanders(cluster, seed))
+    cluster.insist("transfer-leader", next((node for node in cluster.nodes_in(east) if not node.is_leader())).name)
+    noctua.wait_until(succeed_again(history, "write", "request"), START_S, "the clients are served")
+    time.sleep(random.Random(seed).uniform(5, 7))  # the death comes at any moment between two probes
+    death = history.now()
+    with nemeses.region_dies(cluster, None) as hold:
+        noctua.wait_until(hold.until, 2 * START_S, "the services move")
+        time.sleep(3)  # every client notices the move
+        workloads.stop(clients)
+        later = [operation for operation in history.operations() if operation.begin > death + 1]
+    requests = checkers.grouped(select(later, "request"), "service")
+    figures = {"majority writes": next(w.end for w in select(later, "write", "ok") if west in w.process)}
+    for service in SERVICES:
+        figures[f"{service}: first user"] = next(r.end for r in requests[service,] if r.type == "ok")
+        figures[f"{service}: last user"] = max(r.end + r.value["ttl"] for r in requests[service,] if r.type != "ok")
+    print(f"{describe_set()}, seconds after the region's death: "
+          + ", ".join(f"{name} {moment - death:.1f}" for name, moment in figures.items()))
+    cluster.remove_data()
+    return True
