@@ -17,7 +17,7 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb demo bench sim mutants coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams release-data clean help
+.PHONY: all deb demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default)
 	@deploy/bootstrap/configure release
@@ -51,6 +51,15 @@ mutants: ## deliberate bugs, each of which the simulator must find; some minutes
 	@deploy/bootstrap/install test
 	@deploy/bootstrap/configure debug
 	@tests/sim/mutants
+
+TIME ?= 60
+NEMESIS ?= mixed
+jepsen: ## the daemons under real faults, as root: TIME=60 NEMESIS=kill,cut SEED=7; NEMESIS=matrix: all of them; REAL=1 installs MongoDB
+	@deploy/bootstrap/install jepsen
+	@$(if $(NOCTUA_BUILD),,deploy/bootstrap/configure release)
+	@$(NINJA) -C '$(DEMO_BUILD)' demo
+	@NOCTUA_BUILD='$(DEMO_BUILD)' $(if $(filter 1,$(REAL)),deploy/bootstrap/servers mongodb --) \
+	    jepsen/run --time '$(TIME)' --nemesis '$(NEMESIS)' $(if $(SEED),--seed '$(SEED)')
 
 coverage: ## lines and branches of coordinator/core that its unit tests run, with those they don't
 	@deploy/bootstrap/install test

@@ -81,6 +81,7 @@ class Cluster:
         self.names = (f"n{number}" for number in itertools.count(len(LAYOUT) + 1))
         self.program = released if "release" in needs else noctua.NOCTUAD
         self.starts = directory / "starts"
+        self.may_end = set()  # nodes that a fault has given a reason to end
         self.hands_off = 0  # so many faults want an automatic move: operators begin none
 
     # --- making it
@@ -149,18 +150,22 @@ class Cluster:
             node.start()
         self.set.start()
         self.group.wait_for_leader(START_S)
-        self.group.wait_for_level(noctua.FEATURE_LEVEL - ("release" in self.needs))
         spec = self.directory / "spec.yaml"
         spec.write_text(self.spec_text("first"))
-        self.insist("spec", "apply", spec)
+        self.insist("spec", "apply", spec)  # `errors` is refused until the feature level has risen
         noctua.wait_until(self.knows_members, START_S, "the group knows the members")
         for service in SERVICES:
-            self.insist("adopt", service, "--yes", "--wait", START_S)
+            noctua.wait_until(lambda: self.adopt(service), START_S, f"{service} is adopted")
             self.group.wait_for_health(START_S, service)
 
     def knows_members(self):
         members = (self.detail("nocturnal").get("mongo") or {}).get("members", [])
         return len(members) == len(LAYOUT) and all(m["state"] in ("PRIMARY", "SECONDARY") for m in members)
+
+    def adopt(self, service):
+        """Asks the status, since an election may end the command although the adoption continues."""
+        self.ctl("adopt", service, "--yes", "--wait", START_S)
+        return (self.detail(service).get("execution") or {}).get("result") == "done"
 
     @staticmethod
     def make_data(node, command):
@@ -186,9 +191,9 @@ class Cluster:
         except noctua.TimedOut as error:
             raise noctua.TimedOut(f"{error}: {said[0].stderr}") from None
 
-    def detail(self, service):
+    def detail(self, service, command="status"):
         """The leader's status of the service; {} if no leader answers."""
-        done = self.ctl("status", service, "-o", "json", "--timeout", "3s")
+        done = self.ctl(command, service, "-o", "json", "--timeout", "3s")
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
     def look_up(self, service):
@@ -212,15 +217,16 @@ class Cluster:
 
     # --- changing it
 
-    def note_end(self, node, expected=False):
+    def note_end(self, node):
         """Records that the node's process has ended by itself."""
         lines = node.process.text().splitlines()
+        said = [line for line in lines if '"level":"info"' not in line] or [""]
         self.history.add("machine", "info", "exit", {"node": node.name, "status": node.process.popen.returncode,
-                                                     "expected": expected, "said": lines[-1] if lines else ""})
+                                                     "expected": node in self.may_end, "said": said[-1]})
 
-    def kill(self, node, may_have_ended=False):
+    def kill(self, node):
         if not node.running():
-            self.note_end(node, may_have_ended)
+            self.note_end(node)
         node.kill()
 
     def restart(self, node):

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import math
 import os
 import shutil
 import threading
@@ -12,6 +13,8 @@ import noctua
 
 from jepsen import checkers, network
 from jepsen.cluster import SERVICES, SERVING, START_S
+
+OVERLAP_S = 15  # two faults last no longer: one may prevent what the other waits for
 
 fault = contextlib.contextmanager
 
@@ -99,8 +102,7 @@ def stop(cluster, random):
 @fault
 def upgrade(cluster, random):
     """One more node restarts with this version."""
-    old = [node for node in cluster.nodes if node.program != noctua.NOCTUAD]
-    node = random.choice([n for n in old or cluster.nodes if n.running() and not n.stopped] or old or cluster.nodes)
+    node = random.choice([node for node in cluster.nodes if node.program != noctua.NOCTUAD] or cluster.nodes)
     node.program = noctua.NOCTUAD
     cluster.restart(node)
     yield Hold(node.name, node.is_ready, 20)
@@ -210,13 +212,15 @@ def clocks_jump(cluster, random):
 def disk_full(cluster, random):
     """A node may end of a full disk. The node must continue when there is room again."""
     nodes = victims(cluster, random, random.randint(1, 2))
+    cluster.may_end.update(nodes)
     for node in nodes:
         with open(node.directory / "data" / "ballast", "wb") as ballast, contextlib.suppress(OSError):
             for size in itertools.count(1 << 16, 1 << 16):
                 os.posix_fallocate(ballast.fileno(), 0, size)
     yield Hold(names(nodes), lambda: not any(node.running() for node in nodes), 20)
     for node in nodes:
-        cluster.kill(node, may_have_ended=True)
+        cluster.kill(node)
+        cluster.may_end.remove(node)
         (node.directory / "data" / "ballast").unlink()
         node.start()
 
@@ -229,11 +233,12 @@ def empty(directory):
 @contextlib.contextmanager
 def started_with_amnesia(cluster, node):
     """The group must refuse a node that has forgotten its votes. Afterwards an operator replaces the node."""
+    cluster.may_end.add(node)
     node.start()
     yield Hold(node.name, lambda: not node.running(), START_S)
     if node.running():
         cluster.history.add("machine", "info", "admitted", node.name)
-    cluster.kill(node, may_have_ended=True)
+    cluster.kill(node)
     cluster.replace(node)
 
 
@@ -355,7 +360,8 @@ def inflict(cluster, random, strikes):
             holds.append(stack.enter_context(strike(cluster, random)))
             history.add("nemesis", "info", "target", holds[-1].target)
         begun = history.now()
+        longest_s = OVERLAP_S if len(strikes) > 1 else math.inf
         time.sleep(random.uniform(4, 8))
         for hold in holds:
-            while history.now() < begun + hold.at_most_s and not hold.until():
+            while history.now() < begun + min(hold.at_most_s, longest_s) and not hold.until():
                 time.sleep(0.2)

@@ -19,7 +19,7 @@ def quoted(text):
 
 def block(name, rows):
     """A point outside the picture keeps the block from being empty."""
-    return [f"${name} << END", "-9 1 0 0", *(" ".join(map(str, row)) for row in rows), "END"]
+    return [f"${name} << END", "-9 1 0", *(" ".join(map(str, row)) for row in rows), "END"]
 
 
 def faults(history):
@@ -43,13 +43,14 @@ def availability(history):
     for f in LANES:
         for operation in select(history, f):
             lane = f"{f} {operation.argument['service']}" if f in ("request", "poll", "lease") else f
-            answers[lane][int(operation.begin)].add(operation.type == "ok" or (f, operation.type) == ("cas", "fail"))
+            for second in range(int(operation.begin), int(min(operation.end, operation.begin + 10)) + 1):
+                answers[lane][second].add(operation.type == "ok" or (f, operation.type) == ("cas", "fail"))
     return {lane: {second: RED if True not in good else GREEN if False not in good or "lease" in lane else YELLOW
                    for second, good in seconds.items()} for lane, seconds in answers.items()}
 
 
 def verdict_labels(verdicts):
-    y = 0.93
+    y = 0.82
     for verdict in verdicts:
         heading = f"{verdict.checker}: {'ok' if verdict.holds else 'FAILED'}"
         yield (f"set label {quoted(heading)} at screen 0.77, {y:.3f} font 'sans bold,11' "
@@ -75,15 +76,15 @@ def draw(directory, title, history, verdicts):
     for number, (begin, end, label) in enumerate(faults(history)):
         script += [f"set object rectangle from {begin}, graph 0 to {end}, graph 1 behind "
                    "fillcolor rgb '#606060' fillstyle transparent solid 0.15 noborder",
-                   f"set label {quoted(label)} at {begin}, graph {0.97 - 0.04 * (number % 4):.2f} font ',9' front"]
+                   f"set label {quoted(label)} at {begin}, graph {0.97 - 0.04 * (number % 4):.2f} font ',8' front"]
     script += ["set tmargin at screen 0.92", "set bmargin at screen 0.44", "set key at graph 1, 1.05 horizontal",
                "set logscale y", "set yrange [0.5:300000]", "set ylabel 'latency of successful operations (ms)'",
-               "plot " + ", ".join(f"${f} title '{f}' pointtype 7 pointsize 0.5 linecolor rgb '{colour}'"
+               "plot " + ", ".join(f"${f} using 1:2 title '{f}' pointtype 7 pointsize 0.5 linecolor rgb '{colour}'"
                                    for f, colour in LATENCIES.items())]
     tics = ", ".join(f"{quoted(lane)} {y}" for y, lane in enumerate(["pages", *lanes]))
     script += ["unset label", "unset logscale", "unset ylabel", "unset key", "set tmargin at screen 0.40",
                "set bmargin at screen 0.07", f"set yrange [{len(lanes) + 0.7}:-0.7]", f"set ytics ({tics}) scale 0",
                "set xlabel 'seconds.  Green: answered.  Yellow: answered in part.  Red: not answered.'",
                "plot $lanes using 1:2:(0.5):(0.35):3 with boxxyerror fillstyle solid noborder linecolor rgb variable, "
-               "$pages pointtype 9 linecolor rgb 'black'", "unset multiplot"]
+               "$pages using 1:2 pointtype 9 linecolor rgb 'black'", "unset multiplot"]
     subprocess.run(["gnuplot"], input="\n".join(script) + "\n", text=True, cwd=directory, check=True)

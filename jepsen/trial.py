@@ -3,6 +3,7 @@
 import contextlib
 import json
 import random
+import re
 import shlex
 import time
 import traceback
@@ -68,15 +69,18 @@ def look(cluster, service, detail, since):
     return sources
 
 
-def advice(service, detail):
-    """What the person on call types: the end of an override, or the remedy for a move that ended unfinished."""
+def advice(cluster, service, detail):
+    """What the person on call types: the end of an override, or the remedy that Noctua names for a move that ended
+    unfinished. Never a command that risks data."""
     if detail["overrides"]:
         return [{"veto": "unveto", "pause": "resume"}[detail["overrides"][0]["kind"]], service]
     if detail["execution"]["open"] or detail["execution"]["result"] == "done":
         return None
-    commands = [shlex.split(row["command"] or "")[1:] for row in detail["concerns"] + detail["choices"]]
-    remedies = [words for words in commands if words[:1] in (["repair"], ["failover"], ["switchover"])]
-    return remedies[0] + ["--yes", "--wait=30"] if remedies else None
+    named = [row["command"] for row in detail["concerns"]] + (cluster.detail(service, "explain").get("choices") or [])
+    for command in filter(None, named):
+        if re.match("noctuactl (repair|failover|switchover) ", command) and not re.search("--skip|--declare", command):
+            return [*shlex.split(command, comments=True)[1:], "--yes", "--wait=30"]
+    return None
 
 
 def await_recovery(cluster):
@@ -95,7 +99,7 @@ def await_recovery(cluster):
         if checkers.judge(checkers.recovery, history.operations()).holds:
             return True
         for service, detail in details.items():
-            if words := detail and advice(service, detail):
+            if words := detail and advice(cluster, service, detail):
                 history.perform("on-call", "advice", lambda: follow(words), words)
         return False
 
@@ -161,7 +165,9 @@ def run(directory, chosen, seconds, seed, released):
     needs = {need for name in chosen for need in nemeses.NEMESES[name].needs}
     cluster = Cluster(directory, history, round_trips_ms, needs, released)
     try:
-        play(cluster, chosen, seconds, seed)
+        # pymongo's threads print each lost connection.
+        with open(directory / "harness.log", "w", encoding="utf-8") as log, contextlib.redirect_stderr(log):
+            play(cluster, chosen, seconds, seed)
     except Exception:  # the history so far still gets its verdicts and its picture
         traceback.print_exc()
         history.add("harness", "info", "error", traceback.format_exc())

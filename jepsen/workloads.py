@@ -82,11 +82,14 @@ class Client(threading.Thread):
 
 
 class Register(Client):
-    """The spec as a register: a comment holds the value, and the revision is the value's version."""
+    """The spec as a register: a comment holds the value, and the revision is the value's version.
+
+    Changes come in bursts. After each change the leader waits for new reports, so a steady stream of changes would
+    hold up every move."""
 
     def step(self):
         kind, seen = self.perform("read", self.read)
-        if kind == "ok" and self.random.random() < 0.6:
+        if kind == "ok" and self.cluster.history.now() % 6 < 3:
             change = {"expected": seen["version"], "value": next(self.values)}
             self.perform("cas", lambda: self.compare_and_set(**change), change)
 
@@ -111,18 +114,20 @@ class Mover(Client):
 
     def step(self):
         service, = self.subject
-        self.pause_s = 6 if service == "nocturnal" else 2  # runbooks run between the moves of `nocturnal`
+        self.pause_s = 1.5
         detail = self.cluster.detail(service)
         if not detail or (self.cluster.hands_off and not detail["half_moved"]):
             return
         verb = self.random.choice(["switchover", "failover"])
-        self.command("move", verb, service, "--to", other(detail["active"]), "--reason", "test", "--yes", "--wait=20")
+        to = other(detail["active"])
+        if self.command("move", verb, service, "--to", to, "--reason", "test", "--yes", "--wait=20"):
+            self.pause_s = 6 if service == "nocturnal" else 2  # runbooks run between the moves of `nocturnal`
 
 
 class Meddler(Client):
     """An operator who gets in the way."""
 
-    pause_s = 5
+    pause_s = 6
 
     def step(self):
         service = self.random.choice(list(SERVICES))

@@ -1,0 +1,209 @@
+"""The checkers of jepsen/: each accepts a good history, and refuses histories that are known to be bad."""
+
+import sys
+
+import noctua
+import pytest
+
+sys.path.append(str(noctua.ROOT))
+
+from jepsen import checkers, history  # noqa: E402
+
+EAST, WEST = "us-east-1", "us-west-2"
+
+
+def op(f, begin, end=None, argument=None, value=None, kind="ok"):
+    return history.Operation(f"{f}-{begin}", f, kind, argument, value, begin, begin + 0.1 if end is None else end)
+
+
+def read(begin, version, value, end=None):
+    return op("read", begin, end, value={"version": version, "value": value})
+
+
+def cas(begin, expected, value, kind="ok", end=None):
+    return op("cas", begin, end, {"expected": expected, "value": value}, kind=kind)
+
+
+def write(begin, value, kind="ok"):
+    return op("write", begin, argument=value, kind=kind)
+
+
+def final(what, value):
+    return op(f"final-{what}", 999, value=value)
+
+
+def event(kind, epoch=2):
+    return {"kind": kind, "service": "api", "epoch": epoch}, "2026-01-01T00:00:00.000Z"
+
+
+def effect(before, after):
+    return {"kind": "change", "effective": True, "access_key": "AKIDNODE",
+            "fence_before": f"test/api/1.{before}/0", "fence_after": f"test/api/1.{after}/0"}
+
+
+def runs(number, phase):
+    return op("runs", 1, value=[{"number": number, "phase": phase}])
+
+
+def lease(begin, region, epoch, seconds=4, end=None, service="api"):
+    return op("lease", begin, end, {"service": service, "region": region},
+              {"epoch": epoch, "expires_in_ms": 1000 * seconds})
+
+
+def poll(begin, node, epoch):
+    return op("poll", begin, argument={"service": "api", "node": node}, value={"epoch": epoch})
+
+
+def requests(begin, end, kind="ok", region=EAST):
+    return [op("request", second, argument={"service": "api"}, value={"region": region}, kind=kind)
+            for second in range(begin, end)]
+
+
+def page(begin, action="trigger", services=("api",)):
+    return op("page", begin, value={"action": action, "key": "test/down", "services": services}, kind="info")
+
+
+def view(begin, **sources):
+    return op("view", begin, value={"api": {"dns": WEST, "lease": WEST, "n1": WEST, **sources}})
+
+
+def ended(status, expected):
+    return op("exit", 1, value={"node": "n1", "status": status, "expected": expected, "said": ""}, kind="info")
+
+
+FIRST = read(0, 5, "first")
+NO_EVENTS = final("events", [])
+ATTEMPTS = final("events", [event("attempt", 2), event("attempt", 3)])
+LONG_OUTAGE = requests(0, 10) + requests(10, 90, "fail") + requests(90, 95)
+HEALED = op("healed", 10, kind="info")
+SERVED = [op(f, 12) for f in ("request", "write", "read", "cas", "lease")]
+BUSY = [op(f, 1) for f, count in checkers.MINIMUM.items() if f != "request" for _ in range(count)]
+MOVED = requests(0, 20) + requests(20, 40, region=WEST)
+FAULT = op("start", 1, kind="info")
+
+GOOD = {
+    "register": {
+        "in turn": [FIRST, cas(1, 5, "a"), read(2, 8, "a"), cas(3, 5, "b", "fail"), cas(4, 8, "c")],
+        "reads beside a change": [FIRST, cas(1, 5, "a", end=5), read(2, 5, "first"), read(3, 8, "a")],
+        "an unknown change never happens": [FIRST, cas(1, 5, "a", "info"), cas(2, 5, "b"), read(3, 9, "b")],
+        "an unknown change happens late": [FIRST, cas(1, 5, "a", "info"), read(2, 5, "first"), read(3, 8, "a")],
+        "an unknown change explains a refusal": [FIRST, cas(1, 5, "a", "info"), cas(2, 5, "b", "fail")],
+    },
+    "writes": {"unknown writes": [write(1, "a"), write(2, "b", "info"), write(3, "c", "info"),
+                                  final("writes", ["a", "c"])]},
+    "effects": {"two moves": [final("ledger", [effect(1, 2), effect(2, 3)]), ATTEMPTS]},
+    "programs": {"a stopped run may not start": [runs(7, "done"), runs(8, "stopped"), final("starts", ["a/1.r7/0"])]},
+    "leases": {
+        "one after the other": [lease(0, EAST, 1), lease(1, EAST, 1), lease(5, WEST, 2)],
+        "a late answer has expired": [lease(0, EAST, 1, end=6), lease(5, WEST, 2)],
+        "two services": [lease(0, EAST, 1), lease(1, WEST, 1, service="shop")],
+    },
+    "epochs": {"a node lags": [NO_EVENTS, poll(1, "n1", 3), poll(2, "n2", 2), lease(0, EAST, 1), lease(5, WEST, 2)]},
+    "pages": {
+        "paged": [*LONG_OUTAGE, page(40)],
+        "the incident is open already": [*LONG_OUTAGE, page(5)],
+        "short outages": requests(0, 40, "fail") + requests(40, 41) + requests(41, 80, "fail"),
+    },
+    "recovery": {"after a while": [HEALED, view(11, n1=None), view(20), *SERVED]},
+    "nodes": {"a full disk": [NO_EVENTS, ended(1, expected=True)]},
+    "coverage": {"enough": [*BUSY, *MOVED, FAULT]},
+}
+
+# checker: {what is wrong: (history, words of the verdict)}
+BAD = {
+    "register": {
+        "a stale read": ([FIRST, cas(1, 5, "a"), read(2, 5, "first")], "older version"),
+        "reads go back": ([FIRST, cas(1, 5, "a", "info"), read(2, 8, "a"), read(3, 5, "first")], "older version"),
+        "a stale read after a refusal": (
+            [FIRST, cas(1, 5, "a", "info"), cas(2, 5, "b", "fail"), read(3, 5, "first")], "older version"),
+        "a lost update": ([FIRST, cas(1, 5, "a"), cas(2, 5, "b")], "the same version"),
+        "an unknown change overwrites": ([FIRST, cas(1, 5, "a", "info"), cas(2, 5, "b"), read(3, 9, "a")], "the same"),
+        "a refused change shows": ([FIRST, cas(1, 5, "a", "fail"), read(2, 8, "a")], "refused change took effect"),
+        "a refusal without a cause": ([FIRST, cas(1, 5, "a", "fail"), cas(2, 5, "b")], "current version was refused"),
+        "a change happens twice": ([FIRST, cas(1, 5, "a"), read(2, 8, "a"), read(3, 9, "a")], "two versions"),
+        "nodes differ": ([FIRST, cas(1, 5, "a"), read(2, 5, "a")], "two values"),
+        "a value from nowhere": ([FIRST, read(2, 8, "a")], "no chain"),
+        "a value from the future": ([FIRST, read(1, 8, "a"), cas(2, 5, "a")], "before it was written"),
+    },
+    "writes": {
+        "a lost write": ([write(1, "a"), write(2, "b"), final("writes", ["b"])], "1 writes are lost"),
+        "a failed write shows": ([write(1, "a", "fail"), final("writes", ["a"])], "nobody has sent"),
+        "no last read": ([write(1, "a")], "no successful `final-writes`"),
+    },
+    "effects": {
+        "twice": ([final("ledger", [effect(1, 2), effect(2, 3), effect(3, 2)]), ATTEMPTS], "applied twice"),
+        "late": ([final("ledger", [effect(1, 3), effect(3, 2)]), ATTEMPTS], "not rising"),
+        "unannounced": ([final("ledger", [effect(1, 4)]), ATTEMPTS], "without a committed attempt"),
+    },
+    "programs": {
+        "twice": ([final("starts", ["a/1.r7/0", "a/1.r7/0"])], "more than once"),
+        "never": ([runs(8, "done"), final("starts", ["a/1.r7/0"])], "done without a start"),
+    },
+    "leases": {
+        "an overlap": ([lease(0, EAST, 1), lease(3, WEST, 2)], "overlap by 0.900 s"),
+        "a long grant before a short one": (
+            [lease(0, EAST, 1, seconds=9), lease(1, EAST, 1, seconds=1), lease(5, WEST, 2)], "overlap"),
+    },
+    "epochs": {
+        "used again": ([final("events", [event("moving"), event("moving")])], "epoch 2 after 2"),
+        "an endpoint goes back": ([NO_EVENTS, poll(1, "n1", 3), poll(2, "n1", 2)], "n1 went back"),
+        "two regions in one epoch": ([NO_EVENTS, lease(0, EAST, 2), lease(5, WEST, 2)], "without a higher epoch"),
+    },
+    "pages": {
+        "silence": (LONG_OUTAGE, "nobody was paged"),
+        "silence to the end": (requests(10, 90, "fail"), "nobody was paged"),
+        "too late": ([*LONG_OUTAGE, page(80)], "nobody was paged"),
+        "resolved before": ([*LONG_OUTAGE, page(2), page(5, "resolve")], "nobody was paged"),
+        "about something else": ([*LONG_OUTAGE, page(40, services=())], "nobody was paged"),
+    },
+    "recovery": {
+        "DNS differs": ([HEALED, view(20, dns=EAST), *SERVED], "not settled"),
+        "nobody holds the lease": ([HEALED, view(20, lease=None), *SERVED], "not settled"),
+        "too late": ([HEALED, view(11 + checkers.RECOVERY_S), *SERVED], "not settled"),
+        "writes only before": ([write(1, "a"), HEALED, view(20), SERVED[0], *SERVED[2:]], "no successful `write`"),
+    },
+    "nodes": {
+        "an assertion": ([NO_EVENTS, ended(-6, expected=True)], "status -6"),
+        "an end without a fault": ([NO_EVENTS, ended(1, expected=False)], "status 1"),
+        "amnesia": ([NO_EVENTS, op("admitted", 1, value="n1", kind="info")], "n1 kept running"),
+        "a halt": ([final("events", [event("halt")])], "states differed"),
+    },
+    "coverage": {
+        "too few operations": ([*BUSY[1:], *MOVED, FAULT], "fewer than"),
+        "no move": ([*BUSY, *requests(0, 40), FAULT], "no service has moved"),
+        "no fault": ([*BUSY, *MOVED], "no fault"),
+        "a client has crashed": ([*BUSY, *MOVED, FAULT, op("error", 2, value="KeyError\n", kind="info")], "KeyError"),
+    },
+}
+
+
+def judged(name, operations):
+    return checkers.judge(getattr(checkers, name), sorted(operations, key=lambda operation: operation.begin))
+
+
+def test_checkers_accept_good_histories():
+    for checker in checkers.CHECKERS:
+        for what, operations in GOOD[checker.__name__].items():
+            verdict = judged(checker.__name__, operations)
+            assert verdict.holds, (what, verdict)
+
+
+def test_checkers_refuse_bad_histories():
+    for checker in checkers.CHECKERS:
+        for what, (operations, words) in BAD[checker.__name__].items():
+            verdict = judged(checker.__name__, operations)
+            assert not verdict.holds and words in verdict.words, (what, verdict)
+
+
+def test_lines_become_operations(tmp_path):
+    record = history.History(tmp_path / "history.jsonl")
+    record.add("slow", "invoke", "cas", "a")
+    record.perform("quick", "read", lambda: ("ok", 7), "which")
+    record.add("nemesis", "info", "start", "kill")
+    record.file.close()
+    assert [set(line) for line in record.lines] == [{"process", "type", "f", "value", "time"}] * 4
+    assert len((tmp_path / "history.jsonl").read_text().splitlines()) == 4
+    found = {operation.process: operation for operation in record.operations()}
+    assert found["slow"][1:5] == ("cas", "info", "a", None) and found["slow"].end == pytest.approx(float("inf"))
+    assert found["quick"][1:5] == ("read", "ok", "which", 7)
+    assert found["nemesis"].value == "kill"
