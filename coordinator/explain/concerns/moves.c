@@ -9,6 +9,7 @@
 #include "documents/errors.h"
 #include "cure.h"
 #include "dns.h"
+#include "recent.h"
 #include "explain/document_parts.h"
 
 #define SYNC_LATE_MS 180000        /* for Route 53's proof: mostly there within 60 s */
@@ -51,6 +52,9 @@ static bool has_stopped(const struct api_facts *facts, uint32_t service, struct 
                 open            ? ""
                 : s->half_moved ? " is between two regions"
                                 : " stopped");
+    if (open && step == NULL) {
+        concern_say(concern->text, " is open, and an earlier move ended between two regions");
+    }
     if (step != NULL) {
         concern_say(concern->text, ": step %s is %s", step->name, step_phase_text(step->phase));
     }
@@ -175,7 +179,7 @@ bool concern_moving(const struct api_facts *facts, uint32_t service, struct conc
     const char *from = document_region_name(facts->state, execution->from);
     const char *to = document_region_name(facts->state, execution->to);
     bool just_ended = execution->phase == EXECUTION_ENDED && execution->begun_index != 0 &&
-                      facts->wall_ms < execution->end_wall_ms + MOVE_TOLD_AT_LEAST_MS;
+                      is_recent(facts, execution->end_wall_ms, MOVE_TOLD_AT_LEAST_MS);
     if (!execution_kind_moves(execution->kind) || !(execution_is_open(execution) || just_ended)) {
         return false;
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "recent.h"
 #include "yaml/mongo_uri.h"
 
 /* Until then nodes may not have applied a spec, or made the first probe of its checks. */
@@ -89,7 +90,7 @@ bool document_node_is_probing(const struct api_facts *facts, uint32_t node, uint
     if (!document_node_is_seen(facts, node)) {
         return false;
     }
-    if (revision != NULL && facts->wall_ms < revision->wall_ms + SPEC_IS_NEW_MS) {
+    if (revision != NULL && is_recent(facts, revision->wall_ms, SPEC_IS_NEW_MS)) {
         return true;
     }
     const struct report_opinion *opinion = opinion_of(facts, node, service, region);

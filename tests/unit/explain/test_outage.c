@@ -75,6 +75,32 @@ static void test_the_window_runs(void **state) {
     expect_text("level", "know");
 }
 
+/* A short move is told for some seconds after its end. A clock that is behind must not tell of it
+ * again, however long ago the move was. */
+static void test_a_clock_that_is_behind_pages_no_old_move(void **state) {
+    (void)state;
+    struct api_facts facts;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    group_carry_out(&group);
+    scene_facts(&group, EU, &facts);
+    assert_true(heard_of(&facts).alarms & ALARM_BIT(ALARM_MOVING));
+    facts.wall_ms -= 2000; /* clocks that agree */
+    assert_true(heard_of(&facts).alarms & ALARM_BIT(ALARM_MOVING));
+    pass_seconds(EVERYBODY, all_up, 90);
+    scene_facts(&group, EU, &facts);
+    facts.wall_ms -= 600000;
+    assert_false(heard_of(&facts).alarms & ALARM_BIT(ALARM_MOVING));
+}
+
+static void test_a_move_after_a_half_move(void **state) {
+    (void)state;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    group.state->services[0].half_moved = true;
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.text",
+                "epoch 2 is open, and an earlier move ended between two regions");
+}
+
 static void test_the_witness_is_away(void **state) {
     (void)state;
     pass_seconds(WITHOUT_WITNESS, all_up, 12);
@@ -279,6 +305,9 @@ static void test_nobody_can_probe(void **state) {
     expect_text("concerns.0.word", "NOT WATCHED");
     expect_text("level", "soon");
     expect_number("spare_observers", -1);
+    facts.wall_ms -= 3600000; /* a clock that is behind doesn't make the spec new again */
+    keep(document_status(&facts));
+    expect_text("concerns.0.word", "NOT WATCHED");
 }
 
 /* Right after an adoption, or a restart. */
@@ -369,6 +398,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_all_is_well),
         SHOWN(test_the_window_runs),
+        SHOWN(test_a_clock_that_is_behind_pages_no_old_move),
+        SHOWN(test_a_move_after_a_half_move),
         SHOWN(test_the_witness_is_away),
         SHOWN(test_the_witness_leaves_during_the_window),
         SHOWN(test_nothing_is_committed),
