@@ -127,7 +127,7 @@ def anchors(page):
 
 
 def test_links_between_pages_lead_somewhere():
-    pages = [p for where in ("*.md", "docs/*.md", "tests/*/*.md") for p in noctua.ROOT.glob(where)]
+    pages = [p for where in ("*.md", "docs/*.md", "tests/*/*.md", "jepsen/*.md") for p in noctua.ROOT.glob(where)]
     broken = []
     for page in pages:
         for link in re.findall(r"\]\(([^)\s:]+)\)", without_code(page)):
