@@ -180,7 +180,7 @@ def pages(history):
     """No outage is silent: an incident about the service is open in time (30)."""
     longest = 0
     for (service,), requests in grouped(select(history, "request"), "service").items():
-        own = [page for page in select(history, "page") if service in page.value["services"]]
+        own = [page for page in select(history, "page") if service in page.value.get("services", [])]
         for begin, end in outages(requests):
             longest = max(longest, end - begin)
             before = {page.value["key"]: page.value["action"] for page in own if page.begin < begin}

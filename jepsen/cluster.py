@@ -159,13 +159,13 @@ class Cluster:
             self.group.wait_for_health(START_S, service)
 
     def knows_members(self):
-        members = (self.detail("nocturnal").get("mongo") or {}).get("members", [])
+        members = (self.ask("status", "nocturnal").get("mongo") or {}).get("members", [])
         return len(members) == len(LAYOUT) and all(m["state"] in ("PRIMARY", "SECONDARY") for m in members)
 
     def adopt(self, service):
         """Asks the status, since an election may end the command although the adoption continues."""
         self.ctl("adopt", service, "--yes", "--wait", START_S)
-        return (self.detail(service).get("execution") or {}).get("result") == "done"
+        return (self.ask("status", service).get("execution") or {}).get("result") == "done"
 
     @staticmethod
     def make_data(node, command):
@@ -191,9 +191,9 @@ class Cluster:
         except noctua.TimedOut as error:
             raise noctua.TimedOut(f"{error}: {said[0].stderr}") from None
 
-    def detail(self, service, command="status"):
-        """The leader's status of the service; {} if no leader answers."""
-        done = self.ctl(command, service, "-o", "json", "--timeout", "3s")
+    def ask(self, *question):
+        """The document of a command that only reads; {} without a quorum."""
+        done = self.ctl(*question, "-o", "json", "--timeout", "3s")
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
     def look_up(self, service):

@@ -14,7 +14,7 @@ GREEN, YELLOW, RED = 0x009E73, 0xF0C442, 0xD55E00
 
 def quoted(text):
     """In single quotes gnuplot expands nothing."""
-    return "'" + " ".join(text.split()).replace("'", "''") + "'"
+    return "'" + " ".join(text.split()).replace("'", "’") + "'"
 
 
 def block(name, rows):
@@ -64,7 +64,8 @@ def verdict_labels(verdicts):
 def draw(directory, title, history, verdicts):
     times = [operation.begin for operation in history] or [0]
     lanes = availability(history)
-    script = ["set terminal pngcairo size 1600,900 noenhanced font 'sans,10'", "set output 'picture.png'"]
+    script = ["set terminal pngcairo size 1600,900 noenhanced font 'sans,10'", "set encoding utf8",
+              "set output 'picture.png'"]
     for f in LATENCIES:
         script += block(f, ((o.begin, 1000 * (o.end - o.begin)) for o in select(history, f, "ok")))
     script += block("lanes", ((second + 0.5, y, colour) for y, seconds in enumerate(lanes.values(), 1)
@@ -87,4 +88,4 @@ def draw(directory, title, history, verdicts):
                "set xlabel 'seconds.  Green: answered.  Yellow: answered in part.  Red: not answered.'",
                "plot $lanes using 1:2:(0.5):(0.35):3 with boxxyerror fillstyle solid noborder linecolor rgb variable, "
                "$pages using 1:2 pointtype 9 linecolor rgb 'black'", "unset multiplot"]
-    subprocess.run(["gnuplot"], input="\n".join(script) + "\n", text=True, cwd=directory, check=True)
+    subprocess.run(["gnuplot"], input="\n".join(script) + "\n", encoding="utf-8", cwd=directory, check=True)

@@ -23,8 +23,9 @@ OVERTIME_S = 120  # on a slow machine the faults continue until enough has happe
 def wait_for(condition, seconds):
     """Giving up is no error here: the checkers judge."""
     end = time.monotonic() + seconds
-    while not condition() and time.monotonic() < end:
+    while not (is_true := condition()) and time.monotonic() < end:
         time.sleep(0.5)
+    return is_true
 
 
 def succeed_again(history, *functions):
@@ -45,9 +46,9 @@ def inflict_faults(cluster, chosen, seconds, chance):
     is_first = True
     while is_first or not is_enough():
         for strikes in nemeses.one_round(chosen, chance):
-            if not is_first and is_enough():
-                return
             wait_for(succeed_again(history, "cas", "write", "lease"), CALM_S)
+            if not is_first and history.now() >= end and wait_for(is_enough, 2 * CALM_S):
+                return
             time.sleep(chance.uniform(0, 3))
             nemeses.inflict(cluster, chance, strikes)
         is_first = False
@@ -76,10 +77,12 @@ def advice(cluster, service, detail):
         return [{"veto": "unveto", "pause": "resume"}[detail["overrides"][0]["kind"]], service]
     if detail["execution"]["open"] or detail["execution"]["result"] == "done":
         return None
-    named = [row["command"] for row in detail["concerns"]] + (cluster.detail(service, "explain").get("choices") or [])
-    for command in filter(None, named):
-        if re.match("noctuactl (repair|failover|switchover) ", command) and not re.search("--skip|--declare", command):
-            return [*shlex.split(command, comments=True)[1:], "--yes", "--wait=30"]
+    named = [row["command"] for row in cluster.ask("status").get("concerns", []) if row["service"] == service]
+    named += cluster.ask("explain", service).get("choices") or []
+    for text in filter(None, named):
+        command = re.search("noctuactl ((repair|failover|switchover) .*)", text)
+        if command and not re.search("--skip|--declare-dead", text):
+            return [*shlex.split(command[1]), "--yes", "--wait=30"]
     return None
 
 
@@ -93,7 +96,7 @@ def await_recovery(cluster):
 
     def is_recovered():
         since = history.now() - 2
-        details = {service: cluster.detail(service) for service in SERVICES}
+        details = {service: cluster.ask("status", service) for service in SERVICES}
         history.perform("on-call", "view", lambda: (
             "ok", {service: look(cluster, service, details[service], since) for service in SERVICES}))
         if checkers.judge(checkers.recovery, history.operations()).holds:

@@ -87,6 +87,8 @@ class Register(Client):
     Changes come in bursts. After each change the leader waits for new reports, so a steady stream of changes would
     hold up every move."""
 
+    pause_s = 0.2
+
     def step(self):
         kind, seen = self.perform("read", self.read)
         if kind == "ok" and self.cluster.history.now() % 6 < 3:
@@ -115,7 +117,7 @@ class Mover(Client):
     def step(self):
         service, = self.subject
         self.pause_s = 1.5
-        detail = self.cluster.detail(service)
+        detail = self.cluster.ask("status", service)
         if not detail or (self.cluster.hands_off and not detail["half_moved"]):
             return
         verb = self.random.choice(["switchover", "failover"])
