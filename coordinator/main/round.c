@@ -134,6 +134,7 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     }
     if (command->kind == COMMAND_SPEC && result == CORE_OK) {
         prepare_drivers_soon(node);
+        node_report_soon(node); /* the leader ignores reports about an older spec */
     }
     node_publish_soon(node);
 }

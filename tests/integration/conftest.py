@@ -18,7 +18,7 @@ SHORT = {
     "test_mongo_move.py": {
         "test_handover_and_back[world-3.6]", "test_region_dies[world-4.4]",
         "test_majority_lost_is_for_a_person[world-4.4]", "test_only_laggards_are_left[world-3.6]",
-        "test_region_that_is_left_is_up",
+        "test_region_that_is_left_is_up", "test_a_new_spec_leaves_the_set_known",
         "test_double_failure[world-4.4]", "test_somebody_else_promotes[world-3.6]",
         "test_primary_goes_to_and_fro[world-4.4]",
         "test_a_refused_step_pages_while_the_move_goes_on",

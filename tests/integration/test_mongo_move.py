@@ -201,6 +201,20 @@ def test_handover_and_back(moving, replica_set, writer):
 
 
 @pytest.mark.slow
+def test_a_new_spec_leaves_the_set_known(bare_group, tmp_path):
+    """Reports about an older spec don't count. A move right after `spec apply` must still find the members."""
+    with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
+        spec = bare_group.spec_text(extra=section(replica_set))
+        bare_group.apply_spec(spec)
+        noctua.wait_until(lambda: len(bare_group.detail()["mongo"]["members"]) == len(FIVE), 40, "the set is known")
+        for node in bare_group.nodes.values():  # whoever leads later knows the set, too
+            node.wait_for_log("mongo_primary")
+        for number in range(5):
+            bare_group.apply_spec(f"# {number}\n{spec}")
+            assert len(bare_group.detail()["mongo"]["members"]) == len(FIVE)
+
+
+@pytest.mark.slow
 def test_region_that_is_left_is_up(bare_group, tmp_path):
     """While the primary is handed over there is none: nothing against the region once it is left."""
     with mongod.running(tmp_path / "set", "world-3.6", FIVE) as replica_set:
