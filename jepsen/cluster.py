@@ -192,9 +192,10 @@ class Cluster:
             raise noctua.TimedOut(f"{error}: {said[0].stderr}") from None
 
     def ask(self, *question):
-        """The document of a command that only reads; {} without a quorum."""
+        """The document of a command that only reads; {} unless the leader answers."""
         done = self.ctl(*question, "-o", "json", "--timeout", "3s")
-        return json.loads(done.stdout) if done.returncode == 0 else {}
+        document = json.loads(done.stdout) if done.returncode == 0 else {}
+        return {} if document.get("stale") else document
 
     def look_up(self, service):
         """The region to which DNS sends users, and for how many seconds a resolver may keep that answer."""
