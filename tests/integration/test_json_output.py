@@ -41,7 +41,7 @@ CHANGES = [
     ("run nocturnal careful --wait 1", 5, 1, "careful\n"),
 ]
 DECISIONS = [("runs retry {run}", 3, 0), ("runs approve {run}", 0, 1), (f"runs abort {{run}} {WHY}", 0, 1),
-             (f"runs skip {{run}} {WHY}", 3, 0)]
+             (f"runs skip {{run}} {WHY}", 3, 0), ("runs {run} --output", 3, 0)]
 MOVES = [
     (f"failover nocturnal --to {WEST}", 7, 1, "no\n"),
     (f"switchover nocturnal --to {WEST} --wait 60", 0, None, "nocturnal\n"),

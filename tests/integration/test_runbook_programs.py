@@ -97,7 +97,8 @@ def test_a_restore_of_a_named_backup_on_a_named_node(group):
     assert "the output is on n3" in refused(group, 4, "runs", number, "--output")
 
 
-def test_a_silent_node_is_named_and_declared_dead(group):
+@pytest.mark.parametrize("moves", [False, True])
+def test_a_silent_node_is_named_and_declared_dead(group, moves):
     group.ctl("run", "nocturnal", "anywhere", "--yes")
     [name] = noctua.wait_until(lambda: began(group), 20, "the program begins")
     number = last(group)["number"]
@@ -107,6 +108,10 @@ def test_a_silent_node_is_named_and_declared_dead(group):
     group.wait_for_leader(besides=[name])
     noctua.wait_until(lambda: f"(run on {name}): {name} is silent" in group.ctl("status").stdout, 30,
                       "status names the node")
+    if moves:  # then the run asks, and the old program may run all the same
+        group.ctl("failover", "nocturnal", "--to", "us-west-2", "--skip", "target_healthy", "--reason", "a test",
+                  "--yes", "--wait", "40")
+        wait_for(group, "asks")
     assert f"--declare-dead {name}" in refused(group, 3, "runs", "retry", number)
     assert f"--declare-dead {name}" in last(group)["choices"][0]
     group.ctl(*dead, name)

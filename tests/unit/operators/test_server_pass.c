@@ -126,6 +126,47 @@ static void test_a_leader_that_hangs(void **state) {
     leave(&tester);
 }
 
+/* Gives the last thing that was handed over to the node at `to`. */
+static void hand(uint32_t from, uint32_t to) {
+    const struct handed *handed = &node.handed[node.handed_count - 1];
+    node.place = to;
+    api_server_on_passed(node.server, id_of(from), handed->answer, handed->bytes,
+                         handed->size_bytes);
+}
+
+/* Also through the leader, as a node does that has no link of its own to n3. */
+static void test_output_is_asked_of_its_node(void **state) {
+    enum { OWNER = 2 };
+    static struct tester tester;
+    Noctua__OutputRequest output = NOCTUA__OUTPUT_REQUEST__INIT;
+    Noctua__Request request = NOCTUA__REQUEST__INIT;
+    (void)state;
+    output.node = (char *)"n3";
+    output.number = 4711;
+    output.step = 1;
+    fill(&request);
+    request.body_case = NOCTUA__REQUEST__BODY_OUTPUT;
+    request.output = &output;
+    open_at_follower(&tester, OPERATOR);
+    tester_send(&tester, &request);
+    UNTIL(node.handed_count == 1);
+    assert_int_equal(node.handed[0].to, id_of(OWNER));
+    hand(FOLLOWER, LEADER);
+    assert_int_equal(node.handed[1].to, id_of(OWNER));
+    hand(LEADER, OWNER);
+    assert_int_equal(node.handed[2].to, id_of(LEADER));
+    hand(OWNER, LEADER);
+    assert_int_equal(node.handed_count, 4);
+    assert_int_equal(node.handed[3].to, id_of(FOLLOWER));
+    hand(OWNER, FOLLOWER); /* from where the follower awaits it */
+    UNTIL(tester.count == 1);
+    expect(tester.replies[0], 2, "NO_RUN");
+    assert_non_null(strstr(tester.replies[0]->message, "n3 knows no step 1 of run 4711"));
+    node.pass_fate = ERROR_UNAVAILABLE;
+    expect(ask(&tester, &request), 4, "NO_LINK");
+    leave(&tester);
+}
+
 static void test_nobody_takes_it(void **state) {
     (void)state;
     static const struct {
@@ -244,10 +285,16 @@ static void test_close_with_some_under_way(void **state) {
 int main(void) {
     (void)alarm(120);
     const struct CMUnitTest tests[] = {
-        CASE(test_any_node_is_enough),        CASE(test_roles_go_with_it),
-        CASE(test_a_link_that_breaks),        CASE(test_a_leader_that_hangs),
-        CASE(test_nobody_takes_it),           CASE(test_nobody_waits),
-        CASE(test_a_leader_that_was_one),     CASE(test_what_no_node_sends),
+        CASE(test_any_node_is_enough),
+        CASE(test_roles_go_with_it),
+        CASE(test_a_link_that_breaks),
+        CASE(test_a_leader_that_hangs),
+        CASE(test_output_is_asked_of_its_node),
+        CASE(test_nobody_waits),
+        CASE(test_nobody_takes_it),
+        CASE(test_nobody_waits),
+        CASE(test_a_leader_that_was_one),
+        CASE(test_what_no_node_sends),
         CASE(test_close_with_some_under_way),
     };
     return cmocka_run_group_tests(tests, make_certificates, remove_certificates);
