@@ -18,5 +18,6 @@ install_data(
   'examples/noctuad.yaml',
   'examples/nocturnal.yaml',
   'kubernetes/rbac.yaml',
+  'prometheus/alerts.yml',
   install_dir: get_option('datadir') / 'doc' / 'noctua' / 'examples',
 )

@@ -116,13 +116,15 @@ def test_every_metric_has_its_row():
     assert len(names) > 40 and metric_names(rows) == names
 
 
-def test_alert_rules_pass_promtool(tmp_path):
-    [rules] = re.findall(r"^```yaml\n(groups:.*?)^```", METRICS, re.M | re.S)
-    (tmp_path / "rules.yml").write_text(rules)
-    done = subprocess.run(["promtool", "check", "rules", tmp_path / "rules.yml"], text=True,
-                          capture_output=True, check=False)
-    assert done.returncode == 0 and "4 rules found" in done.stdout, done.stdout + done.stderr
-    assert metric_names(rules) <= metric_names(METRICS.split("## All metrics")[1])
+def test_alert_rules_pass_promtool():
+    path, tests = ROOT / "deploy/prometheus/alerts.yml", ROOT / "tests/integration/alerts_test.yml"
+    for words in (["check", "rules", path], ["test", "rules", tests]):
+        done = subprocess.run(["promtool", *words], text=True, capture_output=True, check=False)
+        assert done.returncode == 0, done.stdout + done.stderr
+    alerts = set(re.findall(r"alert: (\w+)", path.read_text()))
+    assert alerts == set(re.findall(r"alertname: (\w+)", tests.read_text()))
+    assert alerts == set(re.findall(r"`(Noctua\w+)`", METRICS))
+    assert metric_names(path.read_text()) <= metric_names(METRICS.split("## All metrics")[1])
 
 
 def test_unknown_forms():
