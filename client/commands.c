@@ -107,6 +107,9 @@ static int run_failover(const struct options *options) {
 
 /* A failover's dry run: what it would do, and its hash for --plan-hash. */
 static int run_plan(const struct options *options) {
+    if (options->shell) {
+        return run_plan_shell(options);
+    }
     struct options dry = *options;
     dry.dry_run = true;
     return ask_move(&dry, NOCTUA__MOVE_REQUEST__KIND__FAILOVER, first(options));
@@ -291,7 +294,7 @@ const struct client_command client_commands[] = {
      "add NEW, and remove OLD once NEW has a vote", run_nodes_replace},
     {"ready", "SERVICE", 1, 1, OPTION_TO, "rehearses a failover (exit 3: it would not work)",
      run_ready},
-    {"plan", "SERVICE", 1, 1, OPTION_TO | OPTION_SKIP | OPTION_DEAD,
+    {"plan", "SERVICE", 1, 1, OPTION_TO | OPTION_SKIP | OPTION_DEAD | OPTION_SHELL,
      "what a failover would do now, and the plan's hash", run_plan},
     {"failover", "SERVICE", 1, 1, MOVE_OPTIONS | OPTION_DEAD,
      "move a service out of its region now", run_failover},

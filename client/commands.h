@@ -54,6 +54,7 @@ struct options {
     bool has_expected;
     uint32_t days, limit;
     bool yes, wait, watch, force, dry_run, events, all, standby, test, check;
+    bool shell;
     uint64_t wait_ms; /* 0: until the end */
 
     const char *arguments[ARGUMENT_MAX];
@@ -89,6 +90,7 @@ struct options {
 #define OPTION_TEST (1u << 24)
 #define OPTION_SET (1u << 28)
 #define OPTION_FULL_OUTPUT (1u << 29)
+#define OPTION_SHELL (1u << 27)
 #define OPTION_CHECK (1u << 30)
 #define OPTION_ISSUE (1u << 9) /* what a certificate says, and where it goes */
 #define OPTION_PKI (OPTION_DIRECTORY | OPTION_DAYS | OPTION_FORCE | OPTION_ISSUE)
@@ -175,6 +177,9 @@ int run_spec_needs(const struct options *options); /* spec_needs.c */
 int spec_fetch(const struct options *options, struct buffer *ret);
 /* A file, a directory, or - for standard input; complains. */
 int spec_read(const char *path, struct buffer *ret);
+
+/* plan_shell.c */
+int run_plan_shell(const struct options *options);
 
 /* nodes_commands.c */
 int run_nodes_add(const struct options *options);

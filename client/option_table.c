@@ -27,6 +27,7 @@ const struct argp_option client_options[] = {
     {"wait", KEY_WAIT, "SECONDS", OPTION_ARG_OPTIONAL, "wait for the end, and show each step", 2},
     {"plan-hash", KEY_PLAN_HASH, "HASH", 0, "only if the plan still has this hash (else exit 8)",
      2},
+    {"shell", KEY_SHELL, NULL, 0, "plan: print a script that moves it without Noctua", 2},
     {"dry-run", KEY_DRY_RUN, NULL, 0, "show what would be done", 2},
     {"epoch", KEY_EPOCH, "N", 0, "the move's epoch", 2},
     {"step", KEY_STEP, "NAME", 0, "release: the step to give up; runs: only if this is the step",
@@ -88,6 +89,8 @@ uint32_t client_option_bit(int key) {
         return OPTION_SET;
     case KEY_FULL_OUTPUT:
         return OPTION_FULL_OUTPUT;
+    case KEY_SHELL:
+        return OPTION_SHELL;
     case KEY_STANDBY:
         return OPTION_STANDBY;
     case KEY_CHECK:

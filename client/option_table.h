@@ -31,6 +31,7 @@ enum {
     KEY_AGAINST,
     KEY_REVISION,
     KEY_WATCH,
+    KEY_SHELL,
     KEY_STANDBY,
     KEY_TEST,
     KEY_CHECK,

@@ -267,6 +267,9 @@ static error_t take_command_option(int key, char *argument, struct options *opti
     case KEY_FULL_OUTPUT:
         options->full_output = true;
         return 0;
+    case KEY_SHELL:
+        options->shell = true;
+        return 0;
     case KEY_STANDBY:
         options->standby = true;
         return 0;

@@ -2,6 +2,7 @@
 # meson.build adds its files to these lists.
 driver_sources = []
 driver_needs_sources = []
+driver_by_hand_sources = [] # into noctuactl, for `plan --shell`
 driver_section_sources = []
 driver_folders = ['aws']
 foreach line : import('fs').read('core/include/core/target_kinds.def').split('\n')

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/shell_words.h"
 #include "base/text.h"
 
 #define X(name, line) const char advice_##name[] = line;
@@ -32,32 +33,6 @@ static bool can_be_typed(const char *argument) {
     return argument[0] != '\0' && argument[0] != '-' && text_is_line(argument);
 }
 
-static bool is_bare(const char *argument) {
-    for (const char *at = argument; *at != '\0'; at++) {
-        if (isalnum((unsigned char)*at) == 0 && strchr("-_.,:/@%+=", *at) == NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* As one word of a POSIX shell. */
-static void append_quoted(struct buffer *line, const char *argument) {
-    if (is_bare(argument)) {
-        buffer_append_text(line, argument);
-        return;
-    }
-    buffer_append_text(line, "'");
-    for (const char *at = argument; *at != '\0'; at++) {
-        if (*at == '\'') {
-            buffer_append_text(line, "'\\''");
-        } else {
-            buffer_append(line, at, 1);
-        }
-    }
-    buffer_append_text(line, "'");
-}
-
 /* Words of a row, with the argument (NULL: none) for the one in capitals. */
 static void append_words(struct buffer *line, const char *row, size_t length,
                          const char *argument) {
@@ -66,7 +41,7 @@ static void append_words(struct buffer *line, const char *row, size_t length,
         size_t size = strcspn(row, " ]");
         buffer_append_text(line, " ");
         if (argument != NULL && is_placeholder(row, size)) {
-            append_quoted(line, argument);
+            shell_words_append(line, argument);
         } else {
             buffer_append(line, row, size);
         }

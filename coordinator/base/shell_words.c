@@ -1,5 +1,6 @@
 #include "base/shell_words.h"
 
+#include <ctype.h>
 #include <string.h>
 
 static bool is_escape(const char *at, char quote) {
@@ -44,4 +45,29 @@ bool shell_words_split(char *text, char **words, size_t word_max, size_t *ret_co
     }
     *ret_count = count;
     return true;
+}
+
+static bool is_bare(const char *word) {
+    for (const char *at = word; *at != '\0'; at++) {
+        if (isalnum((unsigned char)*at) == 0 && strchr("-_.,:/@%+=", *at) == NULL) {
+            return false;
+        }
+    }
+    return word[0] != '\0';
+}
+
+void shell_words_append(struct buffer *line, const char *word) {
+    if (is_bare(word)) {
+        buffer_append_text(line, word);
+        return;
+    }
+    buffer_append_text(line, "'");
+    for (const char *at = word; *at != '\0'; at++) {
+        if (*at == '\'') {
+            buffer_append_text(line, "'\\''");
+        } else {
+            buffer_append(line, at, 1);
+        }
+    }
+    buffer_append_text(line, "'");
 }

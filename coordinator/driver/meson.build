@@ -33,3 +33,16 @@ driver_needs_dep = declare_dependency(
   ),
   include_directories: include_directories('include'),
 )
+
+# A move as a shell script, for `noctuactl plan --shell`. It has the pure files of the drivers that it uses.
+driver_by_hand_dep = declare_dependency(
+  link_with: static_library(
+    'driver_by_hand',
+    'by_hand.c',
+    'driver.c',
+    driver_by_hand_sources,
+    include_directories: include_directories('include', 'aws'),
+    dependencies: [base_dep, core_dep, yaml_dep, aws_dep, jansson_dep],
+  ),
+  include_directories: include_directories('include'),
+)

@@ -29,7 +29,8 @@ OFFLINE = [
 QUESTIONS = [
     ("version", 0, 1), ("status", 0, 1), ("status nocturnal", 0, 1), ("status -w --wait 1", 0, 1),
     ("explain nocturnal", 0, 1), ("history", 0, 1), ("nodes", 0, 1), ("ready nocturnal", 0, 1),
-    (f"plan nocturnal --to {WEST}", 0, 1), ("capacity nocturnal", 0, 1), ("runs", 0, 1), ("report", 0, 1),
+    (f"plan nocturnal --to {WEST}", 0, 1), ("plan nocturnal --shell", 0, 1),
+    ("capacity nocturnal", 0, 1), ("runs", 0, 1), ("report", 0, 1),
     ("spec get", 0, 1), ("spec history", 0, 1), ("watch --wait 1", 5, None), ("status nobody", 2, 0),
 ]
 CHANGES = [

@@ -1,6 +1,7 @@
 """A whole group of nodes: the Auto Scaling group of the region that takes over grows before users come."""
 
 import contextlib
+import subprocess
 
 import noctua
 import pytest
@@ -28,6 +29,7 @@ def nodes(moto, tmp_path):
         stack.callback(world.process.terminate)
         group = noctua.Group(tmp_path / "group", world).make(inspect="200ms")
         group.environment["AWS_ENDPOINT_URL_AUTO_SCALING"] = moto.url
+        group.environment["AWS_ENDPOINT_URL"] = moto.url  # for every API that the world doesn't play
         stack.callback(group.end)
         group.start().wait_for_level()
         group.apply_spec(extra=SPEC)
@@ -52,3 +54,22 @@ def test_a_failover_and_back_to_standby(moto, nodes):
     nodes.ctl("capacity", "nocturnal", "--standby", "--yes", "--wait", "40")
     assert moto.sizes("web-us-east-1", "us-east-1") == (2, 2, 9)
     assert moto.sizes("web-us-west-2", "us-west-2") == (7, 7, 9)
+
+
+def test_the_script_of_plan_shell_raises_ecs_and_auto_scaling(service, nodes, tmp_path):
+    moto = service
+    target = {"ServiceNamespace": "ecs", "ScalableDimension": "ecs:service:DesiredCount"}
+    moto.call("application-autoscaling", "register_scalable_target", ResourceId="service/main/api", MinCapacity=2,
+              MaxCapacity=4, **target)
+    nodes.apply_spec(extra="    capacity:\n"
+                           "      web: {autoscaling: {group: web-$region}, replicas: 12}\n"
+                           "      api: {ecs: {cluster: main, service: api}, replicas: 5}\n")
+    script = nodes.ctl("plan", "nocturnal", "--shell").stdout
+    (tmp_path / "aws").write_text(f'#!/bin/sh\nexec /usr/bin/aws --endpoint-url {moto.url} "$@"\n')
+    (tmp_path / "aws").chmod(0o755)
+    subprocess.run(["sh", "-c", script, "move.sh", "scale-web", "scale-api"], check=True, timeout=200,
+                   env={"PATH": f"{tmp_path}:/usr/bin:/bin", **moto.keys("admin", "admin")})
+    assert moto.sizes("web-us-west-2") == (12, 12, 12)
+    assert moto.call("ecs", "describe_services", cluster="main", services=["api"])["services"][0]["desiredCount"] == 5
+    (bounds,) = moto.call("application-autoscaling", "describe_scalable_targets", **target)["ScalableTargets"]
+    assert (bounds["MinCapacity"], bounds["MaxCapacity"]) == (5, 5)

@@ -226,6 +226,8 @@ def shell(world, directory):
 case "$1" in
 s3api) exec /usr/bin/aws --endpoint-url http://{world.addresses["s3"]} "$@" ;;
 route53) exec /usr/bin/aws --endpoint-url http://{world.addresses["route53"]} --region {HOME} "$@" ;;
+sts | eks) exec /usr/bin/aws --endpoint-url http://{world.addresses["sts"]} --region {HOME} "$@" ;;
+--region) exec /usr/bin/aws --endpoint-url http://{world.addresses["sts"]} "$@" ;; # kubectl asks for a token
 esac
 echo "no endpoint for aws $1" >&2
 exit 1

@@ -1,3 +1,4 @@
 driver_sources += files('ecs.c')
 driver_needs_sources += files('needs.c')
 driver_section_sources += files('section.c')
+driver_by_hand_sources += files('by_hand.c')

@@ -14,3 +14,4 @@ driver_sources += files(
 )
 driver_needs_sources += files('needs.c')
 driver_section_sources += files('section.c', 'settings.c')
+driver_by_hand_sources += files('by_hand.c')

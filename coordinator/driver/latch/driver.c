@@ -78,10 +78,6 @@ static void end_failed(struct operation *op, const struct error *error) {
 
 /* --- one request --- */
 
-void latch_key(const char *cluster, const char *service, char key[LATCH_KEY_SIZE]) {
-    (void)snprintf(key, LATCH_KEY_SIZE, "noctua/%s/%s", cluster, service);
-}
-
 static void on_reply(void *context, const struct http_response *response);
 
 static void send_request(struct operation *op, const struct aws_keys *keys) {

@@ -5,3 +5,4 @@ driver_sources += files(
   'script.c',
 )
 driver_needs_sources += files('needs.c')
+driver_by_hand_sources += files('by_hand.c', 'object.c')

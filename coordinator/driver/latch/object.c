@@ -40,6 +40,10 @@ void latch_object_read(const char *text, size_t size_bytes, const char *home,
 
 _Static_assert(LATCH_TEXT_MAX > DRIVER_FENCE_MAX + 2 * NAME_SIZE + 160, "each text fits");
 
+void latch_key(const char *cluster, const char *service, char key[LATCH_KEY_SIZE]) {
+    (void)snprintf(key, LATCH_KEY_SIZE, "noctua/%s/%s", cluster, service);
+}
+
 void latch_object_write(const struct latch_object *object, const char *home, const char *service,
                         char ret_text[LATCH_TEXT_MAX]) {
     (void)snprintf(ret_text, LATCH_TEXT_MAX,

@@ -8,3 +8,4 @@ driver_sources += files(
   'mongo_scan.c',
 )
 driver_needs_sources += files('needs.c')
+driver_by_hand_sources += files('by_hand.c')

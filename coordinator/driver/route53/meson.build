@@ -17,3 +17,4 @@ driver_sources += files(
   'route53_zone.c',
 )
 driver_needs_sources += files('needs.c')
+driver_by_hand_sources += files('by_hand.c', 'route53_record.c', 'route53_value.c')

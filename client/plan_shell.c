@@ -1,0 +1,136 @@
+/* noctuactl plan --shell: a move as a script that needs no Noctua. Any one node is enough to print
+ * it, also without a quorum. */
+#include <stdlib.h>
+
+#include "base/guess.h"
+#include "base/text.h"
+#include "yaml/spec.h"
+#include "commands.h"
+#include "driver/by_hand.h"
+
+/* Too large for the stack. */
+struct sources {
+    struct spec spec;
+    struct spec_findings findings;
+    json_t *version, *service;
+};
+
+static int ask_any_node(const struct options *options, const char *what, const char *service,
+                        json_t **ret_document) {
+    Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
+    Noctua__Request request = NOCTUA__REQUEST__INIT;
+    Noctua__Reply *reply = NULL;
+    query.what = (char *)what;
+    query.service = (char *)service;
+    request.body_case = NOCTUA__REQUEST__BODY_QUERY;
+    request.query = &query;
+    int status = ask_for(options, &request, true, &reply);
+    if (reply == NULL) {
+        return status;
+    }
+    *ret_document = json_loads(reply->document, 0, NULL);
+    if (*ret_document == NULL) {
+        (void)fprintf(stderr, "noctuactl: %s\n", text_make_line(reply->message));
+    }
+    noctua__reply__free_unpacked(reply, NULL);
+    return *ret_document != NULL ? EXIT_DONE : status == EXIT_DONE ? EXIT_INTERNAL : status;
+}
+
+static int read_sources(const struct options *options, struct sources *sources) {
+    struct buffer text;
+    buffer_init(&text, 0);
+    int status = ask_any_node(options, "service", options->arguments[0], &sources->service);
+    status = status == EXIT_DONE ? ask_any_node(options, "version", "", &sources->version) : status;
+    status = status == EXIT_DONE ? spec_fetch(options, &text) : status;
+    if (status == EXIT_DONE && spec_parse(text.data == NULL ? "" : text.data, text.size_bytes,
+                                          "spec", &sources->spec, &sources->findings) != ERROR_OK) {
+        (void)fprintf(stderr, "noctuactl: this version can't read the group's spec: use the "
+                              "version that the nodes run\n");
+        status = EXIT_USAGE;
+    }
+    buffer_finish(&text);
+    return status;
+}
+
+/* --to, else the first of the service's regions that isn't active. NONE_INDEX: said why not. */
+static uint32_t choose_region(const struct options *options, const struct sources *sources,
+                              uint32_t service) {
+    const struct spec *spec = &sources->spec;
+    const struct spec_service *wanted = &spec->services[service];
+    const char *names[REGION_MAX + 1] = {spec->regions[wanted->home].name};
+    const char *active = field_is_null(sources->service, "active")
+                             ? names[0]
+                             : field_lines(sources->service, "active");
+    char words[GUESS_SIZE];
+    for (uint32_t i = 0; i < wanted->target_count; i++) {
+        names[i + 1] = spec->regions[wanted->targets[i]].name;
+    }
+    for (uint32_t i = 0; i <= wanted->target_count; i++) {
+        if (options->to == NULL ? !text_equal(names[i], active)
+                                : text_equal(names[i], options->to)) {
+            return spec_find_region(spec, names[i]);
+        }
+    }
+    (void)fprintf(stderr, "noctuactl: %s\n",
+                  options->to == NULL ? "the service has no other region"
+                                      : guess_sentence("region of this service", options->to, names,
+                                                       wanted->target_count + 1, words));
+    return NONE_INDEX;
+}
+
+static void view_script(const json_t *document, FILE *out) {
+    (void)fputs(field_lines(document, "script"), out);
+}
+
+static int print_script(const struct options *options, const struct sources *sources) {
+    const char *name = field_lines(sources->service, "name");
+    const json_t *capacities = json_object_get(sources->service, "capacity");
+    struct buffer script;
+    struct error error = {ERROR_NO_MEMORY, "out of memory"};
+    struct by_hand move = {.spec = &sources->spec,
+                           .cluster = field_lines(sources->version, "cluster"),
+                           .script = &script,
+                           .service = spec_find_service(&sources->spec, name)};
+    if (move.service == NONE_INDEX ||
+        json_array_size(capacities) != sources->spec.services[move.service].capacity_count) {
+        (void)fprintf(stderr, "noctuactl: the spec has changed meanwhile: try again\n");
+        return EXIT_PLAN_CHANGED;
+    }
+    move.to = choose_region(options, sources, move.service);
+    if (move.to == NONE_INDEX) {
+        return EXIT_USAGE;
+    }
+    for (size_t c = 0; c < json_array_size(capacities); c++) {
+        move.copies[c] = (uint32_t)field_u64(json_array_get(capacities, c), "wanted");
+    }
+    buffer_init(&script, 0);
+    json_t *document = by_hand_write(&move, &error) != ERROR_OK
+                           ? NULL
+                           : json_pack("{ssssss}", "service", name, "to",
+                                       sources->spec.regions[move.to].name, "script", script.data);
+    buffer_finish(&script);
+    if (document == NULL) {
+        return complain(&error);
+    }
+    output_document(options, document, view_script);
+    json_decref(document);
+    return EXIT_DONE;
+}
+
+int run_plan_shell(const struct options *options) {
+    if (options->skip_count > 0 || options->dead_count > 0) {
+        (void)fprintf(stderr, "noctuactl: the script of --shell checks no gate and forces no "
+                              "config: leave out --skip and --declare-dead\n");
+        return EXIT_USAGE;
+    }
+    struct sources *sources = calloc(1, sizeof *sources);
+    if (sources == NULL) {
+        return complain(&(const struct error){ERROR_NO_MEMORY, "out of memory"});
+    }
+    int status = read_sources(options, sources);
+    status = status == EXIT_DONE ? print_script(options, sources) : status;
+    json_decref(sources->version);
+    json_decref(sources->service);
+    free(sources);
+    return status;
+}

@@ -1,0 +1,18 @@
+/* Raises an Auto Scaling group with the AWS CLI. */
+#include "by_hand.h"
+
+/* The group raises its desired capacity to its new minimum. */
+static const char raise_lines[] =
+    "    bounds=$(aws autoscaling describe-auto-scaling-groups --region \"$region\" \\\n"
+    "      --auto-scaling-group-names \"$name\" \\\n"
+    "      --query 'AutoScalingGroups[].[MinSize,MaxSize]' --output text)\n"
+    "    set -- ${bounds:?there is no group $name}\n"
+    "    aws autoscaling update-auto-scaling-group --region \"$region\" --auto-scaling-group-name "
+    "\"$name\" \\\n"
+    "      --min-size \"$(larger \"$copies\" \"$1\")\" --max-size \"$(larger \"$copies\" "
+    "\"$2\")\"\n";
+
+enum error_code autoscaling_by_hand(const struct by_hand *move, uint32_t place,
+                                    struct error *error) {
+    return aws_by_hand(move, place, raise_lines, error);
+}

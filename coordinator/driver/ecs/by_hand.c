@@ -1,0 +1,25 @@
+/* Raises an ECS service with the AWS CLI. */
+#include "by_hand.h"
+
+/* Application Auto Scaling would take the tasks away again, so its bounds are raised first. */
+static const char raise_lines[] =
+    "    bounds=$(aws application-autoscaling describe-scalable-targets --region \"$region\" \\\n"
+    "      --service-namespace ecs --resource-ids \"service/$cluster/$name\" \\\n"
+    "      --query 'ScalableTargets[].[MinCapacity,MaxCapacity]' --output text)\n"
+    "    set -- $bounds\n"
+    "    [ $# -eq 0 ] || aws application-autoscaling register-scalable-target --region "
+    "\"$region\" \\\n"
+    "      --service-namespace ecs --resource-id \"service/$cluster/$name\" \\\n"
+    "      --scalable-dimension ecs:service:DesiredCount \\\n"
+    "      --min-capacity \"$(larger \"$copies\" \"$1\")\" --max-capacity \"$(larger \"$copies\" "
+    "\"$2\")\"\n"
+    "    now=$(aws ecs describe-services --region \"$region\" --cluster \"$cluster\" --services "
+    "\"$name\" \\\n"
+    "      --query 'services[0].desiredCount || `0`' --output text)\n"
+    "    [ \"$now\" -ge \"$copies\" ] || aws ecs update-service --region \"$region\" --cluster "
+    "\"$cluster\" \\\n"
+    "      --service \"$name\" --desired-count \"$copies\" --query service.desiredCount\n";
+
+enum error_code ecs_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
+    return aws_by_hand(move, place, raise_lines, error);
+}

@@ -1,0 +1,83 @@
+/* Moves the primary with mongosh. The lines raise priorities and never force a config: a member
+ * takes over only when it has caught up, and only a person may declare members dead. */
+#include "driver/by_hand.h"
+
+#include <ctype.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "yaml/mongo_uri.h"
+
+/* 1000 is the highest priority that MongoDB takes. */
+static const char promote_lines[] =
+    "const isThere = (member) => member.tags?.[tag] === region;\n"
+    "const config = rs.conf();\n"
+    "const heirs = config.members.filter((member) => isThere(member) && member.priority > 0);\n"
+    "const others = config.members.filter((member) => !isThere(member));\n"
+    "if (heirs.length === 0) throw new Error(`no member in ${region} may become primary`);\n"
+    "others.forEach((member) => { member.priority = Math.min(member.priority, 999); });\n"
+    "const above = Math.min(1000, 1 + Math.max(0, ...others.map((member) => member.priority)));\n"
+    "heirs.forEach((member) => { member.priority = Math.max(member.priority, above); });\n"
+    "rs.reconfig(config);\n"
+    "for (let seconds = 0; ; seconds++) {\n"
+    "  let answer = {};\n"
+    "  try { answer = db.adminCommand({isMaster: 1}); } catch (error) { print(error.message); }\n"
+    "  if (answer.ismaster && isThere(answer)) { print(`${answer.me} is primary`); break; }\n"
+    "  if (seconds === 120) throw new Error(`no primary in ${region} yet: see rs.status()`);\n"
+    "  sleep(1000);\n"
+    "}\n";
+
+/* The spec's own URI may name secrets. This one has only the hosts and the set's name. */
+static void write_uri(const struct by_hand *move, const struct mongo_uri *uri) {
+    struct buffer text;
+    buffer_init(&text, 0);
+    buffer_append_text(&text, uri->by_srv ? "mongodb+srv://" : "mongodb://");
+    for (uint32_t i = 0; i < uri->seed_count; i++) {
+        buffer_append_format(&text, "%s%s", i == 0 ? "" : ",", uri->seeds[i]);
+    }
+    buffer_append_format(&text, "/?tls=%s", uri->tls ? "true" : "false");
+    if (uri->set_name[0] != '\0') {
+        buffer_append_text(&text, "&replicaSet=");
+        for (const char *at = uri->set_name; *at != '\0'; at++) {
+            bool is_plain = isalnum((unsigned char)*at) != 0 || strchr("-_.", *at) != NULL;
+            buffer_append_format(&text, is_plain ? "%c" : "%%%02X", (unsigned char)*at);
+        }
+    }
+    if (uri->srv_service[0] != '\0') {
+        buffer_append_format(&text, "&srvServiceName=%s", uri->srv_service);
+    }
+    move->script->failed = move->script->failed || text.failed;
+    by_hand_set(move, "uri", text.failed ? "" : text.data);
+    buffer_finish(&text);
+}
+
+enum error_code mongo_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
+    const struct spec_mongo *mongo = &move->spec->services[move->service].mongo;
+    struct mongo_uri uri;
+    (void)place;
+    const char *wrong = mongo_uri_parse(mongo->uri, &uri);
+    if (wrong != NULL) {
+        return error_set(error, ERROR_INVALID, "uri: it %s", wrong);
+    }
+    json_t *tag = json_string(mongo->region_tag);
+    char *tag_text = json_dumps(tag, JSON_ENCODE_ANY);
+    json_decref(tag);
+    if (tag_text == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "out of memory");
+    }
+    buffer_append_text(
+        move->script,
+        "    # Put your login and certificates into MONGOSH_OPTIONS, for example\n"
+        "    # '--username alice --tlsCAFile ca.pem'. mongosh asks for the password.\n"
+        "    # This needs a primary. If the set has lost its majority, follow \"By hand\" in\n"
+        "    # Noctua's docs/mongodb-recovery.md first.\n");
+    write_uri(move, &uri);
+    buffer_append_format(
+        move->script,
+        "    cat >\"$work/promote.js\" <<'END'\nconst tag = %s, region = \"%s\";\n%sEND\n"
+        "    mongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/promote.js\"\n",
+        tag_text, move->spec->regions[move->to].name, promote_lines);
+    free(tag_text);
+    return ERROR_OK;
+}

@@ -1,0 +1,173 @@
+"""`noctuactl plan --shell`: the script is printed, every node is killed, and the real `aws` and `kubectl` run it."""
+
+import json
+import os
+import shutil
+import subprocess
+
+import latch
+import noctua
+import pytest
+from conftest import running_group, running_world
+
+pytestmark = pytest.mark.slow
+
+HOME, NEXT = noctua.REGIONS[:2]
+ROLE = "arn:aws:iam::111122223333:role/dns"
+TOKEN = "the-token-of-the-cluster"
+AWKWARD = "it's `id` $(touch pwned)"  # a shell, or JMESPath, would make something else of it
+ELB = "web.{}.elb.amazonaws.com."
+SPEC = f"""version: 1
+regions: {{us-east-1: {{}}, us-west-2: {{}}, eu-west-1: {{role: witness}}}}
+services:
+  nocturnal:
+    home: us-east-1
+    checks:
+      api: {{url: "SERVICE-URL?$region"}}
+    dns:
+      zone: {noctua.ZONE}
+      role: {ROLE}
+      external_id: two=words
+      records:
+        nocturnal.com: {{type: A, values: {{us-east-1: [192.0.2.1], us-west-2: [192.0.2.2]}}}}
+        "*.nocturnal.com": {{alias: {{us-east-1: {ELB.format(HOME)}, us-west-2: {ELB.format(NEXT)}}}}}
+        text.nocturnal.com: {{type: TXT, values: {{us-east-1: [east], us-west-2: [{json.dumps(AWKWARD)}]}}}}
+        weighted.nocturnal.com:
+          routing: weighted
+          sets: {{us-east-1: east, us-west-2: {json.dumps(AWKWARD)}}}
+          cname: {{us-east-1: east.example.com, us-west-2: west.example.com}}
+        pair.nocturnal.com:
+          routing: failover
+          sets: {{us-east-1: east, us-west-2: west}}
+          alias: {{us-east-1: {ELB.format(HOME)}, us-west-2: {ELB.format(NEXT)}}}
+    capacity:
+      app: {{kubernetes: {{cluster: eks/nocturnal, namespace: shop, deployment: app}}, replicas: 6}}
+      queue: {{kubernetes: {{kubeconfig: "file:kube-$region", namespace: shop, statefulset: queue}}, replicas: 3}}
+"""
+
+
+def alias(region):
+    return {"HostedZoneId": {HOME: "Z35SXDOTRQ7X7K", NEXT: "Z1H1FL5HABSF5"}[region], "DNSName": ELB.format(region),
+            "EvaluateTargetHealth": False}
+
+
+def fill_zone(world):
+    for record in (
+        {"Name": "*.nocturnal.com.", "Type": "A", "AliasTarget": alias(HOME)},
+        {"Name": "text.nocturnal.com.", "Type": "TXT", "TTL": 60, "Values": ['"east"']},
+        *({"Name": "weighted.nocturnal.com.", "Type": "CNAME", "SetIdentifier": name, "Weight": weight, "TTL": 60,
+           "Values": [f"{side}.example.com"]} for name, weight, side in (("east", 10, "east"), (AWKWARD, 0, "west"))),
+        *({"Name": "pair.nocturnal.com.", "Type": "A", "SetIdentifier": name, "Failover": role,
+           "AliasTarget": alias(region)}
+          for name, role, region in (("east", "PRIMARY", HOME), ("west", "SECONDARY", NEXT))),
+    ):
+        world.edit({"set": record})
+
+
+def record_sets(world):
+    listed = latch.client(world, "route53").list_resource_record_sets(HostedZoneId=noctua.ZONE)["ResourceRecordSets"]
+    return {(found["Name"].split(".")[0], found.get("SetIdentifier")): found for found in listed
+            if found["Type"] not in ("SOA", "NS")}
+
+
+def print_and_lose_noctua(tmp_path, world, spec):
+    """One node without a quorum prints the script. Returns a function that runs the script."""
+    group = noctua.Group(tmp_path / "group", world).make()
+    try:
+        group.start().wait_for_level()
+        group.apply_spec(spec)
+        last = group.wait_for_leader()
+        for node in group.nodes.values():
+            if node is not last:
+                node.kill()
+        (tmp_path / "move.sh").write_text(group.ctl("plan", "nocturnal", "--shell", "--timeout", "2s").stdout)
+    finally:
+        assert not group.end()
+    environment = {**latch.shell(world, tmp_path), "NOCTUA_SECRETS": str(tmp_path)}
+    environment["PATH"] += os.pathsep + os.path.dirname(shutil.which("kubectl"))
+    return lambda *steps: subprocess.run(["sh", "move.sh", *steps], cwd=tmp_path, env=environment, text=True,
+                                         capture_output=True, timeout=300, check=False)
+
+
+@pytest.fixture
+def clusters(tmp_path):
+    """A world whose clusters speak HTTPS: kubectl sends no token without it."""
+    certificate, key = tmp_path / "certificate.pem", tmp_path / "key.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-keyout", key, "-out", certificate, "-subj", "/CN=cluster", "-addext",
+                    "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True, timeout=60)
+    with running_world(tmp_path / "world", "--kubernetes", "--kubernetes-token", TOKEN, "--role", f"{ROLE}:two=words",
+                       "--tls", f"{certificate}:{key}") as world:
+        server = f"https://{world.addresses['regions'][NEXT]['kubernetes']}"
+        (tmp_path / f"kube-{NEXT}").write_text(json.dumps({
+            "apiVersion": "v1", "kind": "Config", "current-context": "it",
+            "clusters": [{"name": "it", "cluster": {"server": server, "certificate-authority": str(certificate)}}],
+            "users": [{"name": "it", "user": {"token": TOKEN}}],
+            "contexts": [{"name": "it", "context": {"cluster": "it", "user": "it"}}]}))
+        yield world
+
+
+def test_the_script_raises_copies_and_moves_records(clusters, tmp_path):
+    world = clusters
+    fill_zone(world)
+    world.kubernetes(NEXT, object="deployments/shop/app", create={"replicas": 2}, autoscaler_ms=-1)
+    world.kubernetes(NEXT, object="statefulsets/shop/queue", create={"replicas": 5})
+    world.kubernetes(NEXT, object="horizontalpodautoscalers/shop/app", create={
+        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "app"},
+        "minReplicas": 2, "maxReplicas": 4})
+    run = print_and_lose_noctua(tmp_path, world, SPEC.replace("SERVICE-URL", world.service_url(HOME)))
+    assert run().returncode == 2 and run("dns", "dsn").returncode == 2
+    assert world.dig() == [noctua.ADDRESSES[HOME]]
+
+    done = run("all")
+    assert done.returncode == 0, done.stdout + done.stderr
+    changes = [(entry["object"], entry["after"], entry.get("maximum")) for entry in world.ledger()
+               if entry["kind"] == "scale" and entry["before"] is not None]
+    assert changes == [("horizontalpodautoscalers/shop/app", 6, 6), ("deployments/shop/app", 6, None)], "none lowers"
+    assert world.dig() == [noctua.ADDRESSES[NEXT]]
+    sets = record_sets(world)
+    assert sets["\\052", None]["AliasTarget"] == alias(NEXT)
+    assert sets["text", None]["ResourceRecords"] == [{"Value": f'"{AWKWARD}"'}]
+    assert (sets["weighted", "east"]["Weight"], sets["weighted", AWKWARD]["Weight"]) == (0, 100)
+    assert (sets["pair", "east"]["Failover"], sets["pair", "west"]["Failover"]) == ("SECONDARY", "PRIMARY")
+    assert not (tmp_path / "pwned").exists()
+    assert TOKEN not in (tmp_path / "move.sh").read_text()
+
+    world.edit({"delete": {"Name": "text.nocturnal.com.", "Type": "TXT"}})
+    done = run("dns")
+    assert done.returncode != 0 and "the zone lacks text.nocturnal.com. TXT" in done.stderr
+
+
+def test_the_latch_moves_users_while_route53_is_dead(tmp_path):
+    with running_world(tmp_path / "world", *latch.FAST) as world:
+        check = latch.make(world)
+        spec = latch.in_spec(noctua.Group(tmp_path, world).spec_text(mode="observe"))
+        run = print_and_lose_noctua(tmp_path, world, spec)
+        fault = world.fault(kind="dead")
+        assert run("all").returncode != 0
+        noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[NEXT]], 30, "the latch has moved the users")
+        world.release(fault)
+        done = run("dns")
+        assert done.returncode == 0, done.stderr
+        primary = record_sets(world)["nocturnal", "primary"]
+        assert (primary["ResourceRecords"], primary["HealthCheckId"]) == ([{"Value": noctua.ADDRESSES[NEXT]}], check)
+
+
+def test_mongosh_gets_no_secret_and_bad_input_is_refused(tmp_path, world):
+    hosts = ",".join(f"127.0.0.1:{port}" for port in noctua.free_ports(2))
+    uri = f"mongodb://{hosts}/?replicaSet=rs0&tls=true&tlsCertificateKeyFile=private.pem"
+    with running_group(tmp_path / "group", world) as group:
+        group.apply_spec(mode="observe", extra=f'    mongo: {{uri: "{uri}", credentials: "file:login"}}\n')
+        script = group.ask("plan", "nocturnal", "--shell")["script"]
+        for words, said in ((["nocturnl"], "did you mean nocturnal"), (["nocturnal", "--to", "eu-west-1"], NEXT),
+                            (["nocturnal", "--skip", "vetoed"], "leave out --skip")):
+            done = group.ctl("plan", *words, "--shell", check=False)
+            assert (done.returncode, done.stdout) == (2, "") and said in done.stderr, done.stderr
+    assert "private.pem" not in script and "file:login" not in script
+    mongosh = tmp_path / "mongosh"
+    mongosh.write_text('#!/bin/sh\nprintf "%s\\n" "$@"\nfor last; do :; done\ncat "$last"\n')
+    mongosh.chmod(0o755)
+    said = subprocess.run(["sh", "-c", script, "move.sh", "promote"], capture_output=True, text=True, check=True,
+                          env={"PATH": f"{tmp_path}:/usr/bin:/bin", "MONGOSH_OPTIONS": "--username alice"}).stdout
+    assert f"mongodb://{hosts}/?tls=true&replicaSet=rs0\n--username\nalice\n" in said
+    assert f'const tag = "region", region = "{NEXT}";' in said and "force" not in said
