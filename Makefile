@@ -17,7 +17,7 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams release-data clean help
+.PHONY: all deb demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default)
 	@deploy/bootstrap/configure release
@@ -132,6 +132,12 @@ reference: ## write docs/cli.md and docs/configuration.md from the tables in the
 diagrams: ## write the state diagrams of docs/ from the tables in the code
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release diagrams
+
+picture: ## play a failover, and write the README's picture of the web page
+	@deploy/bootstrap/install picture
+	@deploy/bootstrap/configure release
+	@$(NINJA) -C build/release demo
+	@NOCTUA_BUILD="$$PWD/build/release" PYTHONDONTWRITEBYTECODE=1 tests/page/picture
 
 release-data: ## keep what this version writes to disk, for the tests of later ones: tests/released
 	@deploy/bootstrap/install test

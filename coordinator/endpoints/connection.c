@@ -210,6 +210,9 @@ static void append_head(struct http_connection *connection, const struct http_sc
     buffer_append_text(head, "Content-Type: ");
     buffer_append_text(head, answer->content_type);
     buffer_append_text(head, "\r\nCache-Control: no-store\r\n");
+    if (answer->headers != NULL) {
+        buffer_append_text(head, answer->headers);
+    }
     if (!answer->stream) {
         append_number_line(head, "Content-Length: ", body_bytes);
     }
@@ -240,6 +243,9 @@ static void answer_request(struct http_connection *connection, const struct http
         if (answer->route == HTTP_ROUTE_METRICS) {
             http_endpoints_render(endpoints, &connection->waiting);
         }
+    } else if (answer->file != NULL) {
+        document = (const char *)answer->file->bytes;
+        document_bytes = answer->file->size_bytes;
     }
     /* The Content-Length of OPTIONS is that of its own, empty body; HEAD's is GET's. */
     size_t body_bytes = verb == HTTP_VERB_OPTIONS ? 0 : document_bytes + tail->size_bytes;

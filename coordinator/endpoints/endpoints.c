@@ -162,6 +162,7 @@ static void take_options(struct http_endpoints *endpoints,
                          const struct http_endpoints_options *options) {
     endpoints->clock = *options->clock;
     endpoints->lease_polled = options->lease_polled;
+    endpoints->page_opened = options->page_opened;
     endpoints->max_connections = or_default(options->max_connections, HTTP_CONNECTION_DEFAULT);
     if (endpoints->max_connections > HTTP_CONNECTION_MAX) {
         endpoints->max_connections = HTTP_CONNECTION_MAX;

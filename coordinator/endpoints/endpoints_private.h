@@ -75,6 +75,8 @@ struct http_endpoints {
     atomic_bool stopping;
     uv_async_t *lease_polled; /* the main loop's; NULL: nobody wants to know */
     _Atomic uint64_t lease_polled_ms[SERVICE_MAX][REGION_MAX];
+    uv_async_t *page_opened; /* as lease_polled */
+    _Atomic uint64_t page_open_until_ms[VIEW_PAGE_MAX];
     uint64_t published_event; /* main loop's: number of the last one given */
     bool published_any;
 
@@ -109,7 +111,7 @@ void http_events_finish(struct http_endpoints *endpoints);
 /* scene.c */
 /* The newest published view (NULL: none), as the scene of an answer on this listener. */
 struct http_scene http_endpoints_scene(struct http_endpoints *endpoints, bool is_public);
-/* The answer; a poll of a lease is noted, for the main loop. */
+/* The answer; a poll of a lease or of a page is noted, for the main loop. */
 void http_endpoints_answer(struct http_endpoints *endpoints, const struct http_scene *scene,
                            const struct http_request *request, struct http_answer *ret);
 

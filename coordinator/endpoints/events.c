@@ -7,11 +7,12 @@
 #include "explain/documents.h"
 #include "base/buffer.h"
 #include "explain/document_memory.h"
+#include "explain/page.h"
 #include "endpoints_private.h"
 
 static struct http_event *render_event(const struct state *state, const struct event *event,
                                        uint64_t number) {
-    char *json = document_render(document_timed_event(state, number), JSON_COMPACT);
+    char *json = document_render(document_event_for_http(state, number), JSON_COMPACT);
     struct buffer text;
     struct http_event *rendered = NULL;
     if (json == NULL) {

@@ -1,3 +1,25 @@
+page_files = custom_target(
+  'page_files.c',
+  input: [
+    'page/index.html',
+    'page/icon.svg',
+    'page/page.css',
+    'page/concerns.js',
+    'page/details.js',
+    'page/dom.js',
+    'page/main.js',
+    'page/operation.js',
+    'page/runs.js',
+    'page/services.js',
+    'page/source.js',
+    'page/timeline.js',
+    'page/words.js',
+  ],
+  output: 'page_files.c',
+  command: [find_program('embed'), '@INPUT@'],
+  capture: true,
+)
+
 endpoints_dep = declare_dependency(
   link_with: static_library(
     'endpoints',
@@ -12,6 +34,7 @@ endpoints_dep = declare_dependency(
     'metrics/metrics.c',
     'metrics/mongo.c',
     'metrics/nodes.c',
+    page_files,
     include_directories: include_directories('include'),
     dependencies: [
       base_dep,

@@ -11,6 +11,15 @@
 #define SEGMENT_MAX 5
 #define TEXT_PLAIN "text/plain; charset=utf-8"
 
+/* The page loads its own files and documents, and nothing else. Trusted Types make the browser
+ * refuse to parse a text as HTML. */
+#define PAGE_HEADERS                                                                               \
+    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "           \
+    "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "                    \
+    "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'\r\n"         \
+    "X-Content-Type-Options: nosniff\r\n"                                                          \
+    "Referrer-Policy: no-referrer\r\n"
+
 struct segments {
     char *at[SEGMENT_MAX];
     uint32_t count; /* SEGMENT_MAX + 1: more than any route has */
@@ -238,6 +247,64 @@ static void answer_document(const struct http_scene *scene, struct http_answer *
         metrics ? "text/plain; version=0.0.4; charset=utf-8" : "application/json";
 }
 
+static void answer_page_file(const char *name, struct http_answer *answer) {
+    for (const struct page_file *file = page_files; file->name != NULL; file++) {
+        if (text_equal(file->name, name)) {
+            answer->status = HTTP_STATUS_OK;
+            answer->content_type = file->content_type;
+            answer->file = file;
+            return;
+        }
+    }
+    say(answer, HTTP_STATUS_NOT_FOUND, "not found\n");
+}
+
+/* 202 tells the page to ask again: the main loop makes a document only while it is asked for. An
+ * old document is never served, so that the page notices a main loop that hangs. */
+static void answer_page_document(const struct http_scene *scene, const char *service_name,
+                                 struct http_answer *answer) {
+    const struct view *view = scene->view;
+    answer->page = VIEW_PAGE_OF_GROUP;
+    if (service_name != NULL) {
+        const struct view_service *service =
+            view == NULL ? NULL : view_find_service(view, service_name);
+        if (service == NULL) {
+            say(answer, HTTP_STATUS_NOT_FOUND, "no such service\n");
+            return;
+        }
+        answer->page = 1 + (uint32_t)(service - view->services);
+    }
+    answer->polls_page = true;
+    const struct view_page *page = view == NULL ? NULL : &view->pages[answer->page];
+    if (page == NULL || page->text == NULL || scene->now_ms > page->made_ms + HTTP_PAGE_FRESH_MS) {
+        say(answer, HTTP_STATUS_ACCEPTED, "not made yet: ask again\n");
+        return;
+    }
+    answer->status = HTTP_STATUS_OK;
+    answer->content_type = "application/json";
+    answer->document = page->text;
+}
+
+/* "/", "/page/FILE", "/page/group" and "/page/services/S". */
+static void answer_page(const struct http_scene *scene, const struct segments *segments,
+                        struct http_answer *answer) {
+    answer->headers = PAGE_HEADERS;
+    if (segments->count == 1) {
+        answer_page_file("index.html", answer);
+    } else if (segments->count == 3) {
+        answer_page_document(scene, segments->at[2], answer);
+    } else if (text_equal(segments->at[1], "group")) {
+        answer_page_document(scene, NULL, answer);
+    } else {
+        answer_page_file(segments->at[1], answer);
+    }
+}
+
+static bool is_of_page(const struct segments *segments) {
+    return path_is(segments, 1, "") || path_is(segments, 2, "page") ||
+           (path_is(segments, 3, "page") && text_equal(segments->at[1], "services"));
+}
+
 static enum http_route find_route(const struct segments *segments, bool is_public) {
     static const enum http_route singles[] = {HTTP_ROUTE_LIVEZ,   HTTP_ROUTE_READYZ,
                                               HTTP_ROUTE_LEADER,  HTTP_ROUTE_STATUS,
@@ -248,7 +315,9 @@ static enum http_route find_route(const struct segments *segments, bool is_publi
             found = singles[i];
         }
     }
-    if (path_is(segments, 3, "switch")) {
+    if (is_of_page(segments)) {
+        found = HTTP_ROUTE_PAGE;
+    } else if (path_is(segments, 3, "switch")) {
         found = HTTP_ROUTE_SWITCH;
     } else if (path_is(segments, 3, "services") && text_equal(segments->at[2], "primary")) {
         found = HTTP_ROUTE_PRIMARY;
@@ -296,6 +365,9 @@ static void answer_route(const struct http_scene *scene, const struct http_reque
         answer->status = HTTP_STATUS_OK;
         answer->content_type = "text/event-stream";
         answer->stream = request->verb == HTTP_VERB_GET;
+        break;
+    case HTTP_ROUTE_PAGE:
+        answer_page(scene, segments, answer);
         break;
     case HTTP_ROUTE_OTHER:
     case HTTP_ROUTE_COUNT:

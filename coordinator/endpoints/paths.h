@@ -7,6 +7,7 @@
 
 #include "endpoints/view.h"
 #include "base/buffer.h"
+#include "page_files.h"
 #include "request.h"
 
 /* What is counted and shown as `path` in noctua_http_requests_total. */
@@ -22,6 +23,7 @@ enum http_route {
     X(STATUS, "status")                                                                            \
     X(METRICS, "metrics")                                                                          \
     X(EVENTS, "events")                                                                            \
+    X(PAGE, "page")                                                                                \
     X(OTHER, "other")
 #define X(name, text) HTTP_ROUTE_##name,
     HTTP_ROUTE_TABLE(X)
@@ -42,12 +44,16 @@ struct http_answer {
     enum http_route route;
     unsigned status;
     const char *content_type;
-    char body[HTTP_SMALL_MAX];  /* text of most answers */
-    struct view_text *document; /* not NULL: the body instead, held by the view */
-    bool allow;                 /* say which methods there are */
-    bool stream;                /* /events: goes on after the header */
+    char body[HTTP_SMALL_MAX];    /* text of most answers */
+    struct view_text *document;   /* not NULL: the body instead, held by the view */
+    const struct page_file *file; /* likewise */
+    const char *headers;          /* more lines of the header, each with its CRLF; NULL: none */
+    bool polls_page;              /* a browser wants view.pages[page] */
+    bool allow;                   /* say which methods there are */
+    bool stream;                  /* /events: goes on after the header */
     uint64_t lease_ask_ms;    /* /lease: it is asked for so often while it is polled; 0: it isn't */
     uint32_t service, region; /* whose, by place in the view */
+    uint32_t page;
 };
 
 void http_route_request(const struct http_scene *scene, const struct http_request *request,

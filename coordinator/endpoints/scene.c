@@ -1,6 +1,6 @@
 /* What an answer is made from, and what it tells the main loop: the newest view on the way there,
- * polls of leases on the way back. No socket and no thread, so that simulated nodes answer by it as
- * well. */
+ * polls of leases and pages on the way back. No socket and no thread, so that simulated nodes
+ * answer by it as well. */
 #include "endpoints_private.h"
 
 static void take_view(struct http_endpoints *endpoints) {
@@ -30,11 +30,27 @@ static void note_lease_poll(struct http_endpoints *endpoints, const struct http_
     }
 }
 
+bool http_endpoints_page_is_open(const struct http_endpoints *endpoints, uint32_t page,
+                                 uint64_t now_ms) {
+    return now_ms < atomic_load(&endpoints->page_open_until_ms[page]);
+}
+
+static void note_page_poll(struct http_endpoints *endpoints, uint32_t page, uint64_t now_ms) {
+    bool was_open = http_endpoints_page_is_open(endpoints, page, now_ms);
+    atomic_store(&endpoints->page_open_until_ms[page], now_ms + HTTP_PAGE_OPEN_MS);
+    if (!was_open && endpoints->page_opened != NULL) {
+        (void)uv_async_send(endpoints->page_opened);
+    }
+}
+
 void http_endpoints_answer(struct http_endpoints *endpoints, const struct http_scene *scene,
                            const struct http_request *request, struct http_answer *ret) {
     http_route_request(scene, request, ret);
     if (ret->lease_ask_ms > 0) {
         note_lease_poll(endpoints, ret, scene->now_ms);
+    }
+    if (ret->polls_page) {
+        note_page_poll(endpoints, ret->page, scene->now_ms);
     }
 }
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/documents.h"
+#include "explain/page.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
 
@@ -14,7 +14,7 @@ struct view_text {
     char bytes[];
 };
 
-static struct view_text *text_create(const char *bytes, size_t size_bytes) {
+struct view_text *view_text_create(const char *bytes, size_t size_bytes) {
     struct view_text *text = malloc(sizeof *text + size_bytes);
     if (text != NULL) {
         atomic_init(&text->references, 1);
@@ -43,12 +43,12 @@ const char *view_text_bytes(const struct view_text *text, size_t *ret_size_bytes
 }
 
 static struct view_text *render_status(const struct api_facts *facts) {
-    char *json = document_render(document_status(facts), JSON_INDENT(2));
+    char *json = document_render(document_status_for_http(facts), JSON_INDENT(2));
     struct view_text *text = NULL;
     if (json != NULL) {
         size_t size_bytes = strlen(json);
-        json[size_bytes] = '\n'; /* in the NUL's place; text_create takes a size */
-        text = text_create(json, size_bytes + 1);
+        json[size_bytes] = '\n'; /* in the NUL's place; view_text_create takes a size */
+        text = view_text_create(json, size_bytes + 1);
     }
     free(json);
     return text;
@@ -61,7 +61,7 @@ static struct view_text *render_metrics(const struct metrics *metrics,
     buffer_init(&out, METRICS_TEXT_MAX_BYTES);
     metrics_render(metrics, facts, &out);
     if (!out.failed && out.data != NULL) {
-        text = text_create(out.data, out.size_bytes);
+        text = view_text_create(out.data, out.size_bytes);
     }
     buffer_finish(&out);
     return text;
@@ -179,6 +179,9 @@ void view_release(struct view *view) {
     if (view != NULL && atomic_fetch_sub(&view->references, 1) == 1) {
         view_text_release(view->status);
         view_text_release(view->metrics);
+        for (uint32_t i = 0; i < VIEW_PAGE_MAX; i++) {
+            view_text_release(view->pages[i].text);
+        }
         free(view);
     }
 }

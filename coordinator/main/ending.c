@@ -12,6 +12,7 @@
 #include "facts.h"
 #include "handing_over.h"
 #include "leasing.h"
+#include "page.h"
 #include "receiver_routes.h"
 #include "round.h"
 #include "supervisor.h"
@@ -25,6 +26,7 @@ static void on_part_closed(void *context) {
         http_endpoints_destroy(node->endpoints);
         node->endpoints = NULL;
         uv_close((uv_handle_t *)&node->leasing->polled, NULL); /* its thread is gone */
+        uv_close((uv_handle_t *)&node->web_page->opened, NULL);
     }
 }
 

@@ -12,6 +12,7 @@ noctuad_simulated_sources = files(
   'incidents.c',
   'latching.c',
   'leasing.c',
+  'page.c',
   'probing.c',
   'programs.c',
   'publishing.c',

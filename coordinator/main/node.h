@@ -100,6 +100,7 @@ struct noctuad {
     struct supervisor *supervisor;
     struct waiting_steps *waiting_steps;
     struct watching *watching;
+    struct web_page *web_page; /* page.h */
 };
 
 #endif

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "incidents.h"
+#include "page.h"
 #include "restart.h"
 
 static void fill_probe(void *context, const struct probe_check_view *check) {
@@ -72,6 +73,7 @@ bool node_publish(struct noctuad *node) {
     if (view == NULL) {
         return true; /* the last answer goes on, and ages */
     }
+    node_fill_pages(node, &facts, view);
     bool is_stored = node_store_routes(node, &facts);
     if (!is_stored) {
         view_keep_routes(view, node->publishing->view);
@@ -85,5 +87,6 @@ bool node_publish(struct noctuad *node) {
 
 void node_finish_publishing(struct noctuad *node) {
     view_release(node->publishing->view);
+    node_forget_pages(node);
     free(node->publishing->probe_facts);
 }

@@ -27,6 +27,7 @@
 #include "verifying.h"
 #include "leasing.h"
 #include "messages.h"
+#include "page.h"
 #include "probing.h"
 #include "programs.h"
 #include "publishing.h"
@@ -63,6 +64,7 @@ struct node_parts {
     struct supervisor supervisor;
     struct waiting_steps waiting_steps;
     struct watching watching;
+    struct web_page web_page;
     api_barrier_cb changed; /* of the change of nodes under way */
     void *changed_context;
 };
@@ -359,11 +361,14 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
         .public_port = config->listen.public.port,
         .max_connections = config->http_max_connections,
         .lease_polled = &node->leasing->polled,
+        .page_opened = &node->web_page->opened,
     };
-    if (uv_async_init(node->loop, &node->leasing->polled, node_on_lease_polled) != 0) {
+    if (uv_async_init(node->loop, &node->leasing->polled, node_on_lease_polled) != 0 ||
+        uv_async_init(node->loop, &node->web_page->opened, node_on_page_opened) != 0) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the endpoints");
     }
     node->leasing->polled.data = node;
+    node->web_page->opened.data = node;
     enum error_code code = http_endpoints_create(&http, &node->endpoints, error);
     if (code != ERROR_OK) {
         return code;
@@ -378,6 +383,7 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
         .calls = {.context = node,
                   .facts = api_facts_now,
                   .shown_facts = api_shown_facts,
+                  .hear_page = node_hear_page,
                   .propose = propose,
                   .barrier = api_barrier,
                   .transfer = api_transfer,
@@ -413,6 +419,7 @@ static void create_parts(struct noctuad *node) {
     node->supervisor = &parts->supervisor;
     node->waiting_steps = &parts->waiting_steps;
     node->watching = &parts->watching;
+    node->web_page = &parts->web_page;
     node_init_probing(node);
     node_init_rounds(node);
     node_init_ending(node);

@@ -100,6 +100,10 @@ static void take_answer(struct api_server *server, uint64_t from, const uint8_t 
         }
         forget(request);
     }
+    if (answer != NULL && answer->page != NULL && server->calls.hear_page != NULL) {
+        server->calls.hear_page(server->calls.context, answer->page->service,
+                                answer->page->asked_ms, answer->page->document);
+    }
     if (answer != NULL) {
         noctua__passed_reply__free_unpacked(answer, NULL);
     }
@@ -188,6 +192,8 @@ static void take_request(struct api_server *server, uint64_t from, const uint8_t
         if (!api_session_begin(client, passed->request.data, passed->request.len)) {
             api_client_close(client);
         }
+    } else if (passed != NULL && passed->page != NULL) {
+        api_pass_answer_page(server, from, passed->page);
     }
     if (passed != NULL) {
         noctua__passed_request__free_unpacked(passed, NULL);

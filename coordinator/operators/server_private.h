@@ -132,6 +132,9 @@ void api_pass_send_reply(struct api_client *client, const uint8_t *bytes, size_t
 /* Gives up what nobody waits for, and what hangs at a leader that was one. */
 void api_pass_sweep(struct api_server *server);
 void api_pass_end(struct api_server *server);
+/* pass_page.c: on the leader; another node gives no answer. */
+void api_pass_answer_page(struct api_server *server, uint64_t from,
+                          const Noctua__PassedPage *asked);
 
 /* query.c: questions, and dry runs. */
 bool api_request_only_asks(const Noctua__Request *message);

@@ -1,6 +1,8 @@
 """Runbooks: a run survives whoever carries it out, asks where it must, and delays no move."""
 
+import contextlib
 import time
+import urllib.request
 
 import noctua
 import pytest
@@ -163,6 +165,30 @@ def test_a_program_that_fails(group):
     group.ctl("runs", "abort", run(group)["number"])
     log = group.directory / "programs" / "restore.sh.log"
     noctua.wait_until(log.exists, 20, "an abort ends the program")
+
+
+@pytest.mark.slow
+def test_the_http_port_never_shows_what_a_program_printed(group):
+    install(group, "echo login: hunter2; exit 3")
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with contextlib.ExitStack() as streams:
+        events = [streams.enter_context(direct.open(f"http://{node.http}/events", timeout=30))
+                  for node in group.nodes.values()]
+        group.ctl("run", "nocturnal", "restore", "--yes")
+        for stream in events:
+            asks = next(line for line in stream if b'"kind":"run-asks"' in line)
+            assert b"status 3" in asks and b"hunter2" not in asks
+    assert "hunter2" in group.ctl("status").stdout
+
+    def read(node, path):
+        text = node.get(path)[1]
+        assert "hunter2" not in text and "latest" not in text, path
+        return "status 3" in text
+
+    for node in group.nodes.values():
+        for path in ("/status", "/page/group", "/page/services/nocturnal"):
+            noctua.wait_until(lambda n=node, p=path: read(n, p), 20, f"{path} of {node.name} shows the failure")
+        read(node, "/metrics")
 
 
 @pytest.mark.slow

@@ -78,6 +78,12 @@ void api_server_on_passed(struct api_server *server, uint64_t from, bool answer,
     abort();
 }
 
+/* No browser opens a page. */
+void api_server_ask_for_page(struct api_server *server, uint64_t leader_id, const char *service) {
+    (void)server, (void)leader_id, (void)service;
+    abort();
+}
+
 void api_server_on_link_lost(struct api_server *server, uint64_t id) {
     (void)server, (void)id;
 }

@@ -8,6 +8,7 @@
 #include "core/clocks.h"
 #include "core/run_nodes.h"
 #include "core/schedule.h"
+#include "explain/page.h"
 
 /* Whoever has just started a run may be about to answer its question. */
 #define WAITS_PAGE_AFTER_MS 20000
@@ -59,7 +60,9 @@ bool concern_run_waits(const struct api_facts *facts, uint32_t place, struct con
     bool is_question = run->phase == RUN_OPEN;
     const struct run_step *current = say_step(facts->state, run, concern);
     (void)run_step_text(run, run->step, question);
-    concern_say(concern->text, "%s", is_question ? question : current->detail);
+    concern_say(concern->text, "%.*s",
+                is_question ? (int)sizeof question : document_shown_length(facts, current),
+                is_question ? question : current->detail);
     if (is_question && run_needs_another(run, current, run->actor)) {
         concern_say(concern->text, " (somebody other than %s must approve)", run->actor);
     }
@@ -93,7 +96,8 @@ bool concern_run_failed(const struct api_facts *facts, uint32_t place, struct co
         return false;
     }
     const struct run_step *failed = say_step(facts->state, run, concern);
-    concern_say(concern->text, "%s", failed->detail[0] == '\0' ? "failed" : failed->detail);
+    concern_say(concern->text, "%.*s%s", document_shown_length(facts, failed), failed->detail,
+                failed->detail[0] == '\0' ? "failed" : "");
     concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
     concern->since_wall_ms = run->ended_wall_ms;
     concern->news = run->ended_wall_ms;

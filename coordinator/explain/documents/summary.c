@@ -51,6 +51,7 @@ static void add_row(void *context, const struct concern *concern) {
                  concern->service == NONE_INDEX
                      ? NULL
                      : document_text(state->services[concern->service].name));
+    document_set(row, "sentence", document_text(concern->sentence));
     document_set(row, "text", document_text(concern->text));
     document_set(row, "command", document_text(concern->command));
     document_set(row, "level", document_text(concern_level_text(concern->level)));

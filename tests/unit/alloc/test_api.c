@@ -11,6 +11,7 @@
 #include <openssl/err.h>
 
 #include "explain/documents.h"
+#include "explain/page.h"
 #include "endpoints/metrics.h"
 #include "explain/preview.h"
 #include "endpoints/view.h"
@@ -81,6 +82,14 @@ static bool ready(void) {
 static bool history(void) {
     struct history_query query = {.with_events = true};
     return give(document_history(&facts, &query));
+}
+
+static bool page_of_group(void) {
+    return give(document_page(&facts, "", "n1"));
+}
+
+static bool page_of_service(void) {
+    return give(document_page(&facts, facts.state->services[0].name, "n1"));
 }
 
 static bool nodes(void) {
@@ -155,6 +164,8 @@ SCENARIO(plan)
 SCENARIO(ready)
 SCENARIO(history)
 SCENARIO(nodes)
+SCENARIO(page_of_group)
+SCENARIO(page_of_service)
 SCENARIO(version)
 SCENARIO(revisions)
 SCENARIO(explain_lost)
@@ -198,14 +209,15 @@ static int tear_down(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_status),       cmocka_unit_test(test_service),
-        cmocka_unit_test(test_execution),    cmocka_unit_test(test_explain),
-        cmocka_unit_test(test_explain_move), cmocka_unit_test(test_plan),
-        cmocka_unit_test(test_ready),        cmocka_unit_test(test_history),
-        cmocka_unit_test(test_nodes),        cmocka_unit_test(test_explain_lost),
-        cmocka_unit_test(test_plan_forced),  cmocka_unit_test(test_version),
-        cmocka_unit_test(test_revisions),    cmocka_unit_test(test_views),
-        cmocka_unit_test(test_counters),     cmocka_unit_test(test_requests),
+        cmocka_unit_test(test_status),        cmocka_unit_test(test_service),
+        cmocka_unit_test(test_execution),     cmocka_unit_test(test_explain),
+        cmocka_unit_test(test_explain_move),  cmocka_unit_test(test_plan),
+        cmocka_unit_test(test_ready),         cmocka_unit_test(test_history),
+        cmocka_unit_test(test_page_of_group), cmocka_unit_test(test_page_of_service),
+        cmocka_unit_test(test_nodes),         cmocka_unit_test(test_explain_lost),
+        cmocka_unit_test(test_plan_forced),   cmocka_unit_test(test_version),
+        cmocka_unit_test(test_revisions),     cmocka_unit_test(test_views),
+        cmocka_unit_test(test_counters),      cmocka_unit_test(test_requests),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

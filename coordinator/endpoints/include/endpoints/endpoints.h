@@ -9,6 +9,7 @@
  *   /services/S/primary               200 with the region, 503 while none takes writes
  *   /switch/S/R                       200, body KEEP-R or EVICT-R; 503 while nothing is known
  *   /status /metrics /events          JSON, Prometheus text, server-sent events
+ *   / /page/...                       the web page, its files and its documents
  *
  * GET, HEAD and OPTIONS; never a redirect. Losing quorum changes no answer but /readyz and /lease:
  * the last committed one goes on, its age in Noctua-Age-Ms (absent while there never was a quorum).
@@ -35,6 +36,8 @@
 #define HTTP_HEADER_MS 5000                 /* from a request's first byte to its last */
 #define HTTP_WRITE_MS 10000                 /* nothing of an answer taken for so long: closed */
 #define HTTP_LIVE_MS 60000                  /* no view published for so long: the main loop hangs */
+#define HTTP_PAGE_OPEN_MS 10000 /* a page's document is renewed for so long after a request */
+#define HTTP_PAGE_FRESH_MS 4000 /* an older document isn't served */
 
 struct http_endpoints;
 
@@ -49,6 +52,7 @@ struct http_endpoints_options {
     uint32_t idle_ms, header_ms, write_ms; /* 0: as above; tests shorten them */
     uv_async_t *lease_polled; /* sent, from the thread, when a lease is polled that should be asked
                                  for; the caller's, for longer than the endpoints. NULL: none */
+    uv_async_t *page_opened;  /* likewise, when a browser begins to ask for a document */
 };
 
 /* Listens and starts the thread. ERROR_INVALID: an address; ERROR_IO: can't listen; both say where.
@@ -71,6 +75,10 @@ void http_endpoints_publish_events(struct http_endpoints *endpoints, const struc
  * 0: never. From any thread. */
 uint64_t http_endpoints_lease_polled_ms(const struct http_endpoints *endpoints, uint32_t service,
                                         uint32_t region);
+
+/* Whether a browser asks for the document at that place of view.pages. From any thread. */
+bool http_endpoints_page_is_open(const struct http_endpoints *endpoints, uint32_t page,
+                                 uint64_t now_ms);
 
 /* Closes everything, joins the thread, frees. NULL: nothing. */
 void http_endpoints_destroy(struct http_endpoints *endpoints);

@@ -29,6 +29,15 @@ struct view_service {
 
 struct view_text; /* a rendered document, shared between views */
 
+/* A document of the web page. */
+struct view_page {
+    struct view_text *text; /* NULL: no browser has asked for it */
+    uint64_t made_ms;       /* CLOCK_BOOTTIME */
+};
+
+#define VIEW_PAGE_OF_GROUP 0 /* the pages of the services follow it, in their order */
+#define VIEW_PAGE_MAX (1 + SERVICE_MAX)
+
 struct view {
     _Atomic uint32_t references;
     bool leads, caught_up;
@@ -42,8 +51,9 @@ struct view {
     char node[NAME_SIZE], leader[NAME_SIZE];
     char regions[REGION_MAX][NAME_SIZE];
     uint32_t region_count;
-    struct view_text *status;  /* JSON */
-    struct view_text *metrics; /* Prometheus text */
+    struct view_text *status;              /* JSON */
+    struct view_text *metrics;             /* Prometheus text */
+    struct view_page pages[VIEW_PAGE_MAX]; /* filled in before the view is published */
     uint32_t service_count;
     struct view_service services[];
 };
@@ -65,6 +75,8 @@ const struct view_service *view_find_service(const struct view *view, const char
 /* NONE_INDEX: no such region of this service. */
 uint32_t view_find_region(const struct view *view, const struct view_service *service,
                           const char *name);
+/* A copy, with one reference. NULL: no memory. */
+struct view_text *view_text_create(const char *bytes, size_t size_bytes);
 struct view_text *view_text_acquire(struct view_text *text);
 void view_text_release(struct view_text *text); /* NULL: nothing */
 const char *view_text_bytes(const struct view_text *text, size_t *ret_size_bytes);

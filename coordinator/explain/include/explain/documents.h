@@ -12,7 +12,7 @@
  *           move {epoch, kind, phase, result, from, to, step, took_ms}}],
  *           regions [{name, maintenance}],
  *           summary, level, outlook,
- *           concerns [{word, service, text, command, level, alarm, since_at}]} (concerns.h)
+ *           concerns [{word, service, sentence, text, command, level, alarm, since_at}]}
  *           summary: what matters most, as a sentence. level: of that concern: now, soon or know
  *           outlook: what spare_observers means, as a sentence
  *           verdict: the group's votes on the active region. move: the open execution, else the

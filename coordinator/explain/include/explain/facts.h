@@ -138,6 +138,7 @@ struct api_facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subje
     bool is_from_disk;          /* not caught up yet: `state` is what the whole log leads to */
     uint64_t disk_age_ms;       /* how old that is; UINT64_MAX: not known */
     bool repeats_routes;        /* not caught up yet: the endpoints repeat the stored answers */
+    bool for_http;              /* the reader has no certificate: see page.h */
     struct link_facts links[NODE_MAX];
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;

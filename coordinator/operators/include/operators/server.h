@@ -23,6 +23,7 @@
 
 #define API_REQUEST_MAX_BYTES (512 * 1024)
 #define API_REPLY_MAX_BYTES (4 * 1024 * 1024)
+#define API_PAGE_MAX_BYTES (1024 * 1024) /* of a document of the web page, between nodes */
 #define API_CLIENT_MAX 64 /* connections; over it the one that has been idle longest goes */
 #define API_OUTPUT_MAX_BYTES (8 * 1024 * 1024) /* unread by a client; over it: closed */
 #define API_IDLE_MS 300000                     /* without request or watch: closed */
@@ -81,6 +82,8 @@ struct api_calls {
      * to it; ERROR_UNSUPPORTED: its version can't take them. May be NULL. */
     enum error_code (*pass)(void *context, uint64_t node_id, bool answer, const void *bytes,
                             size_t size_bytes);
+    /* The answer to api_server_ask_for_page, which was called at `asked_ms`. May be NULL. */
+    void (*hear_page)(void *context, const char *service, uint64_t asked_ms, const char *document);
     /* Sends a test message to each receiver of the spec. False, and no callback: it has none. May
      * be NULL. */
     bool (*try_messages)(void *context, const char *service, api_tried_cb callback,
@@ -115,6 +118,10 @@ uint32_t api_server_request_count(const struct api_server *server);
 
 /* After each apply: watches are given the new events. Not after api_server_close. */
 void api_server_on_applied(struct api_server *server);
+
+/* Asks the leader for the web page's document of a service ("": of the group). The answer comes by
+ * `hear_page`, or never. */
+void api_server_ask_for_page(struct api_server *server, uint64_t leader_id, const char *service);
 
 /* What another node sent by `pass`. */
 void api_server_on_passed(struct api_server *server, uint64_t from, bool answer,

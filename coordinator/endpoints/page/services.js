@@ -1,0 +1,236 @@
+// The table of services and regions, and the group's nodes.
+
+import { concernTitle, LEVEL_TONES } from "./concerns.js";
+import { element, marked, note, section, serviceLink, tag, unbroken } from "./dom.js";
+import { ago, checkWords, count, duration, HOUR, isMove, joined, listed, wholeDuration } from "./words.js";
+
+/** @typedef {import("./dom.js").Tone} Tone */
+/** @typedef {{filter: string, showsAll: boolean, widthPx: number}} Choices what the reader has chosen */
+
+const SHOWN_MIN = 8; // services; with more there is a filter, and the quiet ones are left out
+const COLUMN_PX = 150;
+const BESIDE_COLUMNS_PX = 400;
+
+/** Why a service would stay, by the gate or the word in `if_active_died`. @type {Record<string, string>} */
+const OBSTACLES = {
+    "automation": "automation is halted",
+    "clock": "the nodes' clocks differ",
+    "cooldown": "it has moved too recently",
+    "flapping": "it has moved too often",
+    "in_progress": "another operation is open",
+    "mongo_data": "too few database members answer",
+    "mongo_majority": "the database would have no majority",
+    "mongo_member": "no database member can take over",
+    "observe": "mode observe only watches",
+    "observers": "too few regions vote",
+    "paused": "it is paused",
+    "quorum": "the group would have no quorum",
+    "reach": "the next leader can't reach its targets",
+    "replication_lag": "the database is too far behind",
+    "target_healthy": "the next region is not healthy",
+    "target_maintenance": "the next region is in maintenance",
+    "target_ready": "the next region is not ready",
+    "verdict": "too few regions vote",
+    "vetoed": "it is vetoed",
+    "no target is fit": "no region can take over",
+};
+
+/** @param {Service} service @param {Place} place */
+function errorPercent(service, place) {
+    return service.errors.find(({ region }) => region === place.region)?.percent ?? 0;
+}
+
+/** @param {Service} service @param {Place} place @param {Group} group @returns {[Tone, string]} */
+function activeWord(service, place, group) {
+    if (place.verdict === "down" || place.looks_down) {
+        return ["bad", place.verdict === "down" ? "active, down" : "active, looks down"];
+    }
+    if (service.state === "errors" || place.verdict === "degraded") {
+        return ["watch", service.state === "errors" ? "serves with errors" : "serves, degraded"];
+    }
+    if (!group.has_quorum) {
+        return ["watch", "active, as last known"];
+    }
+    return place.verdict === "up" ? ["well", "serves"] : ["watch", "active, no verdict"];
+}
+
+/** @param {Service} service @param {Place} place @param {Group} group @returns {[Tone, string]} */
+function standbyWord(service, place, group) {
+    const isNext = service.target === place.region && group.has_quorum;
+    const wouldMove = /^(moves|asks|waits)/.test(service.if_active_died ?? "");
+    if (place.verdict === "down" || place.looks_down) {
+        return ["bad", place.verdict === "down" ? "standby, down" : "standby, looks down"];
+    }
+    if (service.operation?.to === place.region && isMove(service.operation.kind)) {
+        return ["move", "takes over"];
+    }
+    if (place.maintenance) {
+        return ["watch", "maintenance"];
+    }
+    if (service.active === null || place.verdict === "degraded") {
+        return [place.verdict === "degraded" ? "watch" : "idle", place.verdict];
+    }
+    if (isNext && wouldMove) {
+        return ["confirming", "blocked"].includes(service.state) ? ["move", "is next"] : ["idle", "ready"];
+    }
+    return ["idle", "standby"];
+}
+
+/** A word for what the region is, and below it the facts that matter now.
+ * @param {Service} service @param {Place} place @param {Group} group */
+function placeContent(service, place, group) {
+    const isActive = service.active === place.region;
+    const [tone, word] = (isActive ? activeWord : standbyWord)(service, place, group);
+    const percent = errorPercent(service, place);
+    const facts = tone === "bad" ? [isActive && place.worst && checkWords(place.worst)] : [
+        percent > 0 && `${percent}\u00a0% of probes fail`,
+        place.verdict === "degraded" && place.worst && checkWords(place.worst),
+        place.copies !== null && count(place.copies, "copy", "copies"),
+        place.takes_writes ? "takes writes" : place.lag_ms !== null && `${duration(place.lag_ms)} behind`,
+    ];
+    return tag(isActive ? "div" : "div.standby", marked(tone, word), note(joined(facts)));
+}
+
+/** Its active region looks down, or it moves. @param {Service} service */
+export function isInTrouble(service) {
+    return service.places.some((place) => place.region === service.active && place.looks_down) ||
+        ["confirming", "blocked", "suspect", "looks-down", "moving"].includes(service.state);
+}
+
+/** @param {Service} service @param {number} now */
+function nextWords(service, now) {
+    const { operation } = service;
+    if (operation !== null) {
+        const since = operation.began_at === null ? "" : ` for ${wholeDuration(now - Date.parse(operation.began_at))}`;
+        return (isMove(operation.kind) ? "moving" : `${operation.kind} runs`) + since;
+    }
+    const words = service.if_active_died ?? "";
+    const isDown = isInTrouble(service);
+    const [, verb, seconds] = /^(moves|asks for approval) in ~(\d+)s$/.exec(words) ?? [];
+    if (verb !== undefined) {
+        const action = isDown ? verb : `would ${verb === "moves" ? "move" : "ask for approval"}`;
+        return `${action} in ${service.state === "confirming" ? "" : "about "}${duration(1000 * Number(seconds))}`;
+    }
+    const [, why] = /^(?:blocked|nothing|stays|would only watch): (.*)$/.exec(words) ?? [];
+    return why === undefined ? words : `${isDown ? "stays" : "would stay"}: ${OBSTACLES[why] ?? why}`;
+}
+
+/** When the service moved, if that was in this night. @param {Service} service @param {number} now */
+function movedAt({ move, ended_at: at }, now) {
+    const hasMoved = move !== null && at !== null && isMove(move.kind) && move.result === "done";
+    return hasMoved && now - Date.parse(at) < 12 * HOUR ? at : null;
+}
+
+/** The group's sentence tells the present. Whoever wakes up after a move needs the past, too. @param {Group} group */
+export function latelyLine(group) {
+    const now = Date.parse(group.wall_at);
+    const moved = group.services.filter((service) => movedAt(service, now) !== null);
+    const sentences = [...new Set(moved.map(({ active }) => active))].map((region) => {
+        const there = moved.filter(({ active }) => active === region);
+        const lastAt = there.map((service) => service.ended_at ?? "").sort().at(-1) ?? "";
+        const when = `${there.length > 1 ? "the last one " : ""}${ago(lastAt, now)}`;
+        return `${listed(there.map(({ name }) => name))} moved to ${region}, ${when}.`;
+    });
+    return moved.length > 0 && tag("p.lately", unbroken(sentences.join(" ")));
+}
+
+/** @param {Service} service @param {number} now @param {boolean} isUnderIf the column's title says the condition */
+function nextContent(service, now, isUnderIf) {
+    const at = movedAt(service, now);
+    return [
+        !isUnderIf && !isInTrouble(service) && note("if its region fails:"),
+        tag(isInTrouble(service) ? "b" : "span", nextWords(service, now)),
+        note(joined([at && `moved ${ago(at, now)}`, service.rto_ms !== null && `goal ${duration(service.rto_ms)}`])),
+    ];
+}
+
+/** @param {Service} service @param {Group} group */
+function concernsOf(service, group) {
+    return group.concerns.filter((concern) => concern.service === service.name);
+}
+
+/** @param {Service} service @param {Group} group */
+function nameContent(service, group) {
+    const concerns = concernsOf(service, group).filter(({ alarm }) => alarm !== "moving");
+    const titles = new Map(concerns.map((concern) => [concernTitle(concern), LEVEL_TONES[concern.level]]));
+    return [serviceLink(service.name), ...[...titles].map(([title, tone]) => tag(`small.${tone}`, title))];
+}
+
+/** 0: the service is quiet. @param {Service} service @param {Group} group */
+function urgency(service, group) {
+    const ranks = { now: 4, soon: 2, know: 1 };
+    return Math.max(service.operation === null ? 0 : 3, ...concernsOf(service, group).map(({ level }) => ranks[level]));
+}
+
+/** @param {Service} service @param {string} filter @param {Group} group */
+function matches(service, filter, group) {
+    const words = concernsOf(service, group).map(({ word }) => word);
+    const text = joined([service.name, service.owner, service.active, service.mode, ...words], " ").toLowerCase();
+    return filter.toLowerCase().split(" ").every((word) => text.includes(word));
+}
+
+/** @param {Service[]} services @param {string[]} regions @param {Group} group */
+function asTable(services, regions, group) {
+    const now = Date.parse(group.wall_at);
+    const column = (/** @type {string} */ title) => element("th", { scope: "col" }, title);
+    const cell = (/** @type {Service} */ service, /** @type {string} */ region) => {
+        const place = service.places.find((one) => one.region === region);
+        return tag("td", place ? placeContent(service, place, group) : tag("span.unseen", "does not run here"));
+    };
+    const isCalm = !services.some(isInTrouble);
+    return tag("table.services",
+        tag("thead", tag("tr", ["Service", ...regions, isCalm ? "If its region fails" : "What happens"].map(column))),
+        tag("tbody", services.map((service) => element("tr", { "data-key": service.name },
+            element("th", { scope: "row" }, nameContent(service, group)),
+            regions.map((region) => cell(service, region)),
+            tag("td", nextContent(service, now, isCalm))))));
+}
+
+/** Where the columns don't fit, each service lists its own regions. @param {Service[]} services @param {Group} group */
+function asList(services, group) {
+    const now = Date.parse(group.wall_at);
+    return tag("ul.services", services.map((service) => element("li", { "data-key": service.name },
+        tag("div.name", nameContent(service, group)),
+        tag("ul.places", service.places.map((place) =>
+            tag("li", tag("span.region", place.region), placeContent(service, place, group)))),
+        tag("div.next", nextContent(service, now, false)))));
+}
+
+/** @param {Service[]} services @param {Service[]} all whose regions make the columns
+ * @param {Group} group @param {number} widthPx */
+export function serviceTable(services, all, group, widthPx) {
+    const regions = group.regions.filter((name) => all.some(({ places }) => places.some((p) => p.region === name)));
+    const fits = BESIDE_COLUMNS_PX + regions.length * COLUMN_PX <= widthPx;
+    return tag("div.panel", fits ? asTable(services, regions, group) : asList(services, group));
+}
+
+/** The troubled services come first. @param {Group} group @param {Choices} choices */
+export function servicesSection(group, { filter, showsAll, widthPx }) {
+    const total = group.services.length;
+    const found = group.services
+        .filter((service) => total <= SHOWN_MIN || matches(service, filter, group))
+        .sort((a, b) => urgency(b, group) - urgency(a, group));
+    const shown = found.filter((service, i) => showsAll || i < SHOWN_MIN || urgency(service, group) > 0);
+    return total > 0 && element("section", { "data-key": "services" },
+        tag("div.heading", tag("h2", "Services"), total > SHOWN_MIN && [
+            element("small", { role: "status" }, `${shown.length} of ${total}`),
+            element("input", { "id": "filter", "type": "search", "value": filter, "autocomplete": "off",
+                "aria-label": "Filter the services", "placeholder": "Filter by name, owner, region" })]),
+        shown.length > 0 ? serviceTable(shown, group.services, group, widthPx) : tag("p.empty", "No service matches."),
+        shown.length < found.length && element("button", { id: "show-all", type: "button" },
+            `Show ${found.length - shown.length} more without a concern`));
+}
+
+/** @param {GroupNode} node */
+function nodeRow(node) {
+    const isSilent = node.role === "silent";
+    const role = isSilent && node.behind_ms ? `silent for ${wholeDuration(node.behind_ms)}` : node.role;
+    const tone = isSilent ? "bad" : ["leader", "follower"].includes(node.role) ? "well" : "watch";
+    return element("li", { "data-key": node.name }, marked(tone, node.name), note(node.region), note(role));
+}
+
+/** @param {Group} group */
+export function nodesSection(group) {
+    return section("Nodes",
+        tag("div.panel", tag("ul.nodes", group.nodes.map(nodeRow)), group.outlook && tag("p.foot", group.outlook)));
+}

@@ -1,0 +1,306 @@
+/* The web page's two documents: the whole group, and one service. */
+#include "explain/page.h"
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "capacity.h"
+#include "checks.h"
+#include "explain/document_mongo.h"
+#include "explain/outage.h"
+#include "withheld.h"
+
+/* Takes `document` over. */
+static json_t *pick_rows(json_t *document, const char *list, const char *keys) {
+    json_t *rows = json_array();
+    size_t i;
+    const json_t *row;
+    json_array_foreach(json_object_get(document, list), i, row) {
+        document_append(rows, document_pick(row, keys));
+    }
+    json_decref(document);
+    return rows;
+}
+
+/* Takes `document` over. */
+static json_t *pick_keys(json_t *document, const char *keys) {
+    json_t *picked = document_pick(document, keys);
+    json_decref(document);
+    return picked;
+}
+
+/* --- an operation beside its usual times --- */
+
+/* The newest move of the service before this epoch that ended well; NULL: none is kept. */
+static const struct move *find_earlier_move(const struct state *state, const struct service *s) {
+    for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
+        const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
+        if (execution_kind_moves(move->kind) && !move->would_have && move->result == RESULT_DONE &&
+            move->epoch < s->execution.epoch && text_equal(move->service, s->name)) {
+            return move;
+        }
+    }
+    return NULL;
+}
+
+/* What the steps of the same names took in that move, by place; UINT64_MAX: not known. False: the
+ * move's first event is no longer kept. */
+static bool time_earlier_steps(const struct state *state, const struct execution *execution,
+                               const struct move *move, uint64_t ret_ms[STEP_MAX]) {
+    uint64_t done_wall_ms[STEP_MAX] = {0};
+    const struct event *event;
+    for (uint32_t i = 0; i < STEP_MAX; i++) {
+        ret_ms[i] = UINT64_MAX;
+    }
+    for (uint64_t n = state->event_count; (event = document_find_event(state, n)) != NULL; n--) {
+        if (event->epoch != move->epoch || !text_equal(event->service, move->service)) {
+            continue;
+        }
+        if (event->kind == EVENT_DECIDED) {
+            return true;
+        }
+        for (uint32_t i = 0; i < execution->step_count; i++) {
+            if (!text_equal(event->subject, execution->steps[i].name)) {
+                continue;
+            }
+            if (event->kind == EVENT_STEP_DONE) {
+                done_wall_ms[i] = event->wall_ms;
+            } else if (done_wall_ms[i] >= event->wall_ms) {
+                ret_ms[i] = done_wall_ms[i] - event->wall_ms; /* the oldest event stays */
+            }
+        }
+    }
+    return false;
+}
+
+/* The open execution, else the last one. Before a service's first move, its usual times are the
+ * estimates of steps.def. */
+static json_t *operation_of(const struct api_facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    const struct execution *execution = &s->execution;
+    if (execution->phase == EXECUTION_NONE) {
+        return NULL;
+    }
+    uint64_t usual_ms[STEP_MAX];
+    const struct move *earlier =
+        execution_kind_moves(execution->kind) ? find_earlier_move(facts->state, s) : NULL;
+    bool is_measured =
+        earlier != NULL && time_earlier_steps(facts->state, execution, earlier, usual_ms);
+    json_t *document = document_execution(facts, service);
+    json_t *operation = document_pick(
+        document, "kind phase result open from to actor reason automatic began_at ended_at");
+    json_t *steps =
+        pick_rows(document, "steps",
+                  "name kind target phase attempts needs detail trouble started_at ended_at");
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        uint64_t ms = is_measured ? usual_ms[i] : step_kinds[execution->steps[i].kind].usual_ms;
+        document_set(json_array_get(steps, i), "usual_ms", ms == 0 ? NULL : document_known(ms));
+    }
+    bool may_cancel = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
+    document_set(operation, "steps", steps);
+    document_set(operation, "usual_at", is_measured ? document_time(earlier->wall_ms) : NULL);
+    document_set(operation, "cancel", may_cancel ? document_text(ADVICE(cancel, s->name)) : NULL);
+    return operation;
+}
+
+/* --- what a region is for a service --- */
+
+/* The leader reads copies once a minute: a reading from before an operation's end may show the
+ * standby's two copies where twelve run. */
+static bool is_outdated(const struct api_facts *facts, uint32_t service, uint32_t region,
+                        const struct copies_facts *copies) {
+    const struct execution *execution = &facts->state->services[service].execution;
+    uint64_t age_ms = facts->now_ms - copies->read_ms;
+    return execution->to == region &&
+           (execution_is_open(execution) || execution->end_wall_ms + age_ms > facts->wall_ms);
+}
+
+/* All capacities together; null unless the leader has read each of them. */
+static json_t *copies_in(const struct api_facts *facts, uint32_t service, uint32_t region) {
+    uint32_t count = facts->state->spec.services[service].capacity_count;
+    uint64_t ready = 0;
+    for (uint32_t c = 0; c < count; c++) {
+        struct copies_facts copies = document_read_copies(facts, service, c, region);
+        if (!copies.known || is_outdated(facts, service, region, &copies)) {
+            return NULL;
+        }
+        ready += copies.ready;
+    }
+    return count == 0 ? NULL : document_number(ready);
+}
+
+static json_t *places_of(const struct api_facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    const struct primary_facts *primary = &facts->primaries[service];
+    json_t *rows = json_array();
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (!spec_may_serve(&state->spec, service, r) && s->active != r) {
+            continue;
+        }
+        struct votes votes;
+        votes_count(state, service, r, &votes);
+        const char *name = document_region_name(state, r);
+        bool takes_writes =
+            primary->is_watched && primary->region == r && facts->now_ms <= primary->until_ms;
+        json_t *row = json_object();
+        document_set(row, "region", document_text(name));
+        document_set(row, "verdict", document_text(opinion_text(votes_verdict(&votes))));
+        document_set(row, "looks_down", document_bool(outage_looks_down(facts, service, r)));
+        document_set(
+            row, "maintenance",
+            document_bool(state_override(state, OVERRIDE_MAINTENANCE, s->name, name) != NULL));
+        document_set(row, "worst", document_worst_check(facts, service, r));
+        document_set(row, "copies", copies_in(facts, service, r));
+        document_set(row, "takes_writes", document_bool(takes_writes));
+        document_set(row, "lag_ms", document_known(document_set_lag_ms(facts, service, r)));
+        document_append(rows, row);
+    }
+    return rows;
+}
+
+/* --- the timeline --- */
+
+/* service "": the group's timeline, which leaves the steps and opinions to the services'. */
+static bool is_in_timeline(const struct event *event, const char *service) {
+    bool of_service = service[0] != '\0' && text_equal(event->service, service);
+    switch (event->kind) {
+    case EVENT_INTENT:
+    case EVENT_ATTEMPT:
+    case EVENT_ACCEPTED:
+    case EVENT_CLOSING:
+    case EVENT_FEATURE:
+        return false;
+    case EVENT_OPINION:
+    case EVENT_STEP_DONE:
+    case EVENT_SWITCHED:
+    case EVENT_RUN:
+        return of_service;
+    case EVENT_DECIDED:
+        return of_service || (service[0] == '\0' && execution_kind_moves(event->value));
+    default:
+        return of_service || service[0] == '\0' || event->service[0] == '\0';
+    }
+}
+
+/* The event of an operation's end doesn't say what kind of operation ended, or what it took. */
+static void add_operation(const struct state *state, const struct event *event, json_t *row) {
+    for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
+        const struct move *move = &state->moves[i];
+        if (move->epoch == event->epoch && text_equal(move->service, event->service)) {
+            document_set(row, "operation", document_text(execution_kind_text(move->kind)));
+            document_set(row, "result", document_text(execution_result_text(move->result)));
+            document_set(row, "actor", document_text(move->actor));
+            document_set(row, "detail", document_text(move->reason));
+            document_set(row, "took_ms", document_number(move->took_ms));
+        }
+    }
+}
+
+/* Newest first. */
+static json_t *timeline_of(const struct state *state, const char *service) {
+    json_t *rows = json_array();
+    const struct event *event;
+    uint32_t count = 0;
+    for (uint64_t n = state->event_count;
+         count < PAGE_EVENT_MAX && (event = document_find_event(state, n)) != NULL; n--) {
+        if (!is_in_timeline(event, service)) {
+            continue;
+        }
+        json_t *row = pick_keys(document_event_for_http(state, n),
+                                "number at kind operation result service region to subject actor "
+                                "detail text took_ms");
+        if (event->kind == EVENT_MOVE_ENDED) {
+            add_operation(state, event, row);
+        }
+        document_append(rows, row);
+        count++;
+    }
+    return rows;
+}
+
+/* --- the documents --- */
+
+static json_t *page_of_group(const struct api_facts *facts) {
+    const struct state *state = facts->state;
+    json_t *status = document_status(facts);
+    json_t *page = document_pick(status, "cluster leader node wall_at age_ms automation outlook "
+                                         "summary level concerns");
+    json_t *services = pick_rows(status, "services",
+                                 "name owner active mode state target if_active_died confirming_ms "
+                                 "confirm_ms errors rto_ms move");
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct execution *execution = &state->services[s].execution;
+        bool has_ended = execution->phase == EXECUTION_ENDED;
+        json_t *row = json_array_get(services, s);
+        document_set(row, "places", places_of(facts, s));
+        document_set(row, "ended_at", has_ended ? document_time(execution->end_wall_ms) : NULL);
+        document_set(row, "operation", has_ended ? NULL : operation_of(facts, s));
+    }
+    json_t *regions = json_array();
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        document_append(regions, document_region(state, r));
+    }
+    document_set(page, "has_quorum", document_bool(!document_lacks_quorum(facts)));
+    document_set(page, "veto_all", document_text(ADVICE(veto_all)));
+    document_set(page, "services", services);
+    document_set(page, "regions", regions);
+    document_set(page, "nodes",
+                 pick_rows(document_nodes(facts), "nodes", "name region role behind_ms"));
+    document_set(
+        page, "runbooks",
+        pick_rows(document_runbooks(facts, ""), "runbooks", "service runbook next_at good_at"));
+    document_set(page, "runs", document_runs_for_http(facts, ""));
+    document_set(page, "events", timeline_of(state, ""));
+    return page;
+}
+
+/* While nothing happens, `explain` shows the gates of the last operation. The page shows those of
+ * the next failover. */
+static json_t *explanation_of(const struct api_facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    json_t *explanation =
+        pick_keys(document_explain(facts, service, NULL), "to gates loss choices unmade_checks");
+    if (document_is_moving(s) || s->suspect.open) {
+        return explanation;
+    }
+    struct move_preview next;
+    uint32_t passing, total;
+    uint32_t laggard = preview_laggard(facts, service);
+    if (laggard == NONE_INDEX) {
+        preview_automatic(facts, service, &next);
+    } else {
+        preview_automatic_to(facts, service, laggard, &next);
+    }
+    document_set(explanation, "to", document_region(facts->state, next.to));
+    document_set(explanation, "gates", document_gates(next.gates, &passing, &total));
+    document_set(explanation, "loss", document_loss(facts, &next));
+    return explanation;
+}
+
+static json_t *page_of_service(const struct api_facts *facts, uint32_t service) {
+    const char *name = facts->state->services[service].name;
+    const struct history_query history = {.service = name, .limit = PAGE_MOVE_MAX};
+    json_t *page =
+        pick_keys(document_service(facts, service), "name home nodes regions mongo capacity");
+    document_set(page, "wall_at", document_time(facts->wall_ms));
+    document_set(page, "explain", explanation_of(facts, service));
+    document_set(page, "operation", operation_of(facts, service));
+    document_set(page, "runs", document_runs_for_http(facts, name));
+    document_set(page, "moves",
+                 pick_rows(document_history(facts, &history), "moves",
+                           "at from to kind by took_ms lost result reason"));
+    document_set(page, "events", timeline_of(facts->state, name));
+    return page;
+}
+
+json_t *document_page(const struct api_facts *facts, const char *service, const char *shown_by) {
+    struct api_facts shown = *facts;
+    uint32_t place = state_find_service(facts->state, service);
+    if (service[0] != '\0' && place == NONE_INDEX) {
+        return NULL;
+    }
+    shown.for_http = true;
+    json_t *page = service[0] == '\0' ? page_of_group(&shown) : page_of_service(&shown, place);
+    document_set(page, "shown_by", document_text(shown_by));
+    return page;
+}

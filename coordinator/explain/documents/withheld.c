@@ -1,0 +1,117 @@
+/* The HTTP port asks for no certificate, and a program may print a password. So the port shows how
+ * a program ended, and never what it printed. */
+#include "withheld.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "explain/page.h"
+
+/* A program's detail is "ended with status 3: LAST LINE OF OUTPUT". */
+static int length_before_output(const char *detail) {
+    const char *output = strstr(detail, ": ");
+    return (int)(output == NULL ? strlen(detail) : (size_t)(output - detail));
+}
+
+int document_shown_length(const struct api_facts *facts, const struct run_step *step) {
+    return facts->for_http && step->what.kind == RUN_PROGRAM ? length_before_output(step->detail)
+                                                             : (int)strlen(step->detail);
+}
+
+json_t *document_status_for_http(const struct api_facts *facts) {
+    struct api_facts shown = *facts;
+    shown.for_http = true;
+    return document_status(&shown);
+}
+
+/* An event doesn't name its step. Its detail is safe if a step that is no program has that text. */
+static bool may_quote_output(const struct state *state, const struct event *event) {
+    if (event->kind != EVENT_RUN_ASKS && event->kind != EVENT_RUN_ENDED) {
+        return false;
+    }
+    const struct run *run = state_find_run(state, event->value);
+    for (uint32_t i = 0; run != NULL && i < run->step_count; i++) {
+        const struct run_step *step = &run->steps[i];
+        if (step->what.kind != RUN_PROGRAM && (text_equal(step->what.text, event->detail) ||
+                                               text_equal(step->detail, event->detail))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+json_t *document_event_for_http(const struct state *state, uint64_t number) {
+    struct event event = *document_find_event(state, number);
+    if (!may_quote_output(state, &event)) {
+        return document_timed_event(state, number);
+    }
+    event.detail[length_before_output(event.detail)] = '\0';
+    json_t *row = document_event(&event, number);
+    document_set(row, "took_ms", NULL);
+    return row;
+}
+
+json_t *document_pick(const json_t *from, const char *keys) {
+    json_t *picked = json_object();
+    while (*keys != '\0') {
+        char key[NAME_SIZE];
+        size_t length = strcspn(keys, " ");
+        (void)snprintf(key, sizeof key, "%.*s", (int)length, keys);
+        document_set(picked, key, json_incref(json_object_get(from, key)));
+        keys += length + (keys[length] == ' ');
+    }
+    return picked;
+}
+
+static const char *text_of(const json_t *object, const char *key) {
+    const char *text = json_string_value(json_object_get(object, key));
+    return text == NULL ? "" : text;
+}
+
+/* A URL's user, path and query may hold a token. */
+static json_t *host_of(const char *url) {
+    const char *scheme_end = strstr(url, "://");
+    const char *host = scheme_end == NULL ? url : scheme_end + strlen("://");
+    size_t length = strcspn(host, "/?# ");
+    const char *at = memrchr(host, '@', length);
+    const char *from = at == NULL ? host : at + 1;
+    return document_format("%.*s", (int)(host + length - from), from);
+}
+
+static json_t *step_for_http(const json_t *step) {
+    static const char *const of_output[] = {"detail", "trouble"};
+    json_t *row = document_pick(step, "index kind text phase detail trouble took_ms usual_ms");
+    const char *kind = text_of(step, "kind");
+    const char *text = text_of(step, "text");
+    if (text_equal(kind, run_step_kind_text(RUN_HTTP))) {
+        document_set(row, "text", host_of(text));
+    } else if (text_equal(kind, run_step_kind_text(RUN_PROGRAM))) {
+        document_set(row, "text", document_format("%.*s", (int)strcspn(text, " \t\n"), text));
+        for (size_t i = 0; i < ARRAY_LENGTH(of_output); i++) {
+            const char *words = text_of(step, of_output[i]);
+            document_set(row, of_output[i],
+                         document_format("%.*s", length_before_output(words), words));
+        }
+    }
+    return row;
+}
+
+json_t *document_runs_for_http(const struct api_facts *facts, const char *service) {
+    json_t *document = document_runs(facts, service, 0);
+    json_t *rows = json_array();
+    size_t r, s;
+    const json_t *run, *step;
+    json_array_foreach(json_object_get(document, "runs"), r, run) {
+        json_t *row = document_pick(run, "number service runbook phase step waits actor reason "
+                                         "began_at ended_at took_ms choices");
+        json_t *steps = json_array();
+        json_array_foreach(json_object_get(run, "steps"), s, step) {
+            document_append(steps, step_for_http(step));
+        }
+        document_set(row, "steps", steps);
+        document_append(rows, row);
+    }
+    json_decref(document);
+    return rows;
+}

@@ -1,0 +1,133 @@
+/* The paths of the web page, and what its documents withhold. tests/page looks at the page itself.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/text.h"
+#include "endpoints/endpoints.h"
+#include "explain/page.h"
+#include "paths.h"
+#include "shown.h"
+
+#define OUTPUT "password: hunter2"
+
+static struct http_answer ask(const struct http_scene *scene, const char *path) {
+    struct http_request request = {.complete = true, .verb = HTTP_VERB_GET};
+    struct http_answer answer;
+    (void)TEXT_COPY(request.path, path);
+    http_route_request(scene, &request, &answer);
+    return answer;
+}
+
+static void test_files_need_no_state_and_are_not_public(void **state) {
+    (void)state;
+    struct http_scene scene = {.view = NULL};
+    struct http_answer answer = ask(&scene, "/");
+    assert_int_equal(answer.status, 200);
+    assert_memory_equal(answer.file->bytes, "<!doctype html>", 15);
+    assert_non_null(strstr(answer.headers, "Content-Security-Policy: default-src 'none';"));
+    assert_null(strstr(answer.headers, "unsafe"));
+    assert_string_equal(ask(&scene, "/page/main.js").content_type,
+                        "text/javascript; charset=utf-8");
+    assert_int_equal(ask(&scene, "/page/group").status, 202);
+    static const char *const unknown[] = {"/page",          "/page/",           "/page/../status",
+                                          "/page/main.js/", "/page/services/x", "//"};
+    for (size_t i = 0; i < ARRAY_LENGTH(unknown); i++) {
+        assert_int_equal(ask(&scene, unknown[i]).status, 404);
+    }
+    scene.is_public = true;
+    assert_int_equal(ask(&scene, "/").status, 404);
+    assert_false(ask(&scene, "/page/group").polls_page);
+}
+
+static void test_only_a_fresh_document_is_served(void **state) {
+    (void)state;
+    struct api_facts facts;
+    scene_facts(&group, LEADER_PLACE, &facts);
+    struct view *view = view_build(&facts, NULL, NULL);
+    struct http_scene scene = {.view = view, .now_ms = facts.now_ms};
+    struct http_answer answer = ask(&scene, "/page/services/nocturnal");
+    assert_true(answer.status == 202 && answer.polls_page && answer.page == 1);
+    view->pages[1] = (struct view_page){view_text_create("{}", 2), facts.now_ms};
+    assert_ptr_equal(ask(&scene, "/page/services/nocturnal").document, view->pages[1].text);
+    assert_int_equal(ask(&scene, "/page/group").status, 202);
+    scene.now_ms += HTTP_PAGE_FRESH_MS + 1;
+    assert_int_equal(ask(&scene, "/page/services/nocturnal").status, 202);
+    view_release(view);
+}
+
+/* A run whose program has failed, and the event that says so. Returns the run. */
+static struct run *fail_a_program(enum run_phase phase) {
+    struct state *s = group.state;
+    struct run *run = &s->runs[s->run_count++];
+    *run = (struct run){.number = 7, .phase = phase, .step_count = 2, .service = "nocturnal"};
+    run->asked_wall_ms = run->ended_wall_ms = group.wall_ms;
+    run->steps[0] = (struct run_step){.what = {.kind = RUN_PROGRAM, .text = "dump.sh -p hunter2"},
+                                      .phase = RUN_STEP_FAILED,
+                                      .detail = "ended with status 3: " OUTPUT};
+    run->steps[1].what = (struct spec_run_step){
+        .kind = RUN_HTTP, .text = "https://me:hunter2@example.com:8443/hunter2?key=hunter2"};
+    s->events[s->event_count++ % EVENT_MAX] = (struct event){
+        .kind = EVENT_RUN_ASKS, .value = 7, .detail = "ended with status 3: " OUTPUT};
+    return run;
+}
+
+static const char *last_line(const void *context, uint64_t number) {
+    (void)context, (void)number;
+    return "running: " OUTPUT;
+}
+
+/* Takes the document over. */
+static void expect_withheld(json_t *made) {
+    char *text = json_dumps(made, 0);
+    assert_non_null(strstr(text, "ended with status 3"));
+    assert_null(strstr(text, "hunter2"));
+    free(text);
+    keep(made);
+}
+
+static void test_output_and_arguments_are_withheld(void **state) {
+    (void)state;
+    static const enum run_phase phases[] = {RUN_ASKS, RUN_STOPPED};
+    struct api_facts facts;
+    for (size_t i = 0; i < ARRAY_LENGTH(phases); i++) {
+        group.state->run_count = 0;
+        (void)fail_a_program(phases[i]);
+        scene_facts(&group, LEADER_PLACE, &facts);
+        facts.run_trouble = last_line;
+        keep(document_status(&facts));
+        assert_non_null(strstr(json_string_value(at("concerns.0.text")), OUTPUT));
+        expect_withheld(document_status_for_http(&facts));
+        expect_withheld(document_event_for_http(group.state, group.state->event_count));
+        expect_withheld(document_page(&facts, "nocturnal", "n1"));
+        expect_withheld(document_page(&facts, "", "n1"));
+        expect_text("runs.0.steps.0.text", "dump.sh");
+        expect_text("runs.0.steps.1.text", "example.com:8443");
+    }
+    group.state->run_count = 0; /* the event outlives its run */
+    expect_withheld(document_event_for_http(group.state, group.state->event_count));
+}
+
+static void test_a_question_keeps_its_colon(void **state) {
+    (void)state;
+    struct run *run = fail_a_program(RUN_OPEN);
+    struct event *event = &group.state->events[(group.state->event_count - 1) % EVENT_MAX];
+    run->steps[1].what = (struct spec_run_step){.kind = RUN_APPROVE, .text = "Careful: go on?"};
+    (void)TEXT_COPY(event->detail, "Careful: go on?");
+    keep(document_event_for_http(group.state, group.state->event_count));
+    expect_text("detail", "Careful: go on?");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_files_need_no_state_and_are_not_public),
+        SHOWN(test_only_a_fresh_document_is_served),
+        SHOWN(test_output_and_arguments_are_withheld),
+        SHOWN(test_a_question_keeps_its_colon),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
