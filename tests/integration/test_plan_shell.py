@@ -80,7 +80,8 @@ def print_and_lose_noctua(tmp_path, world, spec):
         for node in group.nodes.values():
             if node is not last:
                 node.kill()
-        (tmp_path / "move.sh").write_text(group.ctl("plan", "nocturnal", "--shell", "--timeout", "2s").stdout)
+        noctua.wait_until(lambda: last.get("/leader")[0] == 503, 30, "the last node has lost its quorum")
+        (tmp_path / "move.sh").write_text(group.ctl("plan", "nocturnal", "--shell").stdout)
     finally:
         assert not group.end()
     environment = {**latch.shell(world, tmp_path), "NOCTUA_SECRETS": str(tmp_path)}

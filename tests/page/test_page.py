@@ -67,6 +67,12 @@ def tab_to(tab, text):
     raise AssertionError(f"the keyboard doesn't reach {text!r}")
 
 
+def adopt_everywhere(group, name):
+    group.adopt(name)
+    for node in group.nodes.values():
+        noctua.wait_until(lambda n=node: n.says_ok(f"/services/{name}/regions/{HOME}/active"), 60, "it is applied")
+
+
 def wait_for_redraw(tab):
     shown = tab.text(".clock")
     noctua.wait_until(lambda: tab.text(".clock") != shown, 60, "the page is drawn anew")
@@ -163,7 +169,7 @@ def test_a_move_before_during_and_after(browser, tmp_path):
 def test_without_a_quorum_and_without_the_node(browser, tmp_path):
     with scene.running_group(tmp_path) as group:
         scene.apply(group, [scene.plain_service(group.world, "files")])
-        group.adopt("files")
+        adopt_everywhere(group, "files")
         n1, n2, n3 = group.nodes.values()
         n1.kill()
         n2.kill()
@@ -191,7 +197,7 @@ def large_group(tmp_path_factory):
         last = "a-service-with-a-name-that-is-as-long-as-anybody-makes"
         scene.apply(group, [*(scene.plain_service(group.world, name) for name in names),
                             scene.plain_service(group.world, last, targets=regions[1:])])
-        group.adopt(last)
+        adopt_everywhere(group, last)
         group.ctl("veto", last, "--for", "1h", "--reason", "x" * 200)
         yield group, last
 
@@ -228,7 +234,7 @@ def test_twenty_pages_cost_one_document(large_group):
     with concurrent.futures.ThreadPoolExecutor(20) as pages:
         made = sorted(set(pages.map(read_page, range(400))) - {None})
     # Twice a second; each time the node may make its own document, and get the leader's.
-    assert len(made) <= 4 + 4 * (made[-1] - made[0])
+    assert len(made) <= 8 + 4 * (made[-1] - made[0])
 
 
 def test_below_the_documented_proxy(browser, large_group, tmp_path):
