@@ -46,7 +46,7 @@ def full_service(world, mode, confirm):
         ready_within: 10m
     runbooks:
       backup:
-        - run: backup.sh --password in-an-argument
+        - run: backup.sh
       restart:
         - approve: Has the team been told?
         - http: {world.service_url(NEXT)}?token=in-a-url

@@ -143,6 +143,13 @@ def look_at_way_back(tab, group):
     assert tab.run("(() => { try { document.body.innerHTML = '<b>'; } catch (e) { return e.name; } })()") == "TypeError"
 
 
+def look_at_run(tab, group):
+    group.ctl("run", "nocturnal", "restart", "--reason", MARKUP, "--yes")
+    tab.wait_for(".card.bad", "Runbook waits", "Has the team been told?", "noctuactl runs approve")
+    shown = tab.wait_for('[data-key="Runs"]', "waits for a person at step 1 of 2", "http 127.0.0.1:", MARKUP)
+    assert "in-a-url" not in shown
+
+
 def test_a_move_before_during_and_after(browser, tmp_path):
     """On a follower: only the leader knows the copies."""
     with scene.running_group(tmp_path) as group:
@@ -164,6 +171,7 @@ def test_a_move_before_during_and_after(browser, tmp_path):
             look_at_details(tab)
             check_manners(tab, base)
             look_at_way_back(tab, group)
+            look_at_run(tab, group)
 
 
 def test_without_a_quorum_and_without_the_node(browser, tmp_path):
