@@ -118,6 +118,7 @@ static const struct bind_row spec_mongo_rows[] = {
     ROW_NUMBER(struct spec_mongo, rise, CHECK_RUN_MAX),
     ROW_ENUM(struct spec_mongo, on_majority_lost, MONGO_LOST_COUNT),
     ROW_ENUM(struct spec_mongo, on_own_election, MONGO_ELECTION_COUNT),
+    ROW_ENUM(struct spec_mongo, steer, MONGO_STEER_COUNT),
 };
 const struct bind_table spec_mongo_table =
     BIND_TABLE(struct spec_mongo, noctua__spec_mongo__descriptor, spec_mongo_rows);

@@ -170,6 +170,8 @@ static const struct bind_row service_rows[] = {
     ROW_MESSAGE(struct service, roster, roster_table),
     ROW_PLACES_NUMBERS(struct service, back_ms, TIME_MAX_MS),
     ROW_MESSAGE(struct service, raise, raise_table),
+    ROW_BOOL(struct service, set_is_new),
+    ROW_BOOL(struct service, set_fence_restored),
 };
 const struct bind_table service_table =
     BIND_TABLE(struct service, noctua__service__descriptor, service_rows);

@@ -28,6 +28,7 @@ core_sources = files(
   'mongo/judge.c',
   'mongo/loss.c',
   'mongo/mongo.c',
+  'mongo/steer.c',
   'mongo/view.c',
   'verdict/errors.c',
   'verdict/gates.c',

@@ -99,7 +99,7 @@ static uint64_t add_marks(const struct spec_service *spec, enum execution_kind o
         plan->steps[step].needs = before;
         marks |= bit_of(step);
     }
-    if (spec->mongo.used) {
+    if (spec_writes_config(&spec->mongo)) {
         uint32_t step = add_step(plan, kind, "-set");
         plan->steps[step].zone = PLACE_OF_SET;
         plan->steps[step].needs = before;
@@ -186,8 +186,20 @@ enum promotion {
     PROMOTION_LAST,   /* prefer, promote, write */
     PROMOTION_FIRST,  /* promote, write; prefer beside it */
     PROMOTION_FORCED, /* force, promote, write */
+    PROMOTION_ELECT,  /* the config is somebody else's: promote, write */
+    PROMOTION_WAIT,   /* likewise, and nobody is to be promoted: write */
     PROMOTION_CANNOT
 };
+
+static bool prefers(enum promotion promotion) {
+    return promotion == PROMOTION_THERE || promotion == PROMOTION_LAST ||
+           promotion == PROMOTION_FIRST;
+}
+
+static bool promotes(enum promotion promotion) {
+    return promotion != PROMOTION_NONE && promotion != PROMOTION_THERE &&
+           promotion != PROMOTION_WAIT;
+}
 
 /* With all members well the config comes first: whatever becomes of the rest then, the set itself
  * moves its primary to the members of the highest priority. A reconfiguration needs a primary,
@@ -202,7 +214,16 @@ static enum promotion promotion_of(const struct spec_service *spec, enum executi
     if (view == NULL) {
         return PROMOTION_CANNOT;
     }
+    if (!spec_promotes(&spec->mongo)) {
+        return PROMOTION_WAIT;
+    }
     mongo_judge(&spec->mongo, view, to, &verdict);
+    if (!spec_writes_config(&spec->mongo)) {
+        bool can_elect = verdict.kind == MONGO_CASE_HANDOVER || verdict.kind == MONGO_CASE_ELECTION;
+        return verdict.kind == MONGO_CASE_THERE ? PROMOTION_WAIT
+               : can_elect                      ? PROMOTION_ELECT
+                                                : PROMOTION_CANNOT;
+    }
     switch (verdict.kind) {
     case MONGO_CASE_THERE:
         return PROMOTION_THERE;
@@ -236,13 +257,13 @@ static uint64_t add_promotion(enum promotion promotion, uint64_t before, struct 
     uint64_t prefer = 0;
     if (promotion == PROMOTION_FORCED) {
         before |= bit_of(add_on_set(plan, STEP_FORCE, before));
-    } else if (promotion != PROMOTION_FIRST) {
+    } else if (prefers(promotion) && promotion != PROMOTION_FIRST) {
         prefer = bit_of(add_on_set(plan, STEP_PREFER, before));
     }
     if (promotion == PROMOTION_LAST) {
         before |= prefer;
     }
-    if (promotion != PROMOTION_THERE) {
+    if (promotes(promotion)) {
         before |= bit_of(add_on_set(plan, STEP_PROMOTE, before));
     }
     uint64_t write = bit_of(add_on_set(plan, STEP_WRITE, before));
@@ -441,12 +462,11 @@ static uint64_t needs_of(const struct plan *plan, uint64_t bit) {
 static bool promotion_is_sound(const struct plan *plan, const struct plan_facts *facts,
                                enum promotion promotion) {
     const uint64_t *steps = facts->steps;
-    bool promotes = promotion == PROMOTION_LAST || promotion == PROMOTION_FIRST ||
-                    promotion == PROMOTION_FORCED;
     bool forced = promotion == PROMOTION_FORCED;
     bool any = promotion != PROMOTION_NONE;
-    if ((steps[STEP_PROMOTE] != 0) != promotes || (steps[STEP_PREFER] != 0) != (any && !forced) ||
-        (steps[STEP_WRITE] != 0) != any || (steps[STEP_FORCE] != 0) != forced) {
+    if ((steps[STEP_PROMOTE] != 0) != promotes(promotion) ||
+        (steps[STEP_PREFER] != 0) != prefers(promotion) || (steps[STEP_WRITE] != 0) != any ||
+        (steps[STEP_FORCE] != 0) != forced) {
         return false;
     }
     switch (promotion) {
@@ -476,7 +496,8 @@ static bool fences_are_sound(const struct spec_service *spec, const struct plan_
                              enum execution_kind kind) {
     uint32_t zones = (UINT32_C(1) << spec->zone_count) - 1;
     uint32_t latch = spec_has_latch(spec) ? UINT32_C(1) << PLACE_OF_LATCH : 0;
-    uint32_t marks = zones | latch | (spec->mongo.used ? UINT32_C(1) << PLACE_OF_SET : 0);
+    uint32_t marks =
+        zones | latch | (spec_writes_config(&spec->mongo) ? UINT32_C(1) << PLACE_OF_SET : 0);
     uint32_t dns = execution_kinds[kind].records ? zones | latch : 0;
     uint32_t adopt = kind == EXECUTION_ADOPT ? marks : 0;
     if (kind == EXECUTION_PREPARE) {

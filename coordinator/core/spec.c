@@ -68,6 +68,13 @@ enum target_kind spec_target_kind(const struct spec_service *service, uint32_t p
                : TARGET_KIND_COUNT;
 }
 
+const char *spec_forbids_force(const struct spec_mongo *mongo) {
+    if (mongo->steer != MONGO_STEER_CONFIG) {
+        return mongo->steer == MONGO_STEER_PRIMARY ? "steer: primary" : "steer: none";
+    }
+    return mongo->on_majority_lost == MONGO_LOST_NEVER ? "on_majority_lost: never" : NULL;
+}
+
 /* An older leader's driver refuses settings with a key that it doesn't know. */
 static bool has_kubernetes_role(const struct spec_service *service) {
     bool any = false;
@@ -128,6 +135,9 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
     for (uint32_t i = 0; level < 3 && i < spec->service_count; i++) {
         if (has_kubernetes_role(&spec->services[i])) {
             return "`role` of `kubernetes`";
+        }
+        if (spec->services[i].mongo.steer != MONGO_STEER_CONFIG) {
+            return "`steer` of `mongo`";
         }
         if (spec->services[i].policy.switchover_needs_dns) {
             return "`switchover_needs_dns`";
@@ -308,8 +318,9 @@ static const char *policy_rule(const struct spec_policy *policy) {
 static const char *mongo_rule(const struct spec_service *service) {
     const struct spec_mongo *mongo = &service->mongo;
     if ((unsigned)mongo->on_majority_lost >= MONGO_LOST_COUNT ||
-        (unsigned)mongo->on_own_election >= MONGO_ELECTION_COUNT) {
-        return "a replica set's on_majority_lost or on_own_election is unknown";
+        (unsigned)mongo->on_own_election >= MONGO_ELECTION_COUNT ||
+        (unsigned)mongo->steer >= MONGO_STEER_COUNT) {
+        return "a replica set's on_majority_lost, on_own_election or steer is unknown";
     }
     if (!mongo->used) {
         return NULL;

@@ -82,7 +82,8 @@ static bool mongo_is_equal(const struct spec_mongo *a, const struct spec_mongo *
            text_equal(a->write_check, b->write_check) && a->max_lag_ms == b->max_lag_ms &&
            a->max_lag_age_ms == b->max_lag_age_ms && a->interval_ms == b->interval_ms &&
            a->timeout_ms == b->timeout_ms && a->fall == b->fall && a->rise == b->rise &&
-           a->on_majority_lost == b->on_majority_lost && a->on_own_election == b->on_own_election;
+           a->on_majority_lost == b->on_majority_lost && a->on_own_election == b->on_own_election &&
+           a->steer == b->steer;
 }
 
 static bool capacity_is_equal(const struct spec_capacity *a, const struct spec_capacity *b) {

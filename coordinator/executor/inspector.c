@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
+#include "core/mongo_steer.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
 #include "driver/route53.h"
@@ -34,6 +35,11 @@ struct inspector {
     struct inspection found[SERVICE_MAX * (ZONE_MAX + 2)];
     uint32_t found_count;
     uint64_t fence_epochs[SERVICE_MAX]; /* newest that a service's fences name; 0: none */
+    /* A replica set with a new config is read out of turn. */
+    uint64_t config_versions[SERVICE_MAX];
+    bool set_is_due[SERVICE_MAX];
+    bool is_out_of_turn;
+    uint32_t turn_service, turn_place; /* where the round goes on afterwards */
     void (*on_closed)(void *context);
     void *closed_context;
 };
@@ -82,13 +88,13 @@ static bool is_to_be_read(const struct service *service) {
 }
 
 static uint32_t place_count(const struct spec_service *spec) {
-    return spec->zone_count + spec->mongo.used + spec_has_latch(spec);
+    return spec->zone_count + spec_writes_config(&spec->mongo) + spec_has_latch(spec);
 }
 
 static enum target_kind place_kind(const struct spec_service *spec, uint32_t place) {
-    return place < spec->zone_count                        ? KIND_ROUTE53
-           : place == spec->zone_count && spec->mongo.used ? KIND_MONGO
-                                                           : KIND_LATCH;
+    return place < spec->zone_count                                        ? KIND_ROUTE53
+           : place == spec->zone_count && spec_writes_config(&spec->mongo) ? KIND_MONGO
+                                                                           : KIND_LATCH;
 }
 
 static const char *place_name(const struct spec_service *spec, uint32_t place) {
@@ -239,6 +245,23 @@ static void judge_latch(const struct inspector *inspector, uint32_t s,
             : INSPECTION_FOREIGN;
 }
 
+/* Another adoption is no cure where a neighbour would take the fence away again. */
+static void blame_neighbour(const struct state *state, uint32_t s,
+                            const struct driver_reading *reading, struct inspection *now) {
+    uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
+    if (keeper != NONE_INDEX) {
+        now->remedy = "spec";
+        (void)snprintf(now->words, sizeof now->words, SET_IS_SHARED, state->services[keeper].name,
+                       state->services[s].name);
+    } else if (!reading->fence_present && state->services[s].set_fence_restored) {
+        now->remedy = "spec";
+        (void)TEXT_COPY(
+            now->words,
+            "the fence is gone again. If a person removed it, adopt the service again. If an "
+            "operator or Ops Manager writes the set's config, write `steer: primary` in `mongo`");
+    }
+}
+
 /* Of a replica set the fence alone: where its primary is, is told elsewhere. */
 static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
                   const struct driver_reading *reading, struct inspection *now) {
@@ -255,6 +278,7 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
     now->result = fenced ? INSPECTION_RIGHT : INSPECTION_FOREIGN;
     if (of_set) {
         now->write_concern = judge_concern(service, reading);
+        blame_neighbour(state, s, reading, now);
         return;
     }
     if (reading->against[0] != '\0') {
@@ -346,6 +370,22 @@ static void note_epoch(struct inspector *inspector, const char *service,
 }
 
 static void finish_if_idle(struct inspector *inspector);
+static void read_due_set(struct inspector *inspector);
+
+static void go_on(struct inspector *inspector) {
+    if (!inspector->is_out_of_turn) {
+        inspector->place++;
+        continue_in(inspector, GAP_MS);
+        read_due_set(inspector);
+        return;
+    }
+    inspector->is_out_of_turn = false;
+    inspector->service = inspector->turn_service;
+    inspector->place = inspector->turn_place;
+    if (!uv_is_active((uv_handle_t *)&inspector->timer)) {
+        continue_in(inspector, GAP_MS);
+    }
+}
 
 static void on_read(void *context, const struct error *error,
                     const struct driver_reading *reading) {
@@ -367,7 +407,9 @@ static void on_read(void *context, const struct error *error,
     if (counts && error == NULL) {
         note_epoch(inspector, now->service, reading);
     }
-    if (counts && is_at_rest(&state->services[s])) {
+    if (counts && inspector->is_out_of_turn && error != NULL && error->code == ERROR_UNAVAILABLE) {
+        inspector->set_is_due[s] = true; /* the new config may still be on its way to a majority */
+    } else if (counts && is_at_rest(&state->services[s])) {
         if (error != NULL) {
             judge_unread(inspector, s, inspector->place, error, now);
         } else {
@@ -379,8 +421,7 @@ static void on_read(void *context, const struct error *error,
         log_change(place, now);
         *place = *now;
     }
-    inspector->place++;
-    continue_in(inspector, GAP_MS);
+    go_on(inspector);
     finish_if_idle(inspector);
 }
 
@@ -395,6 +436,7 @@ static void ask(struct inspector *inspector, const struct state *state) {
     asked->epoch = service->epoch;
     asked->is_early = execution_is_preparing(&service->execution);
     if (kind == KIND_MONGO) {
+        inspector->set_is_due[inspector->service] = false;
         target_of_set(state, inspector->service, service->active, &inspector->target);
     } else if (kind == KIND_LATCH) {
         target_of_latch(state, inspector->service, service->active, &inspector->target);
@@ -406,7 +448,30 @@ static void ask(struct inspector *inspector, const struct state *state) {
     driver_read(inspector->options.drivers[kind], &inspector->target, "", on_read, inspector);
 }
 
+/* Also while other services move: this read takes nothing of Route 53's budget. */
+static void read_due_set(struct inspector *inspector) {
+    const struct state *state = state_of(inspector);
+    if (!inspector->leads || inspector->busy || inspector->spec_index != state->spec_index) {
+        return;
+    }
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (inspector->set_is_due[s] && is_at_rest(&state->services[s])) {
+            inspector->is_out_of_turn = true;
+            inspector->turn_service = inspector->service;
+            inspector->turn_place = inspector->place;
+            inspector->service = s;
+            inspector->place = state->spec.services[s].zone_count;
+            ask(inspector, state);
+            return;
+        }
+    }
+}
+
 static void forget(struct inspector *inspector) {
+    memset(inspector->config_versions, 0, sizeof inspector->config_versions);
+    memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
+    inspector->turn_service = 0;
+    inspector->turn_place = 0;
     memset(inspector->found, 0, sizeof inspector->found);
     inspector->found_count = 0;
     memset(inspector->fence_epochs, 0, sizeof inspector->fence_epochs);
@@ -480,6 +545,18 @@ void inspector_poke(struct inspector *inspector) {
             }
         }
     }
+}
+
+void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version) {
+    if (!inspector->leads ||
+        !spec_writes_config(&state_of(inspector)->spec.services[service].mongo)) {
+        return;
+    }
+    if (inspector->config_versions[service] != version) {
+        inspector->config_versions[service] = version;
+        inspector->set_is_due[service] = true;
+    }
+    read_due_set(inspector);
 }
 
 const struct inspection *inspector_find(const struct inspector *inspector, const char *service,

@@ -6,6 +6,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/mongo_steer.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
 #include "driver/route53_zone.h"
@@ -118,6 +119,10 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
           !fence_is_before(&there, state->incarnation, execution->epoch)))) {
         return error_set(error, ERROR_CONFLICT,
                          "the fence is of a later epoch than this move: %.150s", reading->fence);
+    }
+    uint32_t keeper = of_set ? mongo_fence_keeper(state, service, fields->fence) : NONE_INDEX;
+    if (keeper != NONE_INDEX) {
+        return error_set(error, ERROR_CONFLICT, SET_IS_SHARED, state->services[keeper].name, name);
     }
     if (of_set && step->kind != STEP_ADOPT && reading->fence_present &&
         fence_parse(reading->fence, state->cluster, &there) &&

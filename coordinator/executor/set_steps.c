@@ -136,6 +136,10 @@ void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
     if (!target_of_step(state, service, write, &target)) {
         return;
     }
+    if (!spec_writes_config(&target.set)) {
+        /* No step is left that would bring the primary back, so the switch takes any primary. */
+        target.set.steer = MONGO_STEER_NONE;
+    }
     step_eid(state, service, write, eid);
     task_begin(task);
     driver_look(task->executor->options.drivers[KIND_MONGO], &target, DRIVER_WRITTEN, eid,

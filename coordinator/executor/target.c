@@ -34,7 +34,7 @@ void target_of_set(const struct state *state, uint32_t service, uint32_t to,
     ret->region_count = state->spec.region_count;
     ret->to = to;
     ret->forced_version = state->services[service].forced_version;
-    ret->forced_epoch = state->services[service].forced_epoch;
+    ret->forced_epoch = spec_writes_config(&ret->set) ? state->services[service].forced_epoch : 0;
     ret->roster = state->services[service].roster;
     for (uint32_t r = 0; r < ret->region_count; r++) {
         (void)TEXT_COPY(ret->regions[r], state->spec.regions[r].name);

@@ -9,6 +9,11 @@
 #include "core/state.h"
 #include "driver/driver.h"
 
+/* Takes the name of the service that has the fence, and the name of the service that wants it. */
+#define SET_IS_SHARED                                                                              \
+    "the set has the fence of %.63s, and only one service can steer a set: write `steer: none` "   \
+    "in `mongo` of %.63s"
+
 /* A zone of a service, with all its records. */
 void target_of_zone(const struct state *state, uint32_t service, uint32_t zone,
                     struct driver_target *ret);

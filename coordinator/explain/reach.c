@@ -76,13 +76,15 @@ bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t serv
         uint32_t voters, electable;
     } by_any = {0, 0}, by_node = {0, 0};
     uint32_t voters = 0;
+    bool promotes = spec_promotes(&facts->state->spec.services[service].mongo);
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
         voters += member->votes;
         if (!member->answers || (lost != NONE_INDEX && member->region == lost)) {
             continue;
         }
-        bool is_electable = member->region == to && mongo_member_is_electable(member);
+        bool is_electable =
+            (member->region == to || !promotes) && mongo_member_is_electable(member);
         bool is_reached = reach_member_trouble(facts, node, service, member) == NULL;
         by_any.voters += member->votes;
         by_any.electable += is_electable;

@@ -71,6 +71,7 @@ static void send_report(struct noctuad *node) {
 static void observe(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     node_share_rosters(node);
+    node_notice_configs(node);
     node_test_routes(node);
     send_report(node);
     node_spread_failures(node, &node->reporting->report);

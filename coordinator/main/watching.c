@@ -98,6 +98,19 @@ void node_share_rosters(struct noctuad *node) {
     }
 }
 
+void node_notice_configs(struct noctuad *node) {
+    const struct state *state = replica_state(node->replica);
+    if (node->stopping || node->probing->spec_index != state->spec_index) {
+        return;
+    }
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        struct mongo_facts facts;
+        if (probe_mongo_facts(node->sets, s, &facts) && facts.config_committed) {
+            inspector_see_config(node->inspector, s, facts.config_version);
+        }
+    }
+}
+
 void node_report_sets(const struct noctuad *node, struct report *ret) {
     uint32_t level = replica_state(node->replica)->feature_level;
     for (uint32_t s = 0; s < ret->service_count; s++) {

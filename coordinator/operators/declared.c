@@ -144,11 +144,12 @@ static bool take_dead(struct declared *d, enum execution_kind kind) {
     if (!take_words(d)) {
         return false;
     }
-    if (d->state->spec.services[d->service].mongo.on_majority_lost == MONGO_LOST_NEVER) {
+    const char *forbidden = spec_forbids_force(&d->state->spec.services[d->service].mongo);
+    if (forbidden != NULL) {
         return refuse(d,
-                      "the spec says on_majority_lost: never, so Noctua forces nothing on %s. By "
+                      "the spec says %s, so Noctua forces nothing on %s. By "
                       "hand: docs/mongodb-recovery.md, \"By hand\"",
-                      set_of(d));
+                      forbidden, set_of(d));
     }
     if (facts->member_total > facts->member_count) {
         return refuse(

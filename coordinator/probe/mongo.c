@@ -160,7 +160,7 @@ static struct watched_set *find_set(const struct probe_mongo *watch, uint32_t se
 
 bool probe_mongo_has_members(const struct probe_mongo *watch, uint32_t service, uint32_t region) {
     const struct watched_set *set = find_set(watch, service);
-    return set != NULL && (!set->state.is_known || replica_set_has_members(&set->state, region));
+    return set != NULL && mongo_region_is_judged(set, region);
 }
 
 /* Before a config is known, those that are asked are shown as members without anything. */

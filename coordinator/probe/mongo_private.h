@@ -81,6 +81,11 @@ void mongo_round_close(struct watched_set *set);
 /* mongo_region.c: the result of a region by answers asked since `since_ms`. */
 enum probe_result_code mongo_region_judge(const struct replica_set *set, uint32_t region,
                                           bool active, uint64_t since_ms);
+/* The same with `steer: none`: a region needs no member of its own. */
+enum probe_result_code mongo_region_judge_unsteered(const struct replica_set *set, bool active,
+                                                    uint64_t since_ms);
+/* Whether the region has the set's check. */
+bool mongo_region_is_judged(const struct watched_set *set, uint32_t region);
 /* ... of a member that didn't answer. */
 enum probe_result_code mongo_region_code(enum mongo_result result);
 

@@ -66,6 +66,16 @@ static enum probe_result_code judge_primary(const struct replica_set *set, uint6
     return PROBE_NO_PRIMARY;
 }
 
+bool mongo_region_is_judged(const struct watched_set *set, uint32_t region) {
+    return !set->state.is_known || !spec_promotes(&set->spec) ||
+           replica_set_has_members(&set->state, region);
+}
+
+enum probe_result_code mongo_region_judge_unsteered(const struct replica_set *set, bool active,
+                                                    uint64_t since_ms) {
+    return active ? judge_primary(set, since_ms) : PROBE_OK;
+}
+
 enum probe_result_code mongo_region_judge(const struct replica_set *set, uint32_t region,
                                           bool active, uint64_t since_ms) {
     if (!set->is_known) {

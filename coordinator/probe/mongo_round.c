@@ -108,18 +108,26 @@ static enum probe_result_code unread_code(const struct watched_set *set) {
     return code;
 }
 
+static enum probe_result_code judge_region(const struct watched_set *set, uint32_t region) {
+    bool active = region == set->active;
+    if (!set->state.is_known) {
+        return unread_code(set);
+    }
+    return spec_promotes(&set->spec)
+               ? mongo_region_judge(&set->state, region, active, set->start_ms)
+               : mongo_region_judge_unsteered(&set->state, active, set->start_ms);
+}
+
 static void tell_results(struct watched_set *set) {
     struct probe_mongo *watch = set->watch;
     struct probe_result result = {.start_index = set->start_index,
                                   .start_ms = set->start_ms,
                                   .finish_ms = mongo_watch_now(set)};
     for (uint32_t r = 0; r < set->state.region_count; r++) {
-        if (set->state.is_known && !replica_set_has_members(&set->state, r)) {
+        if (!mongo_region_is_judged(set, r)) {
             continue;
         }
-        result.code = set->state.is_known
-                          ? mongo_region_judge(&set->state, r, r == set->active, set->start_ms)
-                          : unread_code(set);
+        result.code = judge_region(set, r);
         if (watch->options.on_result != NULL) {
             watch->options.on_result(watch->options.context, set->service, r, &result);
         }

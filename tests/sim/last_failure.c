@@ -71,7 +71,8 @@ static uint32_t read_targets(const struct sim *sim, const struct api_facts *fact
     const struct spec_service *spec = &facts->state->spec.services[s];
     uint64_t healed_ms = (sim->now_us - sim->healed_us) / SIM_MS;
     uint32_t found = DUE;
-    uint32_t count = facts->target == NULL ? 0 : spec->zone_count + spec->mongo.used;
+    uint32_t count =
+        facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
     for (uint32_t i = 0; i < count && found != MEDDLED_WITH; i++) {
         struct target_facts target;
         const char *zone = i < spec->zone_count ? spec->zones[i].id : NULL; /* or of the set */

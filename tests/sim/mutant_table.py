@@ -565,6 +565,13 @@ MUTANTS = {
          ("coordinator/executor/set_steps.c", "    if (error != NULL || !seen->holds) {",
           "    if (error != NULL) {")],
     ),
+    "none-promotes": Mutant(
+        "a service with `steer: none` promotes a member while the set has no primary",
+        ["steers no more than the spec says (32)"],
+        [("coordinator/driver/mongo/mongo_promote.c", "    } else if (spec_promotes(&op->target.set)) {",
+          "    } else if (op->target.set.used) {")],
+        options=("--steer", "--set"),
+    ),
     "one-member-config": Mutant(
         "a config that one member has is taken for the replica set's",
         ["one voter changes at a time", "done is done (14)"],
@@ -713,7 +720,7 @@ MUTANTS = {
     "primary-anywhere": Mutant(
         "a primary in any region is the promotion that was wanted",
         ["switched after a majority write (15)"],
-        [("coordinator/driver/mongo/mongo_promote.c", "    return region == op->target.to;", "    return true;")],
+        [("coordinator/driver/mongo/mongo_promote.c", "    return is_there;", "    return true;")],
     ),
     "switch-without-copies": Mutant(
         "a service switches without waiting for capacity",

@@ -59,10 +59,10 @@ static void move_keep_loss(const struct state *state, uint32_t service, struct m
     }
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     mongo_judge(mongo, &execution->mongo, execution->to, &verdict);
-    move->set_case = verdict.kind;
+    move->set_case = spec_promotes(mongo) ? verdict.kind : MONGO_CASE_NONE;
     move->wrote_alone =
         mongo_writes_alone(mongo, &execution->mongo, execution->to, execution->skipped_gates);
-    if (verdict.kind == MONGO_CASE_FORCED) {
+    if (move->set_case == MONGO_CASE_FORCED) {
         struct mongo_loss loss = mongo_loss(&execution->mongo, verdict.member);
         move->lost_ms = loss.lag_ms;
         move->lost_writes = loss.writes;

@@ -124,6 +124,31 @@ static void move_roster(struct service *service, const struct spec *from, const 
     }
 }
 
+/* Settling a debt at the set writes the config, which the new spec forbids. */
+static void drop_debts_of_set(struct service *service) {
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < service->debt_count; i++) {
+        if (!service->debts[i].of_set) {
+            memmove(&service->debts[kept++], &service->debts[i], sizeof service->debts[0]);
+        }
+    }
+    memset(&service->debts[kept], 0, (service->debt_count - kept) * sizeof service->debts[0]);
+    service->debt_count = kept;
+}
+
+static void move_set_fence(struct service *service, const struct spec *from,
+                           const struct spec *to) {
+    const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
+    const struct spec_mongo *new = &to->services[spec_find_service(to, service->name)].mongo;
+    if (!text_equal(old->uri, new->uri) || old->steer != new->steer) {
+        service->set_is_new = true;
+        service->set_fence_restored = false;
+    }
+    if (new->steer != MONGO_STEER_CONFIG) {
+        drop_debts_of_set(service);
+    }
+}
+
 static void swap_services(struct service *a, struct service *b) {
     if (a != b) {
         struct service kept = *a;
@@ -156,6 +181,9 @@ void state_take_spec(struct state *state, const struct spec *spec) {
         move_peaks(&state->services[i], &state->spec, spec);
         move_records(&state->services[i], &state->spec, spec);
         move_roster(&state->services[i], &state->spec, spec);
+        if (state->feature_level >= 3) {
+            move_set_fence(&state->services[i], &state->spec, spec);
+        }
     }
     for (uint32_t i = 0; i < spec->service_count; i++) {
         const char *name = spec->services[i].name;

@@ -5,6 +5,7 @@
 #include "apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/mongo_steer.h"
 #include "core/pending.h"
 #include "core/steady.h"
 #include "words.h"
@@ -42,6 +43,11 @@ static enum core_error check_fence(const struct apply *a, const struct service *
     bool ours = fence_parse(a->command->step.fence, a->state->cluster, &fence);
     bool same_service = ours && text_equal(fence.service, service->name);
     if (!same_service && step->kind != STEP_ADOPT) {
+        return CORE_NO_FENCE;
+    }
+    if (a->state->feature_level >= 3 && step->zone == PLACE_OF_SET &&
+        mongo_fence_keeper(a->state, a->command->step.service, a->command->step.fence) !=
+            NONE_INDEX) {
         return CORE_NO_FENCE;
     }
     uint64_t incarnation = a->state->incarnation;
@@ -268,6 +274,10 @@ static enum core_error check_intent(const struct apply *a, const struct service 
     return check_start(a, service, step);
 }
 
+static bool adopts_set(const struct state *state, const struct step *step) {
+    return state->feature_level >= 3 && step->kind == STEP_ADOPT && step->zone == PLACE_OF_SET;
+}
+
 enum core_error apply_intent(struct apply *a) {
     const struct command_step *c = &a->command->step;
     struct service *service;
@@ -286,6 +296,9 @@ enum core_error apply_intent(struct apply *a) {
     if (step_kinds[step->kind].has_states) {
         step->state_before = blob_take(a->state, &c->before);
         step->state_after = blob_take(a->state, &c->after);
+    }
+    if (adopts_set(a->state, step) && !service_is_managed(service)) {
+        service->set_is_new = true; /* noted now: the switch may come before the step is done */
     }
     if (step->kind == STEP_FORCE) {
         take_left_out(service, c);
@@ -441,6 +454,14 @@ static bool has_its_vote(const struct execution *execution) {
     return false;
 }
 
+/* An adoption has put its fence into the replica set. */
+static void note_set_fence(struct service *service, const struct step *step) {
+    if (step->fence_before[0] == '\0') {
+        service->set_fence_restored = !service->set_is_new;
+    }
+    service->set_is_new = false;
+}
+
 enum core_error apply_outcome(struct apply *a) {
     const struct command_step *c = &a->command->step;
     struct service *service;
@@ -481,6 +502,9 @@ enum core_error apply_outcome(struct apply *a) {
     }
     if (step->kind == STEP_FORCE && row->to == STEP_DONE) {
         service->forced_epoch = service->execution.epoch;
+    }
+    if (adopts_set(a->state, step) && row->to == STEP_DONE) {
+        note_set_fence(service, step);
     }
     if (step_is(step->kind, CLASS_BURN) && row->to == STEP_DONE) {
         debt_remove(service, step->debt_eid);

@@ -41,7 +41,7 @@ static bool is_better(const struct mongo_member *a, const struct mongo_member *b
  * all survivors must be named. */
 static bool declaration_holds(const struct spec_mongo *mongo, const struct mongo_view *view) {
     const struct mongo_facts *facts = &view->facts;
-    if (view->dead == 0 || mongo->on_majority_lost != MONGO_LOST_ASK ||
+    if (view->dead == 0 || spec_forbids_force(mongo) != NULL ||
         facts->member_total != facts->member_count) {
         return false;
     }
@@ -173,6 +173,14 @@ static struct gate_reading read_lag(const struct spec_mongo *mongo,
                                  .age_limit_ms = mongo->max_lag_age_ms};
 }
 
+/* Bits of the gates that guard a step which the service never takes. */
+static uint32_t idle_gates(const struct spec_mongo *mongo) {
+    const uint32_t of_config = GATE_BIT(GATE_MONGO_CONFIG) | GATE_BIT(GATE_MONGO_VERSIONS);
+    const uint32_t of_promotion = GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_MONGO_MEMBER) |
+                                  GATE_BIT(GATE_MONGO_ROLLBACK) | GATE_BIT(GATE_MONGO_OPLOG);
+    return (spec_writes_config(mongo) ? 0 : of_config) | (spec_promotes(mongo) ? 0 : of_promotion);
+}
+
 void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                       struct gate_reading gates[GATE_COUNT]) {
     static const enum gate own[] = {
@@ -210,6 +218,11 @@ void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *v
         gates[GATE_MONGO_ELECTION] = at_least(verdict.leaderless_ms, bound_ms);
         if (view->primary != NONE_INDEX) {
             gates[GATE_MONGO_ELECTION].result = GATE_PASS;
+        }
+    }
+    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+        if ((idle_gates(mongo) & GATE_BIT(gate)) != 0) {
+            gates[gate] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
         }
     }
 }
@@ -255,6 +268,9 @@ const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
     const struct mongo_facts *facts = &view->facts;
     const struct mongo_member *member = NULL;
     struct mongo_verdict verdict;
+    if (mongo->steer != MONGO_STEER_CONFIG) {
+        return "Noctua writes the set's config only with `steer: config`";
+    }
     for (uint32_t i = 0; i < facts->member_count; i++) {
         if (text_equal(facts->members[i].host, view->readmit)) {
             member = &facts->members[i];

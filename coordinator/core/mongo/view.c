@@ -246,6 +246,9 @@ void policy_view_set(const struct state *state, const struct policy_input *input
         }
     }
     doubt_overdue(state, input, service, facts);
+    if (!spec_writes_config(&state->spec.services[service].mongo)) {
+        facts->fence_epoch = 0; /* the fence may be another service's, with other epochs */
+    }
     struct mongo_facts together = *facts;
     mongo_view_of(&together, mongo_fresh_ms(&state->spec.services[service].mongo), ret);
     ret->feature_level = state->feature_level >= 3 ? state->feature_level : 0;

@@ -9,9 +9,12 @@
 #define WRITE_TIMEOUT_MS 5000
 /* As long as a reconfiguration may take that a hung member holds up, and some more. */
 #define FREEZE_S 120
+/* Without `prefer` nothing ends a freeze early, and a frozen member can't replace a primary that
+ * fails. So the freeze lasts only until the next attempt of the write. */
+#define SHORT_FREEZE_S 20
 
 /* What stands in the way of the aim as far as the members' own words tell; true: the writable
- * primary is in the region. */
+ * primary is in the region, or anywhere for a service that promotes nobody. */
 static bool primary_is_there(const struct mongo_op *op, const struct scan_member **ret_primary,
                              char *words, size_t size) {
     uint32_t region;
@@ -22,9 +25,10 @@ static bool primary_is_there(const struct mongo_op *op, const struct scan_member
                        op->scan.trouble[0] == '\0' ? "all answer" : op->scan.trouble);
         return false;
     }
+    bool is_there = region == op->target.to || !spec_promotes(&op->target.set);
     (void)snprintf(words, size, "primary is %.120s%s", primary->host,
-                   region == op->target.to ? "" : ", elsewhere");
-    return region == op->target.to;
+                   is_there ? "" : ", elsewhere");
+    return is_there;
 }
 
 static void split_collection(const struct mongo_op *op, char database[DNS_NAME_SIZE],
@@ -186,7 +190,8 @@ static void on_frozen(void *context, const struct mongo_reply *reply) {
 
 static void freeze_rivals(struct mongo_op *op) {
     if (op->frozen_count < op->rival_count) {
-        ask_freeze(op, op->rivals[op->frozen_count++], FREEZE_S, on_frozen);
+        int32_t seconds = spec_writes_config(&op->target.set) ? FREEZE_S : SHORT_FREEZE_S;
+        ask_freeze(op, op->rivals[op->frozen_count++], seconds, on_frozen);
     } else if (!op->is_promoted) {
         ask_freeze(op, op->candidate, 0, on_unfrozen);
     } else if (op->target.set.write_check[0] == '\0') {
@@ -363,7 +368,7 @@ static void write_through(struct mongo_op *op, const struct scan_member *primary
     mongo_op_view(op, &view);
     op->is_promoted = true;
     (void)TEXT_COPY(op->candidate, primary->host);
-    if (view.primary != NONE_INDEX) {
+    if (view.primary != NONE_INDEX && spec_promotes(&op->target.set)) {
         find_rivals(op, &view, &view.facts.members[view.primary]);
     }
     freeze_rivals(op);
@@ -377,9 +382,13 @@ void mongo_op_act(struct mongo_op *op) {
         unfreeze(op);
     } else if (is_old_side(op, &error)) {
         mongo_op_answer_error(op, &error);
-    } else if (op->aim == DRIVER_PROMOTED || !primary_is_there(op, &primary, words, sizeof words)) {
+    } else if (op->aim == DRIVER_WRITTEN && primary_is_there(op, &primary, words, sizeof words)) {
+        write_through(op, primary);
+    } else if (spec_promotes(&op->target.set)) {
         promote(op); /* for a write: somebody has taken it back in between */
     } else {
-        write_through(op, primary);
+        (void)error_set(&error, ERROR_UNAVAILABLE,
+                        "the set has no writable primary, and `steer: none` promotes nobody");
+        mongo_op_answer_error(op, &error);
     }
 }

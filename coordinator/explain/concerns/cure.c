@@ -51,6 +51,8 @@ void cure_target(const struct api_facts *facts, uint32_t service, const struct t
     if (target->is_newer) {
         concern_advise(concern,
                        ADVICE(adopt, facts->state->services[service].name, target->points_to));
+    } else if (needs(target, "spec")) {
+        concern_advise(concern, ADVICE(spec_apply));
     } else if (needs(target, "edit")) {
         concern_say(concern->text, BY_HAND);
     } else {

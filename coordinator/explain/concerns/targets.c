@@ -11,10 +11,10 @@
 #define ANSWERS_PAGE_AFTER_MS 30000 /* Route 53's checkers may need so long to turn */
 #define UNWATCHED_PAGE_AFTER_MS 45000
 
-/* A service's zones, then its replica set. */
+/* A service's zones, then its replica set if that has a fence. */
 static uint32_t count_places(const struct api_facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    return facts->target == NULL ? 0 : spec->zone_count + spec->mongo.used;
+    return facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
 }
 
 /* Returns the zone's id; NULL for the replica set. The place behind all others is the latch's. */
@@ -115,7 +115,7 @@ bool concern_primary_elsewhere(const struct api_facts *facts, uint32_t service,
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     struct mongo_view view;
     struct move_preview move;
-    if (!mongo->used || !service_is_managed(s) || s->half_moved ||
+    if (!spec_promotes(mongo) || !service_is_managed(s) || s->half_moved ||
         execution_is_open(&s->execution) || facts->policy == NULL) {
         return false;
     }

@@ -19,7 +19,8 @@ static void advise_move(const struct api_facts *facts, uint32_t service, uint32_
                         struct concern *concern) {
     const char *name = facts->state->services[service].name;
     uint32_t to = preview_choose_target(facts, service);
-    if (to == NONE_INDEX || to == primary_region) {
+    if (to == NONE_INDEX || to == primary_region ||
+        !spec_promotes(&facts->state->spec.services[service].mongo)) {
         return;
     }
     const char *region = document_region_name(facts->state, to);

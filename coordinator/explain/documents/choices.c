@@ -22,7 +22,7 @@ static bool majority_is_lost(const struct stuck *stuck) {
 }
 
 static bool may_be_declared(const struct stuck *stuck) {
-    return stuck->spec->mongo.on_majority_lost != MONGO_LOST_NEVER &&
+    return spec_forbids_force(&stuck->spec->mongo) == NULL &&
            stuck->view.facts.member_total == stuck->view.facts.member_count;
 }
 
@@ -171,10 +171,12 @@ static void say_region(const struct stuck *stuck, uint32_t region) {
         return;
     }
     if (lost && !may_be_declared(stuck)) {
-        say_by_hand(stuck, region,
-                    stuck->spec->mongo.on_majority_lost == MONGO_LOST_NEVER
-                        ? "the spec says on_majority_lost: never"
-                        : "the set has more members than Noctua reports");
+        const char *forbidden = spec_forbids_force(&stuck->spec->mongo);
+        char why[REASON_SIZE] = "the set has more members than Noctua reports";
+        if (forbidden != NULL) {
+            (void)snprintf(why, sizeof why, "the spec says %s", forbidden);
+        }
+        say_by_hand(stuck, region, why);
         return;
     }
     buffer_init(&line, 0);
@@ -274,7 +276,13 @@ bool document_choose_of_set(const struct api_facts *facts, const struct move_pre
     if (lost) {
         say_who_is_waited_for(&stuck);
     }
-    say_regions(&stuck);
+    if (spec_promotes(&stuck.spec->mongo)) {
+        say_regions(&stuck);
+    } else {
+        document_append(choices,
+                        document_text("the spec says steer: none, so recover the set where it is "
+                                      "steered: by its own service, or by its provider"));
+    }
     return true;
 }
 
@@ -363,7 +371,7 @@ bool document_majority_line(const struct api_facts *facts, uint32_t service, cha
         (void)text_copy(text + used, left, line.data);
     } else if (left > 0) {
         (void)snprintf(text + used, left, "%s%s",
-                       stuck.spec->mongo.on_majority_lost == MONGO_LOST_NEVER
+                       spec_forbids_force(&stuck.spec->mongo) != NULL
                            ? "the spec forbids a forced reconfiguration; "
                            : "",
                        ADVICE(explain, name));

@@ -90,7 +90,8 @@ json_t *document_loss(const struct api_facts *facts, const struct move_preview *
     if (mongo->used && preview->kind == EXECUTION_ADOPT) {
         return loss_of_adoption(facts, preview->service);
     }
-    if (!mongo->used || preview->to == NONE_INDEX || !execution_kind_moves(preview->kind)) {
+    if (!spec_promotes(mongo) || preview->to == NONE_INDEX ||
+        !execution_kind_moves(preview->kind)) {
         return NULL;
     }
     mongo_judge(mongo, view, preview->to, &verdict);
@@ -128,7 +129,7 @@ static json_t *lost_text(const struct move *move) {
 
 void document_fill_lost(const struct move *move, json_t *row) {
     bool forced = move->set_case == MONGO_CASE_FORCED;
-    bool any = forced || move->set_case == MONGO_CASE_THERE ||
+    bool any = forced || move->wrote_alone || move->set_case == MONGO_CASE_THERE ||
                move->set_case == MONGO_CASE_HANDOVER || move->set_case == MONGO_CASE_ELECTION;
     document_set(row, "case", any ? document_text(mongo_case_text(move->set_case)) : NULL);
     document_set(row, "lost", any ? lost_text(move) : NULL);

@@ -15,7 +15,7 @@ uint64_t document_set_lag_ms(const struct api_facts *facts, uint32_t service, ui
     const struct spec_mongo *mongo = &facts->state->spec.services[service].mongo;
     struct mongo_view view;
     struct mongo_verdict verdict;
-    if (!mongo->used || to == NONE_INDEX) {
+    if (!spec_promotes(mongo) || to == NONE_INDEX) {
         return UINT64_MAX;
     }
     document_view_set(facts, service, &view);

@@ -1,6 +1,7 @@
 /* How the application's writes fare with the members that are left. */
 #include <inttypes.h>
 
+#include "core/mongo_steer.h"
 #include "explain/document_mongo.h"
 
 /* The command itself waits for the default concern, unless it names another one. */
@@ -43,25 +44,46 @@ static void warn_of_concern(const struct mongo_view *view, const struct mongo_ve
     buffer_finish(&text);
 }
 
+json_t *document_priority_warning(const struct state *state, uint32_t service,
+                                  const struct mongo_facts *set, uint32_t region) {
+    uint32_t rival = mongo_priority_rival(set, region);
+    if (state->spec.services[service].mongo.steer != MONGO_STEER_PRIMARY || rival == NONE_INDEX) {
+        return NULL;
+    }
+    return document_format(
+        "%s (priority %g) would take the primary back from %s, and `steer: primary` changes no "
+        "priority. Give all regions that may serve the same highest priority.",
+        set->members[rival].host, set->members[rival].priority_milli / 1000.0,
+        document_region_name(state, region));
+}
+
 json_t *document_write_warnings(const struct api_facts *facts, const struct move_preview *preview) {
     const struct spec_mongo *mongo = &facts->state->spec.services[preview->service].mongo;
     const struct mongo_view *view = &preview->mongo;
     struct mongo_verdict verdict;
     json_t *warnings = json_array();
     mongo_judge(mongo, view, preview->to, &verdict);
-    if (!execution_kind_moves(preview->kind) || verdict.member == NONE_INDEX) {
+    bool promotes = spec_promotes(mongo);
+    if (!execution_kind_moves(preview->kind) || !mongo->used ||
+        (promotes && verdict.member == NONE_INDEX)) {
         return warnings;
     }
     struct mongo_count count = mongo_count(&view->facts, mongo_premise_of(view, view->dead));
     if (document_writes_alone(facts, preview)) {
-        document_append(warnings,
-                        document_format("The service switches after a w:1 write: a majority write "
-                                        "needs %" PRIu32 " members, and %" PRIu32
-                                        " can acknowledge. Until more are back, w:majority writes "
-                                        "hang, and new writes are lost if %s fails.",
-                                        count.data_need, count.data_alive,
-                                        view->facts.members[verdict.member].host));
+        document_append(
+            warnings,
+            document_format("The service switches after a w:1 write: a majority write "
+                            "needs %" PRIu32 " members, and %" PRIu32
+                            " can acknowledge. Until more are back, w:majority writes "
+                            "hang, and new writes are lost if %s fails.",
+                            count.data_need, count.data_alive,
+                            promotes ? view->facts.members[verdict.member].host : "the primary"));
     }
     warn_of_concern(view, &verdict, &count, warnings);
+    json_t *priority =
+        document_priority_warning(facts->state, preview->service, &view->facts, preview->to);
+    if (priority != NULL) {
+        document_append(warnings, priority);
+    }
     return warnings;
 }

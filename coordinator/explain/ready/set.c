@@ -4,6 +4,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/mongo_steer.h"
 #include "explain/document_mongo.h"
 #include "ready.h"
 
@@ -15,6 +16,12 @@ static bool has_electable(const struct mongo_facts *facts, uint32_t region) {
         }
     }
     return false;
+}
+
+/* Who has to act when the set has lost its majority. */
+static const char *without_majority(const struct spec_mongo *mongo) {
+    return spec_forbids_force(mongo) == NULL ? "a person must approve the move"
+                                             : "a person must force a config by hand";
 }
 
 /* How to mend a set whose voters can't all acknowledge a write. */
@@ -32,7 +39,7 @@ static void add_places(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     const struct spec_service *spec = &state->spec.services[ready->service];
     for (uint32_t i = 0; i < spec->target_count; i++) {
-        if (!has_electable(set, spec->targets[i])) {
+        if (spec_promotes(&spec->mongo) && !has_electable(set, spec->targets[i])) {
             ready_add(ready, "mongo members",
                       document_format("none to elect in %s",
                                       document_region_name(state, spec->targets[i])),
@@ -43,9 +50,8 @@ static void add_places(struct ready *ready, const struct mongo_facts *set) {
         if (document_set_depends_on(set, r)) {
             ready_add(
                 ready, "mongo majority",
-                document_format("without %s the replica set has no majority, and a person must "
-                                "approve the move. Use 2+2+1",
-                                document_region_name(state, r)),
+                document_format("without %s the replica set has no majority, and %s. Use 2+2+1",
+                                document_region_name(state, r), without_majority(&spec->mongo)),
                 "any region may go", READY_WARNING);
         } else if (document_set_stalls_without(set, r)) {
             ready_add(ready, "mongo majority",
@@ -154,6 +160,38 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
     }
 }
 
+/* Of the regions that would not keep the primary, the move's destination, else the first. */
+static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
+    const struct state *state = ready->facts->state;
+    json_t *warning = NULL;
+    for (uint32_t i = 0; i <= state->spec.region_count && warning == NULL; i++) {
+        uint32_t region = i == 0 ? ready->rehearsal->to : i - 1;
+        if (spec_may_serve(&state->spec, ready->service, region)) {
+            warning = document_priority_warning(state, ready->service, set, region);
+        }
+    }
+    if (warning != NULL) {
+        ready_add(ready, "mongo priorities", warning, "equal", READY_WARNING);
+    }
+}
+
+/* The spec's checker sees only the hosts in `uri`; the group knows all members. */
+static void add_neighbour(struct ready *ready) {
+    const struct state *state = ready->facts->state;
+    for (uint32_t other = 0; other < state->spec.service_count; other++) {
+        if (other != ready->service && spec_promotes(&state->spec.services[other].mongo) &&
+            service_is_managed(&state->services[other]) &&
+            mongo_is_shared(state, ready->service, other)) {
+            ready_add(ready, "mongo steer",
+                      document_format("%s steers the same replica set: write `steer: none` in "
+                                      "`mongo` of one of the two services",
+                                      state->services[other].name),
+                      "one service", READY_WARNING);
+            return;
+        }
+    }
+}
+
 static void add_config(struct ready *ready, const struct mongo_facts *set) {
     char why[REASON_SIZE];
     json_t *value = set->member_total > 0 ? document_format("%s, %" PRIu32 " members",
@@ -185,9 +223,15 @@ void ready_add_set(struct ready *ready) {
     }
     if (view.facts.member_total > 0) {
         add_places(ready, &view.facts);
-        add_kept_out(ready, &view);
-        add_write_concern(ready, &view.facts);
+        if (spec_writes_config(mongo)) {
+            add_kept_out(ready, &view);
+            add_write_concern(ready, &view.facts);
+        }
         add_default_concern(ready, &view.facts);
+        add_priorities(ready, &view.facts);
+    }
+    if (spec_promotes(mongo)) {
+        add_neighbour(ready);
     }
     if (mongo->write_check[0] == '\0') {
         ready_add(ready, "mongo write_check", document_text("none"), "a collection", READY_WARNING);

@@ -39,7 +39,7 @@ void ready_add_targets(struct ready *ready) {
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         add_target(ready, spec->zones[z].id, "records, fence");
     }
-    if (spec->mongo.used) {
+    if (spec_writes_config(&spec->mongo)) {
         add_target(ready, NULL, "this service's");
     }
 }

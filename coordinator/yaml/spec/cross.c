@@ -365,6 +365,7 @@ void check_spec(const struct spec_reader *reader) {
         if (reader->findings->error_count == 0) {
             check_urls_differ(reader, service);
             check_values_differ(reader, service);
+            check_steering(reader, service);
             check_critical_path(reader, service);
         }
     }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "yaml/secret.h"
 #include "yaml/mongo_uri.h"
@@ -15,6 +16,7 @@
 
 static const char *const lost_words[] = {"ask", "never", NULL};
 static const char *const election_words[] = {"page", "follow", NULL};
+static const char *const steer_words[] = {"config", "primary", "none", NULL};
 
 #define AT(member) VALUE_AT(struct spec_mongo, member)
 
@@ -28,6 +30,12 @@ static const struct value_row mongo_rows[] = {
      .schema = "{\"type\": \"string\"}"},
     {"region_tag", VALUE_TEXT, AT(region_tag), .standard = "region",
      .doc = "the member tag that names a member's region"},
+    {"steer", VALUE_WORD, AT(steer), .words = steer_words, .standard = "config",
+     .doc = "how much a move does to the set. `config`: Noctua writes its fence and priorities "
+            "into the set's config, and promotes a member. `primary`: Noctua promotes a member, "
+            "and never writes the config; for a set under an operator or Ops Manager. `none`: "
+            "Noctua promotes nobody, and waits for a majority write wherever the primary is; for "
+            "Atlas, or a set that another service steers"},
     {"max_lag", VALUE_DURATION, AT(max_lag_ms), .low = 0, .high = LAG_MAX_MS, .standard = "10s",
      .doc = "how far behind the primary a member may be to be promoted"},
     {"max_lag_age", VALUE_DURATION, AT(max_lag_age_ms), .low = 1000, .high = LAG_MAX_MS,
@@ -77,11 +85,10 @@ static void read_uri(const struct service_reader *s, const struct yaml_node *nod
                      "uri: %.180s: has no effect, because Noctua queries each member by itself",
                      uri.ignored);
     }
-    if (wrong == NULL && uri.is_of_atlas) {
+    if (wrong == NULL && uri.is_of_atlas && spec_promotes(mongo)) {
         find_warning(s->reader->findings, node,
-                     "uri: nobody can reconfigure a set of Atlas. Noctua can watch this one "
-                     "(`mode: observe`), but never adopt the service or move the primary. To move "
-                     "only the records, take `mongo` out: Atlas elects its own primary");
+                     "uri: nobody can reconfigure a set of Atlas, and Atlas elects its own "
+                     "primary; write `steer: none`");
     }
     s->places->mongo_x509 = wrong == NULL && uri.login == MONGO_LOGIN_X509;
 }
@@ -159,6 +166,25 @@ static void check_times(const struct service_reader *s, const struct yaml_node *
     }
 }
 
+static void check_idle_keys(const struct service_reader *s, const struct yaml_node *node) {
+    static const char *const of_promotion[] = {"max_lag", "on_own_election"};
+    const struct spec_mongo *mongo = &s->service->mongo;
+    const struct yaml_node *lost = yaml_find(node, "on_majority_lost");
+    if (lost != NULL && mongo->on_majority_lost == MONGO_LOST_ASK && !spec_writes_config(mongo)) {
+        find_warning(s->reader->findings, lost,
+                     "on_majority_lost: has no effect, because `steer: %s` forces no config",
+                     steer_words[mongo->steer]);
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(of_promotion) && !spec_promotes(mongo); i++) {
+        const struct yaml_node *idle = yaml_find(node, of_promotion[i]);
+        if (idle != NULL) {
+            find_warning(s->reader->findings, idle,
+                         "%s: has no effect, because `steer: none` leaves the primary to others",
+                         of_promotion[i]);
+        }
+    }
+}
+
 void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_findings *findings = s->reader->findings;
     if (node == NULL || yaml_is_null(node)) {
@@ -175,5 +201,57 @@ void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
     read_write_check(s, yaml_find(node, "write_check"), node);
     if (findings->error_count == errors_before) {
         check_times(s, node);
+        check_idle_keys(s, node);
+        s->places->mongo = node;
+    }
+}
+
+/* Names don't tell sets apart, since many are called rs0. A common host does. */
+static bool name_one_set(const struct spec_mongo *a, const struct spec_mongo *b) {
+    struct mongo_uri first, second;
+    if (mongo_uri_parse(a->uri, &first) != NULL || mongo_uri_parse(b->uri, &second) != NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < first.seed_count; i++) {
+        for (uint32_t j = 0; j < second.seed_count; j++) {
+            if (strcasecmp(first.seeds[i], second.seeds[j]) == 0) {
+                return text_equal(first.srv_service, second.srv_service);
+            }
+        }
+    }
+    return false;
+}
+
+static void check_regions_are_judged(const struct spec_reader *reader, uint32_t service) {
+    const struct spec_service *s = &reader->spec->services[service];
+    for (uint32_t c = 0; c < s->check_count; c++) {
+        if (spec_check_vouches(&s->checks[c])) {
+            return;
+        }
+    }
+    find_warning(reader->findings, yaml_find(reader->services[service].mongo, "steer"),
+                 "steer: with `none`, the replica set doesn't show whether a region is up; give "
+                 "the service a critical http or tcp check");
+}
+
+void check_steering(const struct spec_reader *reader, uint32_t service) {
+    const struct spec_mongo *mongo = &reader->spec->services[service].mongo;
+    const struct yaml_node *node = reader->services[service].mongo;
+    if (node == NULL) {
+        return;
+    }
+    if (!spec_promotes(mongo)) {
+        check_regions_are_judged(reader, service);
+        return;
+    }
+    for (uint32_t o = 0; o < service; o++) {
+        const struct spec_service *other = &reader->spec->services[o];
+        if (spec_promotes(&other->mongo) && name_one_set(mongo, &other->mongo)) {
+            find_warning(reader->findings, yaml_find(node, "uri"),
+                         "uri: service '%s' steers the same replica set, and only one service can; "
+                         "write `steer: none` in one of the two",
+                         other->name);
+            return;
+        }
     }
 }

@@ -25,7 +25,7 @@ struct service_places {
     const struct yaml_node *fences[ZONE_MAX]; /* where it is given; else the zone */
     const struct yaml_node *records[RECORD_MAX];
     const struct yaml_node *capacity[CAPACITY_MAX];
-    const struct yaml_node *confirm, *rto, *database_rto, *rpo; /* NULL: not given */
+    const struct yaml_node *mongo, *confirm, *rto, *database_rto, *rpo; /* NULL: not given */
     bool has_home;
     bool mongo_x509;
 };
@@ -158,5 +158,7 @@ void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
 
 /* cross.c: rules between the parts, once all is read. */
 void check_spec(const struct spec_reader *reader);
+/* mongo.c: likewise, of a service whose keys are all right. */
+void check_steering(const struct spec_reader *reader, uint32_t service);
 
 #endif

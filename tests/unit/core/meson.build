@@ -19,6 +19,7 @@ foreach name : [
   'mongo_count',
   'mongo_gates',
   'mongo_moves',
+  'mongo_steer',
   'mongo_view',
   'move',
   'people',

@@ -1,49 +1,8 @@
 /* Moves with a replica set: their plans, and how they are carried out, cancelled and let go. */
-#include <stdio.h>
-
 #include "core/lease.h"
 
 #include "mongo_test.h"
 #include "plan_rules.h"
-
-static const char *names_of(const struct plan *plan) {
-    static char text[512];
-    text[0] = '\0';
-    for (uint32_t i = 0; i < plan->count; i++) {
-        size_t length = strlen(text);
-        (void)snprintf(text + length, sizeof text - length, "%s%s", i == 0 ? "" : " ",
-                       plan->steps[i].name);
-    }
-    return text;
-}
-
-static const char *plan_of(struct scene *scene, enum execution_kind kind, uint32_t to) {
-    struct plan plan;
-    const struct state *s = scene->group->state;
-    look(scene);
-    if (policy_plan(s, 0, kind, to, 0, &scene->view, &plan) != CORE_OK) {
-        return "none";
-    }
-    assert_true(plan_is_sound(s, 0, kind, to, 0, &scene->view, &plan));
-    for (uint32_t i = 0; i < plan.count; i++) {
-        struct plan without = plan;
-        without.count--;
-        memmove(&without.steps[i], &without.steps[i + 1],
-                (without.count - i) * sizeof without.steps[0]);
-        assert_false(plan_is_sound(s, 0, kind, to, 0, &scene->view, &without));
-        struct plan other = plan;
-        other.steps[i].needs = 0;
-        if (plan.steps[i].needs != 0) {
-            assert_false(plan_is_sound(s, 0, kind, to, 0, &scene->view, &other));
-        }
-        other = plan;
-        other.steps[i].zone = ZONE_MAX + 1;
-        if (plan.steps[i].zone != NONE_INDEX) {
-            assert_false(plan_is_sound(s, 0, kind, to, 0, &scene->view, &other));
-        }
-    }
-    return names_of(&plan);
-}
 
 static void test_plans(void **state) {
     struct scene scene = scene_of(state);

@@ -655,7 +655,8 @@ static void test_each_field_is_compared(void **state) {
     size_t head = offsetof(struct spec_service, checks) - SIZE(spec_service, targets) +
                   SIZE(spec_service, targets[0]);
     assert_int_equal(count_felt(a, b, s, offsetof(struct spec_service, checks)), head);
-    assert_int_equal(count_felt(a, b, &s->policy, sizeof s->policy), sizeof s->policy - 4);
+    assert_int_equal(count_felt(a, b, &s->policy, sizeof s->policy),
+                     sizeof s->policy - 4 - 7); /* padding */
     assert_int_equal(count_felt(a, b, &s->latch, sizeof s->latch), sizeof s->latch);
     assert_int_equal(count_felt(a, b, &s->rto_ms, sizeof s->rto_ms), sizeof s->rto_ms);
     assert_int_equal(count_felt(a, b, &s->database_rto_ms, sizeof s->database_rto_ms),
@@ -666,7 +667,8 @@ static void test_each_field_is_compared(void **state) {
     size_t texts = sizeof mongo->uri + sizeof mongo->credentials + sizeof mongo->region_tag +
                    sizeof mongo->write_check;
     size_t numbers = 2 * sizeof mongo->max_lag_ms + 4 * sizeof mongo->fall +
-                     sizeof mongo->on_majority_lost + sizeof mongo->on_own_election;
+                     sizeof mongo->on_majority_lost + sizeof mongo->on_own_election +
+                     sizeof mongo->steer;
     assert_int_equal(count_felt(a, b, mongo, sizeof *mongo), sizeof mongo->used + texts + numbers);
     size_t counts = sizeof s->check_count + sizeof s->zone_count + sizeof s->record_count +
                     sizeof s->capacity_count;

@@ -241,6 +241,54 @@ static void test_a_replica_set_without_a_fence(void **state) {
     end(&looking);
 }
 
+static void test_a_new_config_is_read_at_once(void **state) {
+    struct scene *scene = *state;
+    struct looking looking;
+    struct played_request *read = begin_with_a_set(&looking, scene, ADOPTED_FENCE);
+    struct played_target *set = read->target;
+    inspector_see_config(looking.inspector, 0, 3); /* while a read is under way */
+    scene_answer(scene, read);
+    scene_answer(scene, scene_read(scene));
+    inspector_see_config(looking.inspector, 0, 3);
+    assert_int_equal(scene->request_count, 0);
+
+    set->fence_present = false;
+    inspector_see_config(looking.inspector, 0, 4);
+    scene_fail_read(scene, scene_read(scene), ERROR_UNAVAILABLE, "config 4 can still be lost");
+    assert_int_equal(found_of_set(&looking)->result, INSPECTION_RIGHT);
+    inspector_see_config(looking.inspector, 0, 4);
+    assert_ptr_equal(scene_read(scene)->target, set);
+    scene_answer(scene, scene_read(scene));
+    assert_int_equal(found_of_set(&looking)->result, INSPECTION_FOREIGN);
+    assert_string_equal(found_of_set(&looking)->remedy, "adopt");
+    end(&looking);
+}
+
+static void test_a_fence_that_vanishes_again(void **state) {
+    struct scene *scene = *state;
+    struct looking looking;
+    scene->group.state->services[0].set_fence_restored = true;
+    scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
+    assert_string_equal(found_of_set(&looking)->remedy, "spec");
+    assert_non_null(strstr(found_of_set(&looking)->words, "`steer: primary`"));
+    end(&looking);
+}
+
+static void test_a_set_with_the_fence_of_another_service(void **state) {
+    struct scene *scene = *state;
+    struct state *s = scene->group.state;
+    struct looking looking;
+    struct played_request *read = begin_with_a_set(&looking, scene, ADOPTED_FENCE);
+    (void)TEXT_COPY(s->services[spec_add_service(&s->spec, "admin")].name, "admin");
+    fence_format(read->target->fence, s->cluster, "admin/1.1/1");
+    scene_answer(scene, read);
+    assert_string_equal(found_of_set(&looking)->remedy, "spec");
+    assert_string_equal(found_of_set(&looking)->words,
+                        "the set has the fence of admin, and only one service can steer a set: "
+                        "write `steer: none` in `mongo` of nocturnal");
+    end(&looking);
+}
+
 /* Nothing that Noctua does takes such tags back: a person must look first. */
 static void test_a_replica_set_with_two_fences(void **state) {
     struct scene *scene = *state;
@@ -341,6 +389,9 @@ int main(void) {
         PLAYED(test_fences_of_what_is_not_adopted),
         PLAYED(test_the_fence_of_a_replica_set),
         PLAYED(test_a_replica_set_without_a_fence),
+        PLAYED(test_a_new_config_is_read_at_once),
+        PLAYED(test_a_fence_that_vanishes_again),
+        PLAYED(test_a_set_with_the_fence_of_another_service),
         PLAYED(test_a_replica_set_with_two_fences),
         PLAYED(test_the_old_side_of_a_forced_config),
         PLAYED(test_a_replica_set_that_hangs),

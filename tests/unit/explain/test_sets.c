@@ -94,6 +94,50 @@ static const char *ready_row(const char *what, const char *result) {
     return NULL;
 }
 
+static void test_ready_warns_of_priorities(void **state) {
+    (void)state;
+    assert_null(ready_row("mongo priorities", "warning")); /* a move would change them */
+    spec_of_set()->steer = MONGO_STEER_PRIMARY;
+    assert_null(ready_row("mongo fence", "pass"));
+    assert_string_equal(
+        ready_row("mongo priorities", "warning"),
+        "e1:27017 (priority 2) would take the primary back from us-west-2, and `steer: primary` "
+        "changes no priority. Give all regions that may serve the same highest priority.");
+    set.members[W1].priority_milli = 2500;
+    tell();
+    assert_non_null(strstr(ready_row("mongo priorities", "warning"),
+                           "w1:27017 (priority 2.5) would take the primary back from us-east-1"));
+    set.members[W1].priority_milli = 2000;
+    tell();
+    assert_null(ready_row("mongo priorities", "warning"));
+}
+
+static void test_ready_needs_no_member_with_steer_none(void **state) {
+    (void)state;
+    set.members[W1].priority_milli = set.members[W2].priority_milli = 0;
+    tell();
+    assert_non_null(ready_row("mongo members", "FAIL"));
+    spec_of_set()->steer = MONGO_STEER_NONE;
+    assert_null(ready_row("mongo members", "FAIL"));
+    assert_null(ready_row("mongo_member", "FAIL"));
+    assert_null(ready_row("mongo priorities", "warning"));
+    assert_non_null(ready_row("mongo_majority", "pass"));
+}
+
+static void test_ready_names_a_second_service_that_steers(void **state) {
+    struct state *s = group.state;
+    (void)state;
+    uint32_t admin = spec_add_service(&s->spec, "admin");
+    s->services[0].roster = (struct roster){.hosts = {"e1:27017"}};
+    s->services[admin] = s->services[0];
+    (void)TEXT_COPY(s->services[admin].name, "admin");
+    s->spec.services[admin].mongo.steer = MONGO_STEER_PRIMARY;
+    assert_non_null(
+        strstr(ready_row("mongo steer", "warning"), "admin steers the same replica set"));
+    s->spec.services[admin].mongo.steer = MONGO_STEER_NONE;
+    assert_null(ready_row("mongo steer", "warning"));
+}
+
 static void test_ready_with_a_set(void **state) {
     (void)state;
     assert_null(ready_row("mongo config", "pass"));
@@ -264,6 +308,9 @@ int main(void) {
         SHOWN_WITH_SET(test_service_with_a_set),
         SHOWN_WITH_SET(test_service_without_a_config),
         SHOWN(test_ready_with_a_set),
+        SHOWN_WITH_SET(test_ready_warns_of_priorities),
+        SHOWN_WITH_SET(test_ready_needs_no_member_with_steer_none),
+        SHOWN_WITH_SET(test_ready_names_a_second_service_that_steers),
         SHOWN(test_losses),
         SHOWN_WITH_SET(test_no_loss),
         SHOWN(test_explain_tells_losses),

@@ -196,6 +196,22 @@ static void a_set_is_found_from_its_seed(void **state) {
     assert_int_equal(probe_mongo_primary(scene.watch, 0, &until_ms), NONE_INDEX);
 }
 
+static void with_steer_none_only_the_primary_counts(void **state) {
+    (void)state;
+    scene.spec->services[0].mongo.steer = MONGO_STEER_NONE;
+    configure();
+    run_rounds(1);
+    fake.members[1].mode = FAKE_REFUSED;
+    run_rounds(2);
+    assert_int_equal(scene.last[WEST].code, PROBE_OK);
+    assert_true(probe_mongo_has_members(scene.watch, 0, NOWHERE) &&
+                scene.result_count[NOWHERE] > 0);
+    fake.members[0].mode = FAKE_REFUSED;
+    run_rounds(2);
+    assert_int_equal(scene.last[EAST].code, PROBE_NO_PRIMARY);
+    assert_int_equal(scene.last[WEST].code, PROBE_OK);
+}
+
 static void a_config_is_not_read_each_time(void **state) {
     (void)state;
     configure();
@@ -672,6 +688,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(the_default_write_concern_is_read_with_the_config, setup,
                                         teardown),
         TEST(a_set_is_found_from_its_seed),
+        TEST(with_steer_none_only_the_primary_counts),
         TEST(a_config_is_not_read_each_time),
         TEST(a_config_is_committed_but_for_its_term),
         TEST(an_old_server_is_asked_in_its_own_words),

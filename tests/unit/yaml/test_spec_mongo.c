@@ -83,6 +83,9 @@ static void replica_sets_are_refused(void **state) {
         {KEYS("credentials: hunter2"), "credentials:", false},
         {KEYS("interval: 1s"), "timeout 1s must be shorter than interval 1s", false},
         {KEYS("interval: 10s"), "a replica set may have at most", false},
+        {KEYS("steer: all"), "'all' is not config, primary or none", false},
+        {KEYS("steer: primary, on_majority_lost: ask"), "`steer: primary` forces no config", true},
+        {KEYS("steer: none, max_lag: 1s"), "max_lag: has no effect", true},
         {KEYS("fall: 0"), "fall", false},
         {KEYS("on_own_election: move"), "'move' is not page or follow", false},
         {KEYS("on_majority_lost: force"), "'force' is not ask or never", false},
@@ -128,11 +131,53 @@ static void a_replica_set_is_a_critical_check(void **state) {
     assert_non_null(strstr(findings.items[0].message, "the replica set's own check"));
 }
 
+static void only_one_service_steers_a_set(void **state) {
+    static const struct {
+        const char *first, *second, *host, *words; /* words NULL: no finding */
+    } rows[] = {
+        {"config", "config", "DB-2:27017", "service 'one' steers the same replica set"},
+        {"config", "primary", "db-1", "write `steer: none`"},
+        {"config", "config", "db-2:27018", NULL},
+        {"config", "none", "db-2", NULL},
+        {"none", "primary", "db-2", NULL},
+        {"config", "none", "a.x.mongodb.net", NULL},
+    };
+    char text[1024];
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+#define SERVICE(name, hosts)                                                                       \
+    "  " name ": {home: a, checks: {web: {url: 'tcp://$region:1'}}, mongo: {steer: %s, "           \
+    "write_check: n.c, uri: 'mongodb://" hosts "/?replicaSet=r'}}\n"
+        (void)snprintf(
+            text, sizeof text,
+            "version: 1\nregions: {a: {}, b: {}, c: {role: witness}}\nservices:\n" SERVICE(
+                "one", "db-1,db-2") SERVICE("two", "%s"),
+            rows[i].first, rows[i].second, rows[i].host);
+        assert_int_equal(parse(text), ERROR_OK);
+        assert_int_equal(findings.count, rows[i].words != NULL);
+        assert_true(rows[i].words == NULL ||
+                    strstr(findings.items[0].message, rows[i].words) != NULL);
+    }
+    assert_int_equal(spec->services[1].mongo.steer, MONGO_STEER_NONE);
+}
+
+static void a_set_that_is_not_steered_judges_no_region(void **state) {
+    (void)state;
+    assert_int_equal(parse("version: 1\nregions: {a: {}, b: {}, c: {role: witness}}\nservices:\n"
+                           "  s: {home: a, mongo: {uri: 'mongodb://a/?replicaSet=r', write_check: "
+                           "n.c, steer: none}}\n"),
+                     ERROR_OK);
+    assert_int_equal(findings.count, 1);
+    assert_non_null(strstr(findings.items[0].message, "give the service a critical http or tcp"));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_set_is_read),
         cmocka_unit_test(replica_sets_are_refused),
         cmocka_unit_test(a_replica_set_is_a_critical_check),
+        cmocka_unit_test(only_one_service_steers_a_set),
+        cmocka_unit_test(a_set_that_is_not_steered_judges_no_region),
     };
     return cmocka_run_group_tests_name("spec_mongo", tests, make_spec, free_spec);
 }

@@ -110,6 +110,14 @@ struct spec_policy {
 enum mongo_lost { MONGO_LOST_ASK, MONGO_LOST_NEVER, MONGO_LOST_COUNT };
 enum mongo_election { MONGO_ELECTION_PAGE, MONGO_ELECTION_FOLLOW, MONGO_ELECTION_COUNT };
 
+/* How much a move does to the replica set (docs/protocol.md, "How much a move steers"). */
+enum mongo_steer {
+    MONGO_STEER_CONFIG,  /* writes the fence and priorities, promotes, and proves a write */
+    MONGO_STEER_PRIMARY, /* promotes, and proves a write */
+    MONGO_STEER_NONE,    /* proves a write, wherever the primary is */
+    MONGO_STEER_COUNT
+};
+
 #define MONGO_CHECK_NAME "mongo" /* of the replica set's own check */
 
 /* The replica set of a service, which moves with it; a critical check as well. */
@@ -123,7 +131,20 @@ struct spec_mongo {
     uint32_t interval_ms, timeout_ms, fall, rise; /* as of a check */
     enum mongo_lost on_majority_lost;
     enum mongo_election on_own_election;
+    enum mongo_steer steer; /* from feature level 3 on */
 };
+
+/* Only such a service has a fence in its set. */
+static inline bool spec_writes_config(const struct spec_mongo *mongo) {
+    return mongo->used && mongo->steer == MONGO_STEER_CONFIG;
+}
+
+static inline bool spec_promotes(const struct spec_mongo *mongo) {
+    return mongo->used && mongo->steer != MONGO_STEER_NONE;
+}
+
+/* The line of the spec that forbids a forced config; NULL: a person may ask for one. */
+const char *spec_forbids_force(const struct spec_mongo *mongo);
 
 enum target_kind {
 #define X(number, NAME, ...) KIND_##NAME = (number),

@@ -27,6 +27,7 @@
  *      checks that ask Prometheus or CloudWatch; reports tell of those, and of certificates
  *      reports tell of lost links and failing routes (core/reach.h)
  *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
+ *      `steer` of a replica set; `adopt` leaves the fence of another service in a set alone
  *      automatic moves go to steady regions only; false alarms lengthen `confirm`
  *      `errors` of a check; opinions tell of errors
  *      a failover by the latch passes debts at zones; runs don't wait for DNS
@@ -126,6 +127,8 @@ struct service {
                                   followed by its switch */
     bool armed;                /* by what was proved last, its latch moves traffic: the second
                                   record of each pair names the latch's region */
+    bool set_is_new;           /* no adoption has put a fence into the set that the spec names */
+    bool set_fence_restored;   /* the set's fence has vanished once, and was put back */
     uint32_t active;           /* region; NONE_INDEX before it is adopted */
     uint64_t epoch;            /* of the last accepted move; the floor when it was new: none yet */
     uint64_t longest_lease_ms; /* of the specs since the last move: a grant may still be as long */

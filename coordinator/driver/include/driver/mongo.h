@@ -18,7 +18,8 @@
  * A change goes to the primary, on a connection of its own, once. StepUp and the write of
  * `write_check` have no condition at the target. Sent twice or late they do no harm: the set elects
  * only a member that has all that a majority acknowledged, and the priorities bring the primary
- * back.
+ * back. With `steer: primary` the priorities are somebody else's, and a late StepUp may move the
+ * primary for good.
  *
  * A second voter with data beside an arbiter gets its vote in one config, and its priority in the
  * next. The first config carries the step's fence; the second one is a touch of that fence.

@@ -33,7 +33,8 @@ struct inspection {
     enum inspection_result result;
     char words[REASON_SIZE]; /* "" when it is right */
     /* Foreign, elsewhere: what puts it right, by one word of noctuactl. "ready": a person must,
-     * first. "edit": Noctua can't write these records, so a person must correct them. */
+     * first. "edit": Noctua can't write these records, so a person must correct them. "spec": the
+     * words name a change of the spec. */
     const char *remedy;
     char points_to[NAME_SIZE]; /* the region, besides the active one, to which its records, or some
                                   of them, point; "": none is known */
@@ -73,6 +74,9 @@ struct inspector *inspector_create(const struct inspector_options *options);
 void inspector_lead(struct inspector *inspector, bool leads);
 /* Something was applied: what has moved, or was adopted, is read soon. Cheap. */
 void inspector_poke(struct inspector *inspector);
+/* Each second: the version of the config that a majority of the service's replica set has. After a
+ * change, the inspector reads the set's fence at once. */
+void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version);
 /* What was found last about a service's zone, or INSPECTION_SET; NULL: nothing yet. */
 const struct inspection *inspector_find(const struct inspector *inspector, const char *service,
                                         const char *zone);

@@ -33,6 +33,11 @@ json_t *document_loss(const struct api_facts *facts, const struct move_preview *
 /* Whether the move would prove its primary by a w:1 write (mongo_writes_alone). */
 bool document_writes_alone(const struct api_facts *facts, const struct move_preview *preview);
 
+/* With `steer: primary`, a sentence on the member whose priority would take the primary away from
+ * the region; NULL: the primary would stay. */
+json_t *document_priority_warning(const struct state *state, uint32_t service,
+                                  const struct mongo_facts *set, uint32_t region);
+
 /* Sentences on how the application's writes fare after the move; an empty array: as before. */
 json_t *document_write_warnings(const struct api_facts *facts, const struct move_preview *preview);
 
