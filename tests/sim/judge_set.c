@@ -1,5 +1,5 @@
-/* What the replica set has done, against what the log says (invariants 2, 6, 11 to 15 and
- * 22). Judged from the members themselves: set_watch.c. */
+/* What the replica set has done, against what the log says (invariants 2, 6, 11 to 15, 22 and
+ * 32). Judged from the members themselves: set_watch.c. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +17,23 @@
 
 _Noreturn void judge_set_broken(struct sim *sim, const char *invariant, const char *words) {
     sim_broken(sim, invariant, "%s", words);
+}
+
+void judge_set_command(struct sim *sim, const bson_t *command) {
+    static const struct {
+        const char *name;
+        enum mongo_steer forbidden_from;
+    } commands[] = {{"replSetReconfig", MONGO_STEER_PRIMARY},
+                    {"replSetStepUp", MONGO_STEER_NONE},
+                    {"replSetStepDown", MONGO_STEER_NONE},
+                    {"replSetFreeze", MONGO_STEER_NONE}};
+    for (size_t i = 0; i < ARRAY_LENGTH(commands); i++) {
+        if (sim->set_steer >= commands[i].forbidden_from &&
+            bson_has_field(command, commands[i].name)) {
+            sim_broken(sim, "steers no more than the spec says (32)", "a node sends %s",
+                       commands[i].name);
+        }
+    }
 }
 
 /* 11, of every config that a member takes, also of one that is lost again. */
@@ -67,7 +84,7 @@ void judge_set_decision(struct sim *sim, const struct state *state, uint32_t s) 
     const struct spec_mongo *spec = &state->spec.services[s].mongo;
     const struct execution *execution = &state->services[s].execution;
     struct mongo_verdict verdict;
-    if (!spec->used) {
+    if (!spec->used || sim->set_steer == MONGO_STEER_NONE) {
         return;
     }
     mongo_judge(spec, &execution->mongo, execution->to, &verdict);
@@ -233,8 +250,21 @@ static bool is_force_unknown(const struct judged *judged) {
     return unknown;
 }
 
-/* 15: users come only after a majority has taken a write there, in this epoch; unless a person
- * has skipped mongo_data while that gate failed. */
+/* Whether a majority has taken the write of a step: in the new region, or with `steer: none` in any
+ * region. eid NULL: any entry counts. */
+static bool is_written(const struct sim *sim, uint32_t to, const char *eid, uint64_t since_us) {
+    for (uint32_t region = 0; region < SET_REGION_COUNT; region++) {
+        if ((region == to || sim->set_steer == MONGO_STEER_NONE) &&
+            set_has_written_since(sim->set, region, since_us) &&
+            (eid == NULL || set_has_acknowledged(sim->set, region, eid, since_us))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* 15: users come only after a majority has taken a write, in this epoch; unless a person has
+ * skipped mongo_data while that gate failed. */
 void judge_set_switch(struct sim *sim, const struct state *state, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     const struct execution *execution = &state->services[s].execution;
@@ -253,9 +283,8 @@ void judge_set_switch(struct sim *sim, const struct state *state, uint32_t s) {
             continue;
         }
         eid_format(eid, state->services[s].name, state->incarnation, execution->epoch, i);
-        bool written = set_has_written_since(sim->set, execution->to, kept->opened_us);
-        if (!written ||
-            (checks && !set_has_acknowledged(sim->set, execution->to, eid, kept->opened_us))) {
+        bool written = is_written(sim, execution->to, NULL, kept->opened_us);
+        if (!written || (checks && !is_written(sim, execution->to, eid, kept->opened_us))) {
             sim_broken(sim, "switched after a majority write (15)", "%s: no %s in %s in epoch %llu",
                        state->services[s].name, written ? eid : "entry",
                        world_regions[execution->to], (unsigned long long)execution->epoch);
@@ -275,7 +304,7 @@ bool judge_set_is_well(struct sim *sim, const struct service *service, struct er
                    service->debt_count == 0 && !execution_is_open(&service->execution) &&
                    service->execution.result == RESULT_DONE;
     uint32_t region = set_primary_region(sim->set);
-    if (at_rest && region != service->active) {
+    if (at_rest && sim->set_steer == MONGO_STEER_CONFIG && region != service->active) {
         (void)error_set(why, ERROR_UNAVAILABLE,
                         "the primary follows (22): %s is active in %s, and the primary is in %s",
                         service->name, world_regions[service->active],

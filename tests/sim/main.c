@@ -25,6 +25,7 @@ static const char help[] =
     "                  [--batch N] [--shrink] [--without FAULT,...] [--small] [--set] "
     "[--capacity] [--latch]\n"
     "                  [--runbooks] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
+    "                  [--steer]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -32,6 +33,7 @@ static const char help[] =
     "the --without, --small (three nodes, one service) and --salt (another course) that make it.\n"
     "--set: in each world there is a replica set, which fails, and hardly anything else does.\n"
     "--capacity, --runbooks, --latch: in each world services have capacity, runbooks or latches.\n"
+    "--steer: in each world there is a replica set with `steer: primary` or `steer: none`.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
     "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
@@ -259,16 +261,27 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
-        {"latch", no_argument, NULL, 'l'},         {"capacity", no_argument, NULL, 'c'},
-        {"runbooks", no_argument, NULL, 'r'},      {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
-        {"story", required_argument, NULL, 'S'},   {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},
+        {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'},
+        {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},
+        {"salt", required_argument, NULL, 'a'},
+        {"latch", no_argument, NULL, 'l'},
+        {"capacity", no_argument, NULL, 'c'},
+        {"runbooks", no_argument, NULL, 'r'},
+        {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},
+        {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},
+        {"ready", no_argument, NULL, 'R'},
+        {"story", required_argument, NULL, 'S'},
+        {"steer", no_argument, NULL, 'e'},
+        {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -308,6 +321,9 @@ int main(int argc, char **argv) {
             break;
         case 'l':
             options.of_latch = true;
+            break;
+        case 'e':
+            options.of_steer = true;
             break;
         case 'r':
             options.of_runbooks = true;

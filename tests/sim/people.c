@@ -585,7 +585,8 @@ static bool lead_where_the_record_says(struct sim *sim, uint32_t service) {
     char address[64];
     target_address(sim->target, 0, service == 0 ? "svc1" : "svc2", address);
     uint32_t region = text_equal(address, "192.0.2.2") ? WEST : EAST;
-    if (service != 0 || sim->set == NULL || set_primary_region(sim->set) == region) {
+    if (service != 0 || sim->set == NULL || sim->set_steer != MONGO_STEER_CONFIG ||
+        set_primary_region(sim->set) == region) {
         return true;
     }
     set_lead_to(sim->set, region);
@@ -627,6 +628,9 @@ static bool is_without_preference(struct sim *sim, const struct execution *execu
 /* Whoever has changed the set by hand, or has adopted it with other priorities than the service
  * needs, is told that its primary isn't where the service is. A move sees to that by itself. */
 static void lead_back(struct sim *sim, const struct service *service) {
+    if (sim->set_steer != MONGO_STEER_CONFIG) {
+        return; /* moves must end wherever the primary has gone */
+    }
     bool moved = execution_kind_moves(service->execution.kind) &&
                  service->execution.result == RESULT_DONE &&
                  set_touched_us(sim->set) < judge_opened_us(sim, 0);

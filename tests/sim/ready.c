@@ -147,7 +147,8 @@ static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost) {
             return "DNS doesn't answer the new region";
         }
     }
-    if (s == 0 && sim->set != NULL && set_primary_region(sim->set) != to) {
+    if (s == 0 && sim->set != NULL && sim->set_steer == MONGO_STEER_CONFIG &&
+        set_primary_region(sim->set) != to) {
         return "the primary isn't in the new region";
     }
     if (sim->clusters != NULL && !clusters_serve_all_users(sim->clusters, s, to)) {

@@ -230,7 +230,7 @@ static void declare(const struct look *look, uint32_t to) {
         return; /* the one that answers will be silent again, and the others need it then */
     }
     mongo_judge(mongo, &preview.mongo, to, &verdict);
-    if (verdict.kind != MONGO_CASE_FORCED || silent == 0 ||
+    if (verdict.kind != MONGO_CASE_FORCED || silent == 0 || spec_forbids_force(mongo) != NULL ||
         (!recovery->mistaken && !fence_all(look, &preview.mongo, silent))) {
         return; /* it isn't lost, nobody is left there, or it is looked at again */
     }

@@ -54,6 +54,9 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
     if (options->of_latch) {
         add(ret_line, " LATCH=1");
     }
+    if (options->of_steer) {
+        add(ret_line, " STEER=1");
+    }
     if (options->of_ready) {
         add(ret_line, " READY=1");
     }

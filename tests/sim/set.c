@@ -329,6 +329,7 @@ bool set_ask(struct sim_set *set, struct sim_node *node, const struct set_questi
     uint32_t member = set_place(set, question->host);
     bool known = member != SET_NONE;
     bool forces = set_command_forces(question->command);
+    judge_set_command(set->sim, question->command);
     if (forces) {
         set_judge_sending(set, node, question);
     }
@@ -399,7 +400,7 @@ static uint64_t on_random(void *context, size_t process, uint64_t below) {
     return chance_below(&set->core_chance, below);
 }
 
-static bson_t *initiation(struct sim_set *set) {
+static bson_t *initiation(struct sim_set *set, bool equal_priorities) {
     bson_t *command = bson_new();
     bson_t config;
     bson_t members;
@@ -420,9 +421,9 @@ static bson_t *initiation(struct sim_set *set) {
         BSON_APPEND_INT32(&child, "_id", (int32_t)i);
         BSON_APPEND_UTF8(&child, "host", set->members[i].host);
         BSON_APPEND_DOUBLE(&child, "priority",
-                           region == 0                  ? 2
-                           : witness && !witness_stands ? 0
-                                                        : 1);
+                           region == 0 || (equal_priorities && !witness) ? 2
+                           : witness && !witness_stands                  ? 0
+                                                                         : 1);
         BSON_APPEND_DOCUMENT_BEGIN(&child, "tags", &tags);
         BSON_APPEND_UTF8(&tags, "region", set->regions[region]);
         bson_append_document_end(&child, &tags);
@@ -439,14 +440,14 @@ static bson_t *initiation(struct sim_set *set) {
 }
 
 /* Its first seconds pass before the world begins. */
-static void initiate(struct sim_set *set) {
+static void initiate(struct sim_set *set, bool equal_priorities) {
     uint64_t now_ms = 2000;
     bool ready = false;
     for (uint32_t i = 0; i < set->member_count; i++) {
         mongo_set_fate(set->core, i, MONGO_START);
     }
     mongo_set_run(set->core, now_ms);
-    bson_t *command = initiation(set);
+    bson_t *command = initiation(set, equal_priorities);
     const struct mongo_request request = {
         .connection = UINT64_MAX, .database = "admin", .command = command};
     if (mongo_set_connect(set->core, 0, UINT64_MAX)) {
@@ -460,7 +461,7 @@ static void initiate(struct sim_set *set) {
         for (uint32_t i = 0; i < set->member_count; i++) {
             struct mongo_view view;
             mongo_set_view(set->core, i, &view);
-            led = led || (view.writable && set->members[i].region == 0);
+            led = led || (view.writable && (set->members[i].region == 0 || equal_priorities));
             well += view.writable || view.state == 2;
         }
         ready = led && well == set->member_count;
@@ -517,7 +518,7 @@ struct sim_set *set_create(struct sim *sim, const struct sim_set_options *option
         .listening = on_listening,
     };
     set->core = mongo_set_create(&of_core);
-    initiate(set);
+    initiate(set, options->equal_priorities);
     sim_say(sim, "set", "%u members of MongoDB %s", set->member_count, older ? "3.6" : "4.4");
     set_writer_begin(set);
     set_follow(set);

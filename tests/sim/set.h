@@ -27,6 +27,7 @@ struct sim_set;
 struct sim_set_options {
     const char *const *regions; /* names; the last one's is the witness region */
     uint64_t seed, wall_ms;     /* wall_ms: when the world begins */
+    bool equal_priorities;      /* in the regions that serve, as operators set them */
 };
 
 /* Draws its own members, release and rates; there is a primary in the first region. */
@@ -60,6 +61,9 @@ typedef void (*set_answer_function)(void *context, uint64_t id, enum set_outcome
  * was sent. */
 bool set_ask(struct sim_set *set, struct sim_node *node, const struct set_question *question,
              set_answer_function function, void *context);
+
+/* judge_set.c: a node sends this to a member. */
+void judge_set_command(struct sim *sim, const bson_t *command);
 
 /* --- what happens to it --- */
 

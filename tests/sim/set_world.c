@@ -30,7 +30,7 @@ static void draw_every(struct sim *sim, struct chance *chance, const enum sim_fa
 void set_draw(struct sim *sim) {
     struct chance *chance = &sim->set_chance;
     chance_seed(chance, sim->options.seed ^ SET_SALT);
-    sim->has_set = chance_below(chance, 2) == 0 || sim->options.of_set;
+    sim->has_set = chance_below(chance, 2) == 0 || sim->options.of_set || sim->options.of_steer;
     if (!sim->has_set) {
         return;
     }
@@ -49,6 +49,10 @@ void set_draw(struct sim *sim) {
     static const uint64_t lags_ms[] = {1000, 2000, 5000, 30000};
     sim->set_max_lag_ms = lags_ms[chance_below(chance, 4)];
     sim->set_max_lag_age_ms = chance_below(chance, 2) == 0 ? 8000 : 30000;
+    if (sim->options.of_steer) {
+        sim->set_steer = chance_below(chance, 3) == 0 ? MONGO_STEER_NONE : MONGO_STEER_PRIMARY;
+        sim->oldest_level = FEATURE_LEVEL_NEWEST;
+    }
 }
 
 void set_begin(struct sim *sim) {
@@ -56,6 +60,7 @@ void set_begin(struct sim *sim) {
         struct sim_set_options options = {.regions = world_regions,
                                           .seed = chance_next(&sim->set_chance) ^ sim->options.salt,
                                           .wall_ms = WORLD_START_WALL_MS};
+        options.equal_priorities = sim->options.of_steer && chance_below(&sim->set_chance, 3) != 0;
         sim->set = set_create(sim, &options);
     }
 }
@@ -72,6 +77,7 @@ void set_fill_spec(const struct sim *sim, struct spec_mongo *ret) {
     ret->timeout_ms = SET_TIMEOUT_MS;
     ret->fall = WORLD_FALL;
     ret->rise = 2;
+    ret->steer = sim->set_steer;
     ret->on_majority_lost = MONGO_LOST_ASK;
     ret->on_own_election = sim->options.seed % 2 == 0 ? MONGO_ELECTION_PAGE : MONGO_ELECTION_FOLLOW;
 }

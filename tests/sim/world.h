@@ -69,6 +69,7 @@ struct sim_options {
     bool of_capacity; /* services have capacity */
     bool of_runbooks; /* ... and runbooks */
     bool of_latch;    /* ... and latches */
+    bool of_steer;    /* the world has a replica set with `steer: primary` or `steer: none` */
     bool month;       /* month.h */
     bool of_ready;    /* ready.h */
     enum story_kind story;
@@ -140,11 +141,12 @@ struct sim {
     bool falls_often;   /* the active region does */
     uint32_t max_moves; /* in an hour */
     bool faults_on;
-    uint32_t unwished;               /* what operators never do here, a bit an enum people_wish */
-    uint32_t oldest_level;           /* feature level of all nodes in the beginning */
-    uint64_t lateness_ms;            /* of late requests, at most */
-    uint64_t disk_most_us;           /* that a sync takes, usually */
-    bool has_lost_storage;           /* a node has, once */
+    uint32_t unwished;     /* what operators never do here, a bit an enum people_wish */
+    uint32_t oldest_level; /* feature level of all nodes in the beginning */
+    uint64_t lateness_ms;  /* of late requests, at most */
+    uint64_t disk_most_us; /* that a sync takes, usually */
+    bool has_lost_storage; /* a node has, once */
+    enum mongo_steer set_steer;
     bool has_set, set_checks_writes; /* write_check of its spec */
     struct chance set_chance;        /* of what is decided about it: other worlds draw as before */
     uint64_t set_max_lag_ms, set_max_lag_age_ms;
