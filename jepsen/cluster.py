@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import json
-import os
 import shutil
 import socket
 import struct
@@ -82,7 +81,7 @@ class Cluster:
         self.program = released if "release" in needs else noctua.NOCTUAD
         self.starts = directory / "starts"
         self.may_end = set()  # nodes that a fault has given a reason to end
-        self.hands_off = 0  # so many faults want an automatic move: operators begin none
+        self.hands_off = 0  # so many faults want an automatic move: operators begin and cancel none
 
     # --- making it
 
@@ -283,5 +282,4 @@ class Cluster:
         """Keeps the logs. Data directories are large, and matter only after a failure."""
         for node in self.nodes + self.retired:
             node.kill()
-            if not os.path.ismount(node.directory / "data"):
-                shutil.rmtree(node.directory / "data")
+            shutil.rmtree(node.directory / "data", ignore_errors=True)  # a mount point stays

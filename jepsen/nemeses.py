@@ -67,7 +67,7 @@ def killed(cluster, nodes, members=()):
 
 @contextlib.contextmanager
 def left_to_automation(cluster, region):
-    """Operators begin no move. Gives a Hold that lasts until all users have left the region."""
+    """Operators begin and cancel no move. Gives a Hold that lasts until all users have left the region."""
     cluster.hands_off += 1
     yield Hold(region, lambda: all(cluster.dns_region(service) != region for service in SERVICES), 40)
     cluster.hands_off -= 1
@@ -226,8 +226,12 @@ def disk_full(cluster, random):
 
 
 def empty(directory):
-    for entry in directory.iterdir():
-        shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+    def is_empty():
+        for entry in directory.iterdir():
+            shutil.rmtree(entry, ignore_errors=True) if entry.is_dir() else entry.unlink()
+        return not any(directory.iterdir())
+
+    noctua.wait_until(is_empty, START_S, "a runbook's program, which outlives its node, writes no more")
 
 
 @contextlib.contextmanager
@@ -257,7 +261,7 @@ def directory_restored(cluster, random):
     node, = victims(cluster, random, 1)
     data, copy = node.directory / "data", node.directory / "copy"
     node.stop()
-    shutil.copytree(data, copy)
+    shutil.copytree(data, copy, ignore=shutil.ignore_patterns("programs"))  # a program may write there meanwhile
     node.resume()
     time.sleep(random.uniform(2, 4))  # the copy grows old
     for _ in range(2):  # the other nodes see a boot number that the copy can't reach with one start

@@ -168,11 +168,9 @@ def run(directory, chosen, seconds, seed, released):
     needs = {need for name in chosen for need in nemeses.NEMESES[name].needs}
     cluster = Cluster(directory, history, round_trips_ms, needs, released)
     try:
-        # pymongo's threads print each lost connection.
-        with open(directory / "harness.log", "w", encoding="utf-8") as log, contextlib.redirect_stderr(log):
-            play(cluster, chosen, seconds, seed)
+        play(cluster, chosen, seconds, seed)
     except Exception:  # the history so far still gets its verdicts and its picture
-        traceback.print_exc()
+        print(traceback.format_exc())
         history.add("harness", "info", "error", traceback.format_exc())
     valid = conclude(directory, title, history)
     if valid:

@@ -137,7 +137,8 @@ class Meddler(Client):
         if verb is None:
             self.command("meddle", "transfer-leader", self.random.choice(self.cluster.nodes).name)
         elif undo is None:
-            self.command("meddle", verb, service, "--reason", "test")
+            if not self.cluster.hands_off:
+                self.command("meddle", verb, service, "--reason", "test")
         else:
             self.command("meddle", verb, service, "--for", "5s", "--reason", "test")
             self.over.wait(self.random.uniform(0.2, 2))
