@@ -94,6 +94,11 @@ static json_t *fetch(const struct options *options, uint64_t revision, bool hist
                           reply->message[0] == '\0' ? "there is no spec yet"
                                                     : text_make_line(reply->message));
         }
+        if (document != NULL && reply->stale && json_object_get(document, "stale") == NULL) {
+            /* A node below feature level 3 doesn't say so in the document. */
+            (void)json_object_set_new(document, "stale", json_true());
+            (void)fputs("noctuactl: no leader answered: this may be out of date\n", stderr);
+        }
         if (document == NULL && *ret_exit == EXIT_DONE && reply->stale) { /* version 0.3 */
             *ret_exit = EXIT_UNREACHABLE;
         }

@@ -5,6 +5,7 @@ of them know it, their states would differ."""
 
 import contextlib
 import http.client
+import json
 import re
 import threading
 import time
@@ -251,6 +252,21 @@ def test_from_a_release(release, released_group, tmp_path, world):
         # What the old version stored is there: here in the snapshots that all have loaded.
         assert [m["to"] for m in group.ask("history", "nocturnal")["moves"]][:3] == [OTHER, HOME, OTHER]
         assert world.dig() == [noctua.ADDRESSES[OTHER]]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("release", [released.LAST], ids=lambda release: release.name)
+def test_an_old_spec_from_a_released_node_is_marked(released_group):
+    """Only the reply's flag says that such a node answers without the leader."""
+    group = released_group
+    group.apply_spec()
+    survivor = group.wait_for_leader()
+    for node in group.nodes.values():
+        if node is not survivor:
+            node.kill()
+    done = group.ctl("spec", "get", "-o", "json", "--timeout", "3s", nodes=[survivor.name])
+    assert json.loads(done.stdout).get("stale") is True, done
+    assert "may be out of date" in done.stderr
 
 
 def numbers(proto):
