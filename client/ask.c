@@ -106,6 +106,7 @@ int ask_query_kept(const struct options *options, const char *what, const char *
     query.service = (char *)(service == NULL ? "" : service);
     query.epoch = options->epoch;
     query.limit = options->limit;
+    query.since_ms = options->since_ms;
     query.to = (char *)(options->to == NULL ? "" : options->to);
     request.body_case = NOCTUA__REQUEST__BODY_QUERY;
     request.query = &query;

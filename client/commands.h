@@ -48,10 +48,12 @@ struct options {
     uint32_t input_count;
     bool full_output;
     uint64_t for_ms;
+    uint64_t since_ms; /* 0: all that is kept */
     uint64_t epoch;
     uint64_t expected_index;
     uint64_t revision; /* 0: the current one */
     bool has_expected;
+    bool markdown; /* in place of tables */
     uint32_t days, limit;
     bool yes, wait, watch, force, dry_run, events, all, standby, test, check;
     bool shell;
@@ -88,6 +90,7 @@ struct options {
 #define OPTION_FORCE (1u << 21)
 #define OPTION_STANDBY (1u << 23)
 #define OPTION_TEST (1u << 24)
+#define OPTION_REPORT (1u << 26) /* --since, --move, -o markdown */
 #define OPTION_SET (1u << 28)
 #define OPTION_FULL_OUTPUT (1u << 29)
 #define OPTION_SHELL (1u << 27)

@@ -7,6 +7,7 @@ client_render = static_library(
   'render.c',
   'screen.c',
   'view_evacuation.c',
+  'view_report.c',
   'view_runs.c',
   'view_status.c',
   'views.c',

@@ -7,7 +7,7 @@ const struct argp_option client_options[] = {
     {NULL, 0, NULL, 0, "Everywhere:", 1},
     {"endpoints", KEY_ENDPOINTS, "HOST:PORT,...", 0, "nodes to ask (or NOCTUA_ENDPOINTS)", 1},
     {"tls", KEY_TLS, "DIR", 0, "ca.pem, user.pem, user.key (or NOCTUA_TLS; " TLS_DEFAULT ")", 1},
-    {"output", 'o', "FORM", 0, "table, json or yaml", 1},
+    {"output", 'o', "FORM", 0, "table, json or yaml; report: also markdown", 1},
     {"timeout", KEY_TIMEOUT, "TIME", 0, "how long to wait for an answer (10s)", 1},
     {"id", KEY_ID, "ID", 0, "repeat the interrupted command with this ID", 1},
     {"help", KEY_HELP, NULL, 0, "help on a command, or this list", 1},
@@ -39,6 +39,8 @@ const struct argp_option client_options[] = {
     {"standby", KEY_STANDBY, NULL, 0, "capacity: lower it to `standby` where nobody is served", 2},
     {"test", KEY_TEST, NULL, 0, "notify: send a test message to each receiver", 2},
     {"limit", KEY_LIMIT, "N", 0, "history: at most N rows", 2},
+    {"since", KEY_SINCE, "TIME", 0, "report: look back so far: 30d, 12h", 2},
+    {"move", KEY_MOVE, "N", 0, "report: draft the post-mortem of the move with this epoch", 2},
     {"expected", KEY_EXPECTED, "INDEX", 0, "spec apply: only if this is the current revision", 2},
     {"against", KEY_AGAINST, "FILE", 0, "spec diff: compare with this file, offline", 2},
     {"revision", KEY_REVISION, "INDEX", 0, "spec: a revision that spec history lists", 2},
@@ -99,6 +101,9 @@ uint32_t client_option_bit(int key) {
         return OPTION_TEST;
     case KEY_LIMIT:
         return OPTION_EVENTS;
+    case KEY_SINCE:
+    case KEY_MOVE:
+        return OPTION_REPORT;
     case KEY_EXPECTED:
         return OPTION_EXPECTED;
     case KEY_DRY_RUN:

@@ -25,6 +25,8 @@ enum {
     KEY_SERVICE,
     KEY_DECLARE_DEAD,
     KEY_LIMIT,
+    KEY_SINCE,
+    KEY_MOVE,
     KEY_EXPECTED,
     KEY_DRY_RUN,
     KEY_ALL,

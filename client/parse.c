@@ -15,6 +15,8 @@
 #define TIMEOUT_DEFAULT_MS 10000
 #define TIMEOUT_MAX_MS 3600000
 #define WAIT_MAX_S 86400
+#define SINCE_MIN_MS 1000
+#define SINCE_MAX_MS (UINT64_C(3660) * 24 * 3600 * 1000)
 #define FOR_MIN_MS 1000
 #define WORDS_SIZE 64
 
@@ -116,7 +118,8 @@ static uint64_t take_duration(const char *text, uint64_t low_ms, uint64_t high_m
 }
 
 static void take_output(struct options *options, const char *form, struct argp_state *state) {
-    if (text_equal(form, "table")) {
+    options->markdown = text_equal(form, "markdown");
+    if (text_equal(form, "table") || options->markdown) {
         options->output = OUTPUT_TABLE;
     } else if (text_equal(form, "json")) {
         options->output = OUTPUT_JSON;
@@ -242,6 +245,12 @@ static error_t take_command_option(int key, char *argument, struct options *opti
     case KEY_SERVICE:
         options->service = argument;
         return 0;
+    case KEY_SINCE:
+        options->since_ms = take_duration(argument, SINCE_MIN_MS, SINCE_MAX_MS, "--since", state);
+        return 0;
+    case KEY_MOVE:
+        options->epoch = take_number(argument, 1, UINT64_MAX, "--move", state);
+        return 0;
     case KEY_LIMIT:
         options->limit = (uint32_t)take_number(argument, 0, 100000, "--limit", state);
         return 0;
@@ -365,6 +374,12 @@ static enum exit_code check_options(const struct parsed *parsed) {
                           option->name);
             return EXIT_USAGE;
         }
+    }
+    if (parsed->options.markdown && (parsed->command->options & OPTION_REPORT) == 0) {
+        (void)fprintf(stderr,
+                      "noctuactl: -o of %s is table, json or yaml; only report has markdown\n",
+                      parsed->command->words);
+        return EXIT_USAGE;
     }
     if (reason_is_missing(parsed)) {
         (void)fprintf(stderr, "noctuactl: %s needs --reason TEXT: it is kept in history\n",

@@ -1,6 +1,7 @@
 #include "render.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -124,6 +125,30 @@ void table_print_on(const struct table *table, const struct screen *screen, FILE
 void table_print(const struct table *table, FILE *out) {
     struct screen screen = screen_of(out);
     table_print_on(table, &screen, out);
+}
+
+void markdown_print_text(const char *text, FILE *out) {
+    for (const char *p = text; *p != '\0'; p++) {
+        bool is_in_word = p > text && isalnum((unsigned char)p[-1]) && isalnum((unsigned char)p[1]);
+        if (strchr("\\`*[]<|&~$", *p) != NULL || (*p == '_' && !is_in_word)) {
+            (void)fputc('\\', out);
+        }
+        (void)fputc(*p, out);
+    }
+}
+
+void table_print_markdown(const struct table *table, FILE *out) {
+    for (uint32_t r = 0; r < table->rows; r++) {
+        for (uint32_t i = 0; i < table->columns; i++) {
+            (void)fputs("| ", out);
+            markdown_print_text(cell_at(table, r, i), out);
+            (void)fputc(' ', out);
+        }
+        (void)fputs("|\n", out);
+        for (uint32_t i = 0; r == 0 && i < table->columns; i++) {
+            (void)fputs(i + 1 < table->columns ? "|---" : "|---|\n", out);
+        }
+    }
 }
 
 void table_finish(struct table *table) {

@@ -32,6 +32,10 @@ void table_print(const struct table *table, FILE *out);
 void table_print_on(const struct table *table, const struct screen *screen, FILE *out);
 void table_finish(struct table *table);
 
+/* Markdown (GitHub's) that shows the text as it is, whoever wrote it. */
+void markdown_print_text(const char *text, FILE *out);
+void table_print_markdown(const struct table *table, FILE *out);
+
 void render_json(const json_t *document, FILE *out);
 void render_yaml(const json_t *document, FILE *out);
 

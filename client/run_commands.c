@@ -226,7 +226,14 @@ int run_runs(const struct options *options) {
 
 int run_report(const struct options *options) {
     const char *service = options->argument_count > 0 ? options->arguments[0] : NULL;
-    return ask_query(options, "report", service, true, view_report);
+    if (options->epoch != 0 && options->since_ms != 0) {
+        (void)fputs("noctuactl: report takes --move or --since, not both\n", stderr);
+        return EXIT_USAGE;
+    }
+    return ask_query(options, "report", service, true,
+                     options->epoch != 0 ? view_post_mortem
+                     : options->markdown ? view_report_markdown
+                                         : view_report);
 }
 
 static int choose(const struct options *options, Noctua__RunChoice choice) {

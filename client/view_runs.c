@@ -148,7 +148,7 @@ void view_runbooks(const json_t *document, FILE *out) {
                   ADVICE(run, field_text(json_array_get(rows, 0), "service")));
 }
 
-void view_report(const json_t *document, FILE *out) {
+struct table table_of_runbooks(const json_t *document) {
     const json_t *rows = json_object_get(document, "runbooks");
     struct table table;
     table_init(&table, 8);
@@ -165,6 +165,5 @@ void view_report(const json_t *document, FILE *out) {
                                         next, last, cell_u64(field_u64(row, "good"), good),
                                         cell_u64(field_u64(row, "bad"), bad)});
     }
-    table_print(&table, out);
-    table_finish(&table);
+    return table;
 }

@@ -330,11 +330,12 @@ void view_service(const json_t *document, FILE *out) {
     if (json_array_size(json_object_get(document, "capacity")) > 0) {
         print_capacity(json_object_get(document, "capacity"), out);
     }
+    view_backups(document, out);
     print_list(json_object_get(document, "choices"), "Choices:\n  ", out);
     print_execution(json_object_get(document, "execution"), out);
 }
 
-static void print_gates(const json_t *gates, FILE *out) {
+struct table table_of_gates(const json_t *gates) {
     struct table table;
     table_init(&table, 4);
     table_add(&table, (const char *const[]){"GATE", "VALUE", "LIMIT", "RESULT"});
@@ -344,6 +345,11 @@ static void print_gates(const json_t *gates, FILE *out) {
                   (const char *const[]){field_text(gate, "gate"), field_text(gate, "value"),
                                         field_text(gate, "limit"), field_text(gate, "result")});
     }
+    return table;
+}
+
+static void print_gates(const json_t *gates, FILE *out) {
+    struct table table = table_of_gates(gates);
     table_print(&table, out);
     table_finish(&table);
 }

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "render.h"
+
 typedef void (*view_function)(const json_t *document, FILE *out);
 
 void view_status(const json_t *document, FILE *out);
@@ -28,7 +30,16 @@ void view_run(const json_t *run, FILE *out);
 void view_run_warnings(const json_t *run, FILE *out);
 /* What became of each runbook. */
 void view_runbooks(const json_t *document, FILE *out);
+/* The same with the results of its runs; the caller finishes the table. */
+struct table table_of_runbooks(const json_t *document);
+/* [{gate, value, limit, result}], likewise. */
+struct table table_of_gates(const json_t *gates);
+/* explain/report.h. A post-mortem is Markdown, too. */
 void view_report(const json_t *document, FILE *out);
+void view_report_markdown(const json_t *document, FILE *out);
+void view_post_mortem(const json_t *document, FILE *out);
+/* A line for each of the document's `backups` that has no concern. */
+void view_backups(const json_t *document, FILE *out);
 /* "2/4  restart  app  done  12s (usually 14s)" */
 void view_run_step(const json_t *run, size_t index, FILE *out);
 /* A region's services, before they are moved and on their way (evacuation.h). */

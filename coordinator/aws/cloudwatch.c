@@ -1,6 +1,5 @@
 #include "aws/cloudwatch.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,15 +11,8 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 
-struct cloudwatch {
-    struct aws_http *http;
-    struct credentials *credentials;
-    void (*on_closed)(void *context); /* NULL: it isn't closing */
-    void *closed_context;
-};
-
 struct call {
-    struct cloudwatch *cloudwatch;
+    struct aws_client *client;
     struct cloudwatch_question question;
     cloudwatch_cb on_answer;
     void *context;
@@ -108,7 +100,7 @@ static void on_response(void *context, const struct http_response *response) {
             : cloudwatch_read(response->status, response->body, response->body_size_bytes,
                               question->alarm.name);
     if (answer == CLOUDWATCH_KEYS_REFUSED) {
-        credentials_distrust(call->cloudwatch->credentials, question->role, question->external_id);
+        credentials_distrust(call->client->credentials, question->role, question->external_id);
     }
     end_call(call, answer);
 }
@@ -157,7 +149,7 @@ static bool send_request(struct call *call, const struct aws_keys *keys) {
             .sign_service = "monitoring",
             .sign_region = question->alarm.region,
         };
-        aws_http_send(call->cloudwatch->http, &request, on_response, call);
+        aws_http_send(call->client->http, &request, on_response, call);
     }
     buffer_finish(&form);
     return is_made;
@@ -165,7 +157,7 @@ static bool send_request(struct call *call, const struct aws_keys *keys) {
 
 static void on_keys(void *context, const struct error *error, const struct aws_keys *keys) {
     struct call *call = context;
-    bool is_closing = call->cloudwatch->on_closed != NULL;
+    bool is_closing = call->client->on_closed != NULL;
     if (!is_closing && error != NULL) {
         end_call(call, CLOUDWATCH_NO_CREDENTIALS);
     } else if (is_closing || !send_request(call, keys)) {
@@ -173,44 +165,9 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
     }
 }
 
-void cloudwatch_ask(struct cloudwatch *cloudwatch, const struct cloudwatch_question *question,
+void cloudwatch_ask(struct aws_client *client, const struct cloudwatch_question *question,
                     cloudwatch_cb on_answer, void *context) {
     struct call *call = allocate_zeroed(sizeof *call);
-    *call = (struct call){cloudwatch, *question, on_answer, context};
-    credentials_get(cloudwatch->credentials, question->role, question->external_id, on_keys, call);
-}
-
-/* --- life --- */
-
-enum error_code cloudwatch_create(const struct credentials_options *options,
-                                  struct cloudwatch **ret_cloudwatch, struct error *error) {
-    struct credentials_options own = *options;
-    if (aws_http_create(options->loop, options->clock, &own.http, error) != ERROR_OK) {
-        return error->code;
-    }
-    struct cloudwatch *cloudwatch = allocate_zeroed(sizeof *cloudwatch);
-    cloudwatch->http = own.http;
-    (void)credentials_create(&own, &cloudwatch->credentials, error);
-    assert(cloudwatch->credentials != NULL);
-    *ret_cloudwatch = cloudwatch;
-    return ERROR_OK;
-}
-
-static void on_credentials_closed(void *context) {
-    struct cloudwatch closed = *(struct cloudwatch *)context;
-    free(context);
-    closed.on_closed(closed.closed_context);
-}
-
-static void on_http_closed(void *context) {
-    struct cloudwatch *cloudwatch = context;
-    credentials_close(cloudwatch->credentials, on_credentials_closed, cloudwatch);
-}
-
-void cloudwatch_close(struct cloudwatch *cloudwatch, void (*on_closed)(void *context),
-                      void *context) {
-    cloudwatch->on_closed = on_closed;
-    cloudwatch->closed_context = context;
-    credentials_stop(cloudwatch->credentials);
-    aws_http_close(cloudwatch->http, on_http_closed, cloudwatch);
+    *call = (struct call){client, *question, on_answer, context};
+    credentials_get(client->credentials, question->role, question->external_id, on_keys, call);
 }

@@ -1,11 +1,14 @@
 aws_dep = declare_dependency(
   link_with: static_library(
     'aws',
+    'client.c',
     'cloudwatch.c',
     'endpoint.c',
     'error.c',
     'http.c',
     'partition.c',
+    's3.c',
+    's3_listing.c',
     'sign.c',
     'text.c',
     'xml_document.c',

@@ -114,6 +114,7 @@ static const struct bind_row opinion_command_rows[] = {
     ROW_INDEX(struct command_opinion, spec_index),
     ROW_ENUM(struct command_opinion, errors, OPINION_ERRORS_COUNT),
     ROW_BOOL(struct command_opinion, is_better),
+    ROW_ANY(struct command_opinion, failing_ms),
 };
 static const struct bind_table opinion_command_table =
     BIND_TABLE(struct command_opinion, noctua__opinion_command__descriptor, opinion_command_rows);

@@ -182,6 +182,21 @@ static const struct bind_row spec_runbook_rows[] = {
 const struct bind_table spec_runbook_table =
     BIND_TABLE(struct spec_runbook, noctua__spec_runbook__descriptor, spec_runbook_rows);
 
+static const struct bind_row spec_backup_rows[] = {
+    ROW_NAME(struct spec_backup, name),
+    ROW_TEXT(struct spec_backup, bucket),
+    ROW_TEXT(struct spec_backup, region),
+    ROW_TEXT(struct spec_backup, prefix),
+    ROW_TEXT(struct spec_backup, suffix),
+    ROW_TEXT(struct spec_backup, role),
+    ROW_TEXT(struct spec_backup, external_id),
+    ROW_TIME(struct spec_backup, every_ms),
+    ROW_TIME(struct spec_backup, grace_ms),
+    ROW_NUMBER(struct spec_backup, min_size_percent, 100),
+};
+const struct bind_table spec_backup_table =
+    BIND_TABLE(struct spec_backup, noctua__spec_backup__descriptor, spec_backup_rows);
+
 static const struct bind_row spec_service_rows[] = {
     ROW_NAME(struct spec_service, name),
     ROW_NAME_OR_NONE(struct spec_service, owner),
@@ -199,6 +214,7 @@ static const struct bind_row spec_service_rows[] = {
     ROW_COUNTED(struct spec_service, capacity, capacity_count, spec_capacity_table),
     ROW_COUNTED(struct spec_service, runbooks, runbook_count, spec_runbook_table),
     ROW_MESSAGE(struct spec_service, latch, spec_latch_table),
+    ROW_COUNTED(struct spec_service, backups, backup_count, spec_backup_table),
 };
 const struct bind_table spec_service_table =
     BIND_TABLE(struct spec_service, noctua__spec_service__descriptor, spec_service_rows);

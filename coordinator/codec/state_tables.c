@@ -142,6 +142,39 @@ static const struct bind_row raise_rows[] = {
 static const struct bind_table raise_table =
     BIND_TABLE(struct raise, noctua__raise__descriptor, raise_rows);
 
+static const struct bind_row outage_record_rows[] = {
+    ROW_TIME(struct outage_record, began_wall_ms),
+    ROW_TIME(struct outage_record, ended_wall_ms),
+    ROW_TIME(struct outage_record, writable_wall_ms),
+    ROW_INDEX(struct outage_record, epoch),
+    ROW_TIME(struct outage_record, ttl_ms),
+    ROW_NAME_OR_NONE(struct outage_record, service),
+    ROW_NAME_OR_NONE(struct outage_record, region),
+    ROW_NAME_OR_NONE(struct outage_record, active),
+    ROW_BOOL(struct outage_record, of_errors),
+    ROW_BOOL(struct outage_record, awaits_traffic),
+    ROW_BOOL(struct outage_record, was_released),
+};
+const struct bind_table outage_record_table =
+    BIND_TABLE(struct outage_record, noctua__outage_record__descriptor, outage_record_rows);
+
+static const struct bind_row run_tally_rows[] = {
+    ROW_ANY(struct run_tally, good),
+    ROW_ANY(struct run_tally, bad),
+    ROW_ANY(struct run_tally, missed),
+};
+const struct bind_table run_tally_table =
+    BIND_TABLE(struct run_tally, noctua__run_tally__descriptor, run_tally_rows);
+
+static const struct bind_row run_day_rows[] = {
+    ROW_NAME_OR_NONE(struct run_day, service),
+    ROW_TIME(struct run_day, day),
+    ROW_MESSAGE(struct run_day, backups, run_tally_table),
+    ROW_MESSAGE(struct run_day, drills, run_tally_table),
+};
+const struct bind_table run_day_table =
+    BIND_TABLE(struct run_day, noctua__run_day__descriptor, run_day_rows);
+
 static const struct bind_row service_rows[] = {
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
@@ -170,6 +203,8 @@ static const struct bind_row service_rows[] = {
     ROW_MESSAGE(struct service, roster, roster_table),
     ROW_PLACES_NUMBERS(struct service, back_ms, TIME_MAX_MS),
     ROW_MESSAGE(struct service, raise, raise_table),
+    ROW_MESSAGE(struct service, outage, outage_record_table),
+    ROW_TIME(struct service, watched_wall_ms),
     ROW_BOOL(struct service, set_is_new),
     ROW_BOOL(struct service, set_fence_restored),
 };
@@ -307,6 +342,10 @@ static const struct bind_row state_rows[] = {
     ROW_RING(struct state, revisions, revision_count, spec_revision_table),
     ROW_INDEX(struct state, epoch_floor),
     ROW_COUNTED(struct state, runs, run_count, run_table),
+    ROW_INDEX(struct state, outage_count),
+    ROW_RING(struct state, outages, outage_count, outage_record_table),
+    ROW_INDEX(struct state, run_day_count),
+    ROW_RING(struct state, run_days, run_day_count, run_day_table),
 };
 const struct bind_table state_table =
     BIND_TABLE(struct state, noctua__state__descriptor, state_rows);

@@ -21,6 +21,7 @@ core_sources = files(
   'apply/decide.c',
   'apply/end.c',
   'apply/facts.c',
+  'apply/ledger.c',
   'apply/people.c',
   'apply/spec.c',
   'apply/step.c',

@@ -139,6 +139,9 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
         if (spec->services[i].mongo.steer != MONGO_STEER_CONFIG) {
             return "`steer` of `mongo`";
         }
+        if (spec->services[i].backup_count > 0) {
+            return "`backups`";
+        }
         if (spec->services[i].policy.switchover_needs_dns) {
             return "`switchover_needs_dns`";
         }
@@ -203,6 +206,17 @@ static const char *check_rule(const struct spec_check *check) {
         return "a check's errors is out of range";
     }
     return NULL;
+}
+
+uint64_t spec_longest_ttl_ms(const struct spec_service *service) {
+    const uint64_t alias_ms = 60000; /* of a load balancer's own record */
+    uint64_t longest_ms = 0;
+    for (uint32_t i = 0; i < service->record_count; i++) {
+        const struct spec_record *record = &service->records[i];
+        uint64_t ms = record->kind == RECORD_ALIAS ? alias_ms : record->ttl_s * UINT64_C(1000);
+        longest_ms = ms > longest_ms ? ms : longest_ms;
+    }
+    return longest_ms;
 }
 
 uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32_t zone) {
@@ -463,6 +477,20 @@ static const char *runbooks_rule(const struct spec *spec, const struct spec_serv
     return NULL;
 }
 
+static const char *backups_rule(const struct spec_service *service) {
+    if (service->backup_count > BACKUP_MAX) {
+        return "a service has too many backups";
+    }
+    for (uint32_t i = 0; i < service->backup_count; i++) {
+        const struct spec_backup *backup = &service->backups[i];
+        if (!text_is_name(backup->name, NAME_SIZE - 1) ||
+            !text_is_name(backup->bucket, NAME_SIZE - 1) || backup->every_ms == 0) {
+            return "a backup has no right name, bucket or period";
+        }
+    }
+    return NULL;
+}
+
 /* Two moves would undo each other's numbers. */
 static bool capacity_is_shared(const struct spec_service *a, const struct spec_service *b) {
     for (uint32_t i = 0; i < a->capacity_count; i++) {
@@ -524,6 +552,7 @@ static const char *service_rule(const struct spec *spec, const struct spec_servi
     broken = broken != NULL ? broken : latch_rule(spec, service);
     broken = broken != NULL ? broken : mongo_rule(service);
     broken = broken != NULL ? broken : capacity_rule(service);
+    broken = broken != NULL ? broken : backups_rule(service);
     broken = broken != NULL ? broken : runbooks_rule(spec, service);
     if (broken == NULL && capacity_is_shared(service, service)) {
         broken = "two capacities of a service are the same target";

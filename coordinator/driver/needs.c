@@ -167,6 +167,17 @@ static void tell_runbook(const struct needs *needs, const struct spec_runbook *r
     }
 }
 
+static void tell_backup(const struct needs *needs, const struct spec_backup *backup) {
+    char arn[ARN_SIZE];
+    char api[NAME_SIZE + 4];
+    (void)snprintf(arn, sizeof arn, "arn:%s:s3:::%s", needs_partition(needs), backup->bucket);
+    needs_aws(needs, &(struct aws_need){backup->role, backup->external_id,
+                                        .actions = {"s3:ListBucket"}, .resource = arn});
+    (void)snprintf(api, sizeof api, "%s.s3", backup->bucket);
+    needs_aws_host(needs, strchr(backup->bucket, '.') == NULL ? api : "s3", backup->region,
+                   "backups", "listing backups");
+}
+
 static void tell_receiver(const struct needs *needs, const struct notify_receiver *receiver) {
     const char *key = receiver_kind_text(receiver->kind);
     bool is_slack = receiver->kind == RECEIVER_SLACK;
@@ -194,6 +205,9 @@ void needs_tell(const struct needs *needs, const struct notify *notify) {
         }
 #define X(number, NAME, word, ...) word##_needs(needs, s);
 #include "core/target_kinds.def"
+        for (uint32_t i = 0; i < service->backup_count; i++) {
+            tell_backup(needs, &service->backups[i]);
+        }
         for (uint32_t i = 0; i < service->runbook_count; i++) {
             tell_runbook(needs, &service->runbooks[i]);
         }

@@ -31,6 +31,7 @@ endpoints_dep = declare_dependency(
     'routes.c',
     'scene.c',
     'view.c',
+    'metrics/backups.c',
     'metrics/metrics.c',
     'metrics/mongo.c',
     'metrics/nodes.c',

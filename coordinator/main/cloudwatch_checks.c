@@ -26,7 +26,7 @@ struct asked_alarm {
 
 struct cloudwatch_checks {
     struct noctuad *node;
-    struct cloudwatch *cloudwatch;
+    struct aws_client *cloudwatch;
     struct asked_alarm *alarms;
     uv_timer_t timer;
     void (*on_closed)(void *context);
@@ -83,8 +83,8 @@ static enum error_code start(struct noctuad *node, struct error *error) {
                                                 .entropy = node->entropy,
                                                 .node = node->config.node,
                                                 .region = node->config.region};
-    struct cloudwatch *cloudwatch = NULL;
-    if (cloudwatch_create(&options, &cloudwatch, error) != ERROR_OK) {
+    struct aws_client *cloudwatch = NULL;
+    if (aws_client_create(&options, &cloudwatch, error) != ERROR_OK) {
         return error->code;
     }
     struct cloudwatch_checks *checks = allocate_zeroed(sizeof *checks);
@@ -152,7 +152,7 @@ enum error_code node_configure_cloudwatch(struct noctuad *node, const struct pro
 
 static void on_timer_closed(uv_handle_t *handle) {
     struct cloudwatch_checks *checks = handle->data;
-    cloudwatch_close(checks->cloudwatch, checks->on_closed, checks->closed_context);
+    aws_client_close(checks->cloudwatch, checks->on_closed, checks->closed_context);
     free(checks);
 }
 

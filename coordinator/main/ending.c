@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "notify/messenger.h"
+#include "backup_watch.h"
 #include "cloudwatch_checks.h"
 #include "facts.h"
 #include "handing_over.h"
@@ -70,6 +71,7 @@ static void stop(struct noctuad *node) {
             driver_close(node->drivers[kind], on_part_closed, one_more(node));
         }
     }
+    node_close_backup_watch(node, on_part_closed, one_more(node));
     node_close_cloudwatch(node, on_part_closed, one_more(node));
     probe_mongo_destroy(node->sets, on_part_closed, one_more(node));
     mongo_client_destroy(node->mongo, on_part_closed, one_more(node));

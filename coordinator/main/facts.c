@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "backup_watch.h"
 #include "incidents.h"
 #include "latching.h"
 #include "verifying.h"
@@ -160,5 +161,6 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
         ret->latch = node_latch_facts;
         ret->dns = node_dns_facts;
         ret->trouble_context = node;
+        ret->backup = node_backup_facts;
     }
 }

@@ -2,6 +2,7 @@
 # of the newest feature level (core/state.h): so the version after this one shares it.
 noctuad_simulated_sources = files(
   'alarms.c',
+  'backup_watch.c',
   'cloudwatch_checks.c',
   'drivers.c',
   'ending.c',

@@ -78,6 +78,7 @@ struct noctuad {
     /* The parts. */
     struct node_parts *parts;                    /* wiring.c: the memory of most of them */
     struct cloudwatch_checks *cloudwatch_checks; /* NULL: no spec has had one */
+    struct backup_watch *backup_watch;           /* NULL: this node has listed no backups */
     struct drain *drain;                         /* ending.h */
     struct event_log *event_log;
     struct handing_over *handing_over;

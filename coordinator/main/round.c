@@ -1,7 +1,7 @@
 /* A node has four rounds, and each is one function here:
  *
  *   lead            on the leader, after each applied entry: judges, and carries out
- *   observe         each second: tests routes, and reports to the leader
+ *   observe         each second: tests routes, and reports to the leader, which also lists backups
  *   tell_people     twice a second: pages and messages
  *   publish         each second, and after each change: the answers of the HTTP port
  */
@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "alarms.h"
+#include "backup_watch.h"
 #include "drivers.h"
 #include "event_log.h"
 #include "handing_over.h"
@@ -76,6 +77,7 @@ static void observe(uv_timer_t *timer) {
     send_report(node);
     node_spread_failures(node, &node->reporting->report);
     node_look_for_heir(node);
+    node_watch_backups(node);
 }
 
 static void tell_people(uv_timer_t *timer) {

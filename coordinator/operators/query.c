@@ -9,6 +9,7 @@
 #include "base/guess.h"
 #include "base/text.h"
 #include "explain/document_parts.h"
+#include "explain/report.h"
 #include "server_private.h"
 
 bool api_request_only_asks(const Noctua__Request *message) {
@@ -210,10 +211,39 @@ static void answer_runs(struct api_request *request, const struct api_facts *fac
     answer_people(request, facts, stale, document_runs(facts, query->service, query->epoch));
 }
 
+static void answer_post_mortem(struct api_request *request, const struct api_facts *facts,
+                               bool stale) {
+    const Noctua__QueryRequest *query = request->message->query;
+    uint32_t service = api_request_find_service(request, facts, query->service);
+    if (service == NONE_INDEX) {
+        return;
+    }
+    const struct service *s = &facts->state->services[service];
+    const struct move *move = document_find_move(facts->state, s->name, query->epoch);
+    char epoch[24];
+    (void)snprintf(epoch, sizeof epoch, "%" PRIu64, query->epoch);
+    if (move != NULL) {
+        answer_people(request, facts, stale, document_post_mortem(facts, service, move));
+    } else if (query->epoch == s->execution.epoch) {
+        api_request_fail(request, EXIT_CODE_USAGE, "NO_MOVE",
+                         "history has no end of move %s of %s. Its events: %s", epoch, s->name,
+                         ADVICE(history, s->name, epoch));
+    } else {
+        api_request_fail(request, EXIT_CODE_USAGE, "NO_MOVE",
+                         "no move of %s with epoch %s is kept. See %s", s->name, epoch,
+                         ADVICE(history, s->name));
+    }
+}
+
 static void answer_report(struct api_request *request, const struct api_facts *facts, bool stale) {
-    const char *service = request->message->query->service;
-    if (service[0] == '\0' || api_request_find_service(request, facts, service) != NONE_INDEX) {
-        answer_people(request, facts, stale, document_runbooks(facts, service));
+    const Noctua__QueryRequest *query = request->message->query;
+    if (query->epoch != 0) {
+        answer_post_mortem(request, facts, stale);
+    } else if (query->service[0] == '\0' ||
+               api_request_find_service(request, facts, query->service) != NONE_INDEX) {
+        uint64_t since_ms = query->since_ms < TIME_MAX_MS ? query->since_ms : TIME_MAX_MS;
+        answer_people(request, facts, stale,
+                      document_report_since(facts, query->service, since_ms));
     }
 }
 

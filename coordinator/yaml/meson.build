@@ -12,6 +12,7 @@ yaml_dep = declare_dependency(
     'notify_text.c',
     'schedule_text.c',
     'secret.c',
+    'spec/backups.c',
     'spec/capacity.c',
     'spec/check.c',
     'spec/cross.c',

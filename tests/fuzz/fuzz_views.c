@@ -30,9 +30,10 @@ static void check_yaml(const char *text, size_t size) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static const view_function views[] = {
-        view_status,          view_service,         view_explain,    view_plan,  view_history,
-        view_history_of_move, view_nodes,           view_version,    view_event, view_ready,
-        view_revisions,       view_evacuation_plan, view_evacuation,
+        view_status,     view_service,         view_explain,         view_plan,
+        view_history,    view_history_of_move, view_nodes,           view_version,
+        view_event,      view_ready,           view_revisions,       view_evacuation_plan,
+        view_evacuation, view_report,          view_report_markdown, view_post_mortem,
     };
     uint8_t mode = fuzz_take(&data, &size);
     json_error_t problem;

@@ -49,6 +49,7 @@ fuzz_targets = {
   'latch': {},
   'lease': {'message': 'lease_answer'},
   'link': {'sources': 'streams.c', 'dependencies': uv_dep},
+  'listing': {},
   'mark': {'dependencies': replica_dep},
   'meta': {'dependencies': replica_dep},
   'mongo': {'dependencies': [probe_dep, mongo_dep, bson_dep]},

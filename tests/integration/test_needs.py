@@ -164,3 +164,12 @@ def test_for_people():
     assert "kind: Role" in shown and re.search(r"^file:mongo +mongo$", shown, re.M)
     assert re.search(r"^\? +443 +the API server of eks/nocturnal in us-west-2$", shown, re.M)
     assert not refuses(USAGE, "hme", "spec", "needs", "-", input=EXAMPLE.replace("home:", "hme:")).stdout
+
+
+def test_a_watched_backup_needs_to_be_listed(tmp_path):
+    spec = tmp_path / "spec.yaml"
+    spec.write_text(EXAMPLE + "    backups: {db: {s3: safe/db/, region: eu-west-1, every: 1h}}\n")
+    shown = ctl("spec", "needs", spec, "-o", "json").stdout
+    for need in ("s3:ListBucket", '"arn:aws:s3:::safe"', "safe.s3.eu-west-1.amazonaws.com"):
+        assert need in shown, shown
+    assert "s3:GetObject" not in shown

@@ -210,6 +210,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
         return CORE_MALFORMED;
     }
     struct apply a = {state, command, index};
+    uint64_t known_events = state->event_count;
     enum core_error error;
     if ((unsigned)command->kind == 0 || (unsigned)command->kind >= COMMAND_KIND_END) {
         error = CORE_NOT_SUPPORTED;
@@ -227,6 +228,9 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
         /* Every rule above exists to make this impossible. Stop moving; never crash on data. */
         state->halted = true;
         error = CORE_INVARIANT;
+    }
+    if (error == CORE_OK && state->feature_level >= 3) {
+        ledger_follow(&a, known_events);
     }
     return error;
 }

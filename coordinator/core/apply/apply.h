@@ -69,6 +69,9 @@ void steady_note_time(struct apply *a, uint64_t clocks_ms); /* that a majority h
  * the target, the set moves its primary there by itself. */
 bool step_may_promote(const struct step *step);
 
+/* ledger.c: after each accepted command. known_events: state->event_count before the command. */
+void ledger_follow(struct apply *a, uint64_t known_events);
+
 /* message.c */
 enum core_error apply_told(struct apply *a);
 

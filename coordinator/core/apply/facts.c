@@ -271,7 +271,8 @@ enum core_error apply_opinion(struct apply *a) {
         (unsigned)c->errors >= OPINION_ERRORS_COUNT) {
         return CORE_MALFORMED;
     }
-    if (state->feature_level < 3 && (c->errors != ERRORS_FEW || c->is_better)) {
+    if (state->feature_level < 3 &&
+        (c->errors != ERRORS_FEW || c->is_better || c->failing_ms != 0)) {
         return CORE_NOT_SUPPORTED;
     }
     struct node *node = &state->nodes[n];

@@ -120,6 +120,14 @@ static bool is_committed(const struct report_opinion *said, const struct opinion
            said->is_better == committed->is_better;
 }
 
+/* By now: the report may have waited. */
+static uint32_t failing_ms_of(const struct round *r, uint32_t n,
+                              const struct report_opinion *said) {
+    uint64_t ms = said->failing_ms + (r->input->now_ms - r->input->received_ms[n]);
+    bool is_told = r->state->feature_level >= 3 && said->value == OPINION_DOWN;
+    return is_told && ms <= UINT32_MAX ? (uint32_t)ms : 0;
+}
+
 /* OPINION whenever it differs from the committed one (not only on a change: one may have been lost
  * with a dead leader, or by an EXPIRE). */
 static void propose_opinions_of(struct round *r, uint32_t n) {
@@ -148,6 +156,7 @@ static void propose_opinions_of(struct round *r, uint32_t n) {
                                                         .errors = said->errors,
                                                         .is_better = said->is_better,
                                                         .spec_index = report->spec_index};
+            command->opinion.failing_ms = failing_ms_of(r, n, said);
             proposed = true;
         }
     }

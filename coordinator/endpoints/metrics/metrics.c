@@ -573,6 +573,7 @@ void metrics_render(const struct metrics *metrics, const struct api_facts *facts
                     struct buffer *out) {
     render_node(facts, out);
     metrics_render_nodes(facts, out);
+    metrics_render_backups(facts, out);
     metrics_render_sets(facts, out);
     render_alarms(facts, out);
     render_services(facts, out);

@@ -8,6 +8,8 @@
 void metrics_family(struct buffer *out, const char *name, const char *type, const char *help);
 void metrics_append_seconds(struct buffer *out, uint64_t ms);
 
+/* backups.c */
+void metrics_render_backups(const struct api_facts *facts, struct buffer *out);
 /* mongo.c */
 void metrics_render_sets(const struct api_facts *facts, struct buffer *out);
 /* nodes.c */

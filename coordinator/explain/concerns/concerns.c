@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "dns.h"
+#include "explain/backups.h"
 #include "rows.h"
 
 /* What a row's function is asked about, one at a time. */
@@ -46,6 +47,8 @@ static const struct row rows[] = {
     ROW("RUNBOOK FAILED",      RUN,      NOW,  RUN_FAILED,        run_failed,        "has a runbook that failed"),
     ROW("RUNBOOK LATE",        RUN,      NOW,  RUN_LATE,          run_late,          "has a runbook that takes longer than expected"),
     ROW("BACKUP MISSING",      SERVICE,  NOW,  BACKUP_MISSING,    backup_missing,    "has missed two backups in a row"),
+    ROW("BACKUP LATE",         SERVICE,  NOW,  BACKUP_LATE,       backup_bad,        "has no recent backup in S3"),
+    ROW("BACKUP SMALL",        SERVICE,  NOW,  BACKUP_SMALL,      backup_bad,        "has a backup that is much smaller than usual"),
     ROW("CLOCKS DIFFER",       GROUP,    NOW,  CLOCKS_DIFFER,     clocks_differ,     NULL),
     ROW("CLOCK WRONG",         GROUP,    NOW,  CLOCK_WRONG,       clock_wrong,       NULL),
     ROW("CERTIFICATE",         NODE,     NOW,  CERTIFICATE,       certificate,       NULL),
@@ -54,6 +57,7 @@ static const struct row rows[] = {
     ROW("NOT WATCHED",         SERVICE,  SOON, NOT_READY,         unwatched,         "is not watched: no node can probe its active region"),
     ROW("CAN'T MOVE",          SERVICE,  SOON, NONE,              immovable,         "has DNS records that a move could not change"),
     ROW("PRIMARY ELSEWHERE",   SERVICE,  SOON, PRIMARY_ELSEWHERE, primary_elsewhere, "has its primary in another region"),
+    ROW("BACKUP UNREAD",       SERVICE,  SOON, BACKUP_UNREAD,     backup_unread,     "has backups that the leader can't list"),
     ROW("moving",              SERVICE,  KNOW, MOVING,            moving,            NULL),
     ROW("vetoed",              OVERRIDE, KNOW, NONE,              veto,              NULL),
     ROW("paused",              OVERRIDE, KNOW, NONE,              pause,             NULL),
@@ -154,6 +158,9 @@ void concerns_of_service(const struct api_facts *facts, uint32_t service, concer
 static bool is_pending(const struct api_facts *facts, enum alarm alarm, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct report *own = facts->own_report;
+    if (alarm == ALARM_BACKUP_LATE || alarm == ALARM_BACKUP_SMALL || alarm == ALARM_BACKUP_UNREAD) {
+        return backups_are_pending(facts, service, alarm);
+    }
     if (!service_is_managed(s)) {
         return false;
     }

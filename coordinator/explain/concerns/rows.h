@@ -29,6 +29,8 @@ concern_test concern_records_elsewhere, concern_answers_elsewhere, concern_forei
     concern_not_ready;
 /* runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_backup_missing;
+/* backups.c; the alarm of the row says what is bad */
+concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
 concern_test concern_writes_fail;
 

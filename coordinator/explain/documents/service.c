@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "dns.h"
+#include "explain/backups.h"
 #include "core/steady.h"
 #include "capacity.h"
 #include "core/capacity.h"
@@ -394,6 +395,7 @@ json_t *document_service(const struct api_facts *facts, uint32_t service) {
     document_set(object, "mongo", document_set_of(facts, service));
     document_set(object, "capacity", document_capacities(facts, service));
     document_set(object, "dns_answers", dns_document_answers(facts, service));
+    document_set(object, "backups", document_append_backups(facts, service, json_array()));
     document_set(object, "suspect", suspect_object(facts, service, &preview));
     document_set(object, "execution", document_execution(facts, service));
     document_set(object, "overrides", overrides_of(state, s->name));

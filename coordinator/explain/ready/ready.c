@@ -194,6 +194,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     add_programs(&ready);
     add_survivors(&ready);
     add_receivers(&ready);
+    ready_add_backups(&ready);
     ready_add_records(&ready);
     ready_add_dns(&ready);
     ready_add(&ready, "mode", document_text(mode_text(spec->mode)), "auto",

@@ -39,6 +39,7 @@ void ready_add_records(struct ready *ready);
 void ready_add_dns(struct ready *ready);
 void ready_add_set(struct ready *ready);
 void ready_add_capacity(struct ready *ready);
+void ready_add_backups(struct ready *ready);
 void ready_add_check_warnings(struct ready *ready);
 
 #endif

@@ -47,9 +47,8 @@ static bool is_word(const struct yaml_node *node, const char *word) {
            (node->kind == YAML_SCALAR && text_equal(node->text, word));
 }
 
-/* A whole number, perhaps with `unit` behind it. */
-static bool read_count(const struct service_reader *s, const struct yaml_node *node,
-                       const char *unit, uint32_t low, uint32_t high, uint32_t *ret) {
+bool read_count(const struct service_reader *s, const struct yaml_node *node, const char *unit,
+                uint32_t low, uint32_t high, uint32_t *ret) {
     const char *what = node->key->text;
     const char *text = reader_text(s->reader, node, what);
     if (text == NULL) {

@@ -296,7 +296,7 @@ static void check_critical_path(const struct spec_reader *reader, uint32_t servi
     const struct spec_service *s = &reader->spec->services[service];
     const struct service_places *places = &reader->services[service];
     uint64_t notice_ms = 0;
-    uint64_t ttl_ms = 0;
+    uint64_t ttl_ms = spec_longest_ttl_ms(s);
     for (uint32_t i = 0; i < s->check_count; i++) {
         const struct spec_check *check = &s->checks[i];
         uint64_t ms = (uint64_t)check->fall * check->interval_ms + check->timeout_ms;
@@ -305,10 +305,6 @@ static void check_critical_path(const struct spec_reader *reader, uint32_t servi
     if (s->mongo.used) {
         uint64_t ms = (uint64_t)s->mongo.fall * s->mongo.interval_ms + s->mongo.timeout_ms;
         notice_ms = ms > notice_ms ? ms : notice_ms;
-    }
-    for (uint32_t i = 0; i < s->record_count; i++) {
-        uint64_t ms = s->records[i].kind == RECORD_ALIAS ? 60000 : s->records[i].ttl_s * 1000ull;
-        ttl_ms = ms > ttl_ms ? ms : ttl_ms; /* an alias to a load balancer has 60 s */
     }
     uint64_t sum_ms = notice_ms + s->policy.confirm_ms + ttl_ms;
     check_rpo(reader, service);

@@ -16,7 +16,7 @@
 extern const struct value_table spec_keys, spec_region_keys, spec_service_keys, spec_check_keys,
     spec_mongo_keys, spec_capacity_keys, spec_zone_keys, spec_record_keys, spec_policy_keys,
     spec_prometheus_keys, spec_cloudwatch_keys, spec_objective_keys, spec_runbook_keys,
-    spec_run_step_keys, spec_run_input_keys;
+    spec_run_step_keys, spec_run_input_keys, spec_backup_keys;
 
 struct service_places {
     const struct yaml_node *node;
@@ -133,6 +133,13 @@ struct capacity_section {
 #undef CAPACITY_KINDS_ONLY
 void read_capacity(const struct service_reader *s, const struct yaml_node *node);
 
+/* A whole number, perhaps with `unit` behind it; false, with a finding. */
+bool read_count(const struct service_reader *s, const struct yaml_node *node, const char *unit,
+                uint32_t low, uint32_t high, uint32_t *ret);
+
+/* backups.c */
+void read_backups(const struct service_reader *s, const struct yaml_node *node);
+
 /* latch.c: of all zones, once they are read. */
 void read_latch(const struct service_reader *s);
 
@@ -155,6 +162,9 @@ void read_prometheus(const struct service_reader *s, struct spec_check *check,
                      const struct yaml_node *node);
 void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
                      const struct yaml_node *node);
+/* `role` and `external_id` of a section that asks AWS. */
+void read_aws_role(const struct service_reader *s, const struct yaml_node *section,
+                   char ret_role[ARN_SIZE], char ret_external_id[EXTERNAL_ID_SIZE]);
 
 /* cross.c: rules between the parts, once all is read. */
 void check_spec(const struct spec_reader *reader);

@@ -206,18 +206,19 @@ static void read_alarm(const struct service_reader *s, struct spec_check *check,
     }
 }
 
-static void read_role(const struct service_reader *s, const struct yaml_node *section,
-                      struct check_source *source) {
+void read_aws_role(const struct service_reader *s, const struct yaml_node *section,
+                   char ret_role[ARN_SIZE], char ret_external_id[EXTERNAL_ID_SIZE]) {
     const struct yaml_node *role = yaml_find(section, "role");
     const struct yaml_node *id = yaml_find(section, "external_id");
     const char *text = role == NULL ? NULL : reader_text(s->reader, role, "role");
     if (text != NULL && reader_is_plain(s->reader, role, text, "role") &&
-        (!aws_is_role(text) || !TEXT_COPY(source->role, text))) {
+        (!aws_is_role(text) || !text_copy(ret_role, ARN_SIZE, text))) {
         find_error(s->reader->findings, role,
                    "role: not a role's ARN, as in arn:aws:iam::111122223333:role/noctua-alarms");
     }
     text = id == NULL ? NULL : reader_text(s->reader, id, "external_id");
-    if (text != NULL && (!aws_is_external_id(text) || !TEXT_COPY(source->external_id, text))) {
+    if (text != NULL &&
+        (!aws_is_external_id(text) || !text_copy(ret_external_id, EXTERNAL_ID_SIZE, text))) {
         find_error(s->reader->findings, id,
                    "external_id: 2 to 127 letters, digits and _ + = , . @ : / - are wanted here");
     }
@@ -241,5 +242,5 @@ void read_cloudwatch(const struct service_reader *s, struct spec_check *check,
     if (alarm != NULL) {
         read_alarm(s, check, alarm);
     }
-    read_role(s, section, &check->source);
+    read_aws_role(s, section, check->source.role, check->source.external_id);
 }

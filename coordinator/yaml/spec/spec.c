@@ -50,6 +50,7 @@ void spec_print_reference(struct buffer *out) {
         {"`runbooks: NAME:`", &spec_runbook_keys},
         {"`steps:` of a runbook", &spec_run_step_keys},
         {"`inputs: NAME:` of a runbook", &spec_run_input_keys},
+        {"`backups: NAME:`", &spec_backup_keys},
         {"`policy:`", &spec_policy_keys},
         {"`objectives:`", &spec_objective_keys},
         {"`notify:` of a service", &notify_service_keys},
@@ -110,6 +111,9 @@ static const struct value_row service_rows[] = {
     {"runbooks", VALUE_OTHER,
      .doc = "lists of steps that people start with `noctuactl run`, or a schedule, by name",
      .table = &spec_runbook_keys, .items = &spec_run_step_keys, .by_name = true, .or_list = true},
+    {"backups", VALUE_OTHER,
+     .doc = "backups in S3, by name: people are paged when the newest is late or too small",
+     .table = &spec_backup_keys, .by_name = true},
     {"policy", VALUE_OTHER, .doc = "when to move", .table = &spec_policy_keys},
     {"objectives", VALUE_OTHER, .doc = "how long an outage may take",
      .table = &spec_objective_keys},
@@ -271,6 +275,7 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
     read_dns(&s, yaml_find(node, "dns"));
     read_capacity(&s, yaml_find(node, "capacity"));
     read_runbooks(&s, yaml_find(node, "runbooks"));
+    read_backups(&s, yaml_find(node, "backups"));
     read_policy(&s, yaml_find(node, "policy"));
     read_objectives(&s, yaml_find(node, "objectives"));
     read_plan(&s, yaml_find(node, "plan"));

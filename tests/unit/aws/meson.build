@@ -11,6 +11,7 @@ foreach name : [
   'credential',
   'credential_process',
   'credentials',
+  's3_listing',
   'text',
   'xml',
 ]

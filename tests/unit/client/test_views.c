@@ -5,9 +5,10 @@
 #include "views.h"
 
 static const view_function views[] = {
-    view_status,  view_service,         view_explain,    view_plan,
-    view_history, view_history_of_move, view_nodes,      view_version,
-    view_event,   view_evacuation_plan, view_evacuation,
+    view_status,          view_service,         view_explain,    view_plan,
+    view_history,         view_history_of_move, view_nodes,      view_version,
+    view_event,           view_evacuation_plan, view_evacuation, view_report,
+    view_report_markdown, view_post_mortem,
 };
 
 static void shows(view_function view, const char *json, const char *wanted) {

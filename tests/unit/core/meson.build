@@ -12,6 +12,7 @@ foreach name : [
   'history',
   'latch',
   'lease',
+  'ledger',
   'limits',
   'marks',
   'message',

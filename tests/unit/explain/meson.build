@@ -11,6 +11,7 @@ explain_scene = static_library(
 )
 
 foreach name : [
+  'backups',
   'concerns',
   'dns',
   'explain',
@@ -22,6 +23,7 @@ foreach name : [
   'reach',
   'ready',
   'rehearsal',
+  'report',
   'sets',
   'status',
   'warnings',

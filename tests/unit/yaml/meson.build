@@ -7,6 +7,7 @@ foreach name : [
   'secret',
   'spec',
   'spec_aws',
+  'spec_backups',
   'spec_doubts',
   'spec_findings',
   'spec_inputs',

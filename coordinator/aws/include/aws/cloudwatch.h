@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "aws/credentials.h"
+#include "aws/client.h"
 #include "yaml/sources.h"
 
 enum cloudwatch_answer {
@@ -26,12 +26,6 @@ enum cloudwatch_answer {
 enum cloudwatch_answer cloudwatch_read(long status, const char *body, size_t size_bytes,
                                        const char *name);
 
-struct cloudwatch;
-
-/* options->http is not used: it has a client of its own. */
-enum error_code cloudwatch_create(const struct credentials_options *options,
-                                  struct cloudwatch **ret_cloudwatch, struct error *error);
-
 struct cloudwatch_question {
     struct source_alarm alarm;
     char role[ARN_SIZE], external_id[EXTERNAL_ID_SIZE]; /* "": the node's own identity */
@@ -40,12 +34,9 @@ struct cloudwatch_question {
 
 typedef void (*cloudwatch_cb)(void *context, enum cloudwatch_answer answer);
 
-/* Copies the question. on_answer fires exactly once, never from inside the call. */
-void cloudwatch_ask(struct cloudwatch *cloudwatch, const struct cloudwatch_question *question,
+/* Copies the question. on_answer fires exactly once, never from inside the call; with NO_ANSWER
+ * when the client closes. */
+void cloudwatch_ask(struct aws_client *client, const struct cloudwatch_question *question,
                     cloudwatch_cb on_answer, void *context);
-
-/* Ends what is under way with NO_ANSWER, frees it, and calls on_closed from the loop. */
-void cloudwatch_close(struct cloudwatch *cloudwatch, void (*on_closed)(void *context),
-                      void *context);
 
 #endif

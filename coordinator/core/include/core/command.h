@@ -35,6 +35,7 @@ struct command_opinion {
     uint64_t spec_index; /* the spec whose places these are */
     enum opinion_errors errors;
     bool is_better;
+    uint32_t failing_ms; /* of DOWN: how long the probes have failed, for the ledger */
 };
 
 struct command_expire {

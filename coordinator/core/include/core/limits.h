@@ -11,6 +11,8 @@
 #define CLIENT_MAX 256   /* remembered for deduplication */
 #define RUN_MAX 128      /* runs of runbooks: the open ones, and the last that have ended */
 #define RUN_KEPT_MAX 32  /* ended ones among them; below feature level 3, all runs */
+#define OUTAGE_MAX 512   /* kept for the report, of all services */
+#define RUN_DAY_MAX 2048 /* likewise: a row for each service and day with a backup or drill */
 #define BLOB_MAX 768     /* as read and as wanted, at each target of each service at once */
 #else                    /* in worlds and fuzzing (-Dsmall_limits=true): tables that are full */
 #define SERVICE_MAX 4
@@ -20,6 +22,8 @@
 #define CLIENT_MAX 8
 #define RUN_MAX 5
 #define RUN_KEPT_MAX 4
+#define OUTAGE_MAX 4
+#define RUN_DAY_MAX 4
 #define BLOB_MAX 64
 #endif
 
@@ -34,6 +38,7 @@
 #define RECEIVER_MAX 16                                   /* of messages about moves */
 #define CAPACITY_MAX 16 /* a service: what is scaled with its moves */
 #define RUNBOOK_MAX 16  /* a service */
+#define BACKUP_MAX 8    /* watched, a service */
 #define RUN_STEP_MAX 16 /* a runbook */
 #define RUN_INPUT_MAX 8 /* a runbook */
 #define ZONE_SET_MAX 32 /* record sets of a service in one zone: one batch */

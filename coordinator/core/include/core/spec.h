@@ -248,6 +248,16 @@ struct spec_runbook {
     struct spec_run_input inputs[RUN_INPUT_MAX];
 };
 
+/* Backups in S3 whose age and size the leader watches (docs/backups.md). */
+struct spec_backup {
+    uint64_t every_ms, grace_ms; /* a backup is late when it is older than their sum */
+    uint32_t min_size_percent;   /* of the usual size */
+    char name[NAME_SIZE];
+    char bucket[NAME_SIZE], region[NAME_SIZE];
+    char prefix[URL_SIZE], suffix[NAME_SIZE];           /* of the keys that count; "": any */
+    char role[ARN_SIZE], external_id[EXTERNAL_ID_SIZE]; /* "": the node's own identity */
+};
+
 struct spec_service {
     char name[NAME_SIZE];
     char owner[NAME_SIZE]; /* "": none */
@@ -270,6 +280,8 @@ struct spec_service {
     struct spec_policy policy;
     uint64_t rto_ms;                           /* 0: none */
     uint64_t database_rto_ms, database_rpo_ms; /* likewise; of its replica set */
+    struct spec_backup backups[BACKUP_MAX];
+    uint32_t backup_count;
 };
 
 /* The check's place in the service; NONE_INDEX: it has none of that name. */
@@ -302,6 +314,9 @@ static inline bool spec_has_latch(const struct spec_service *service) {
  * latch.
  * TARGET_KIND_COUNT: nothing. */
 enum target_kind spec_target_kind(const struct spec_service *service, uint32_t place);
+
+/* For how long resolvers may keep an answer about the service; 0: it has no records. */
+uint64_t spec_longest_ttl_ms(const struct spec_service *service);
 
 /* Record sets of the service in one of its zones: one for a simple record, else one a region. */
 uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32_t zone);

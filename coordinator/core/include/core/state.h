@@ -9,6 +9,7 @@
 
 #include "core/execution.h"
 #include "core/gate.h"
+#include "core/ledger.h"
 #include "core/limits.h"
 #include "core/run.h"
 #include "core/spec.h"
@@ -29,6 +30,7 @@
  *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
  *      `steer` of a replica set; `adopt` leaves the fence of another service in a set alone
  *      automatic moves go to steady regions only; false alarms lengthen `confirm`
+ *      `backups`; the ledger (core/ledger.h); an opinion tells how long its probes have failed
  *      `errors` of a check; opinions tell of errors
  *      a failover by the latch passes debts at zones; runs don't wait for DNS
  *      `switchover_needs_dns`
@@ -156,6 +158,8 @@ struct service {
     struct told told[RECEIVER_MAX];
     struct runbook_record records[RUNBOOK_MAX]; /* by place in the spec */
     struct roster roster;
+    struct outage_record outage; /* the open one */
+    uint64_t watched_wall_ms;    /* since when the ledger holds its outages; 0: not yet */
     /* By region: the time at which it came back after it was voted down. 0: it is steady. */
     uint64_t back_ms[REGION_MAX];
     struct raise raise; /* before `execution`: read it with capacity_last_raise */
@@ -313,6 +317,10 @@ struct state {
     uint64_t event_count;           /* ever; the newest is at (event_count - 1) % EVENT_MAX */
     struct move moves[MOVE_MAX];    /* ring */
     uint64_t move_count;
+    struct outage_record outages[OUTAGE_MAX]; /* ring of those that have ended */
+    uint64_t outage_count;
+    struct run_day run_days[RUN_DAY_MAX]; /* ring */
+    uint64_t run_day_count;
 
     struct blob blobs[BLOB_MAX];
     struct run runs[RUN_MAX]; /* in no order */

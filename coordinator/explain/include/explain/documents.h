@@ -83,6 +83,9 @@
  *           number null: a runbook as it would be run now. usual_ms: what the step took last time
  * report    {runbooks [{service, runbook, counts_as "run"|"backup"|"drill", schedule, next_at,
  *           good_at, good, bad}]}: when each last ended well, and how many runs did and didn't
+ *           explain/report.h has its other keys
+ * backup    {service, name, state "ok"|"late"|"small"|"unread"|"unknown", text, every_ms, count, key,
+ *           made_at, age_ms, size_bytes, usual_size_bytes, trouble}: in `backups` of service, report
  * version   {version, cluster, node, feature_level, incarnation}
  * spec      {index, at, by, reason, text}
  * revisions {revisions [{index, at, by, reason}]}, newest first

@@ -111,6 +111,18 @@ struct latch_facts {
     const char *silence;      /* why they couldn't be asked for since; "": they could */
 };
 
+/* What the leader's last whole listing showed of one of a service's `backups`. */
+struct backup_facts {
+    uint64_t read_ms; /* CLOCK_BOOTTIME of that listing; 0: none yet */
+    uint64_t count;   /* of objects; 0: the next five say nothing */
+    uint64_t made_wall_ms;
+    uint64_t age_ms; /* of the newest object at read_ms, by S3's clock */
+    uint64_t size_bytes;
+    uint64_t usual_size_bytes; /* 0: there is no earlier object */
+    const char *key;
+    const char *trouble; /* why the last listing failed; "": it didn't */
+};
+
 /* A receiver of messages (`notify`) that didn't take the last one. */
 struct receiver_trouble {
     char receiver[NAME_SIZE], words[REASON_SIZE];
@@ -159,6 +171,9 @@ struct api_facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subje
     void (*latch)(const void *context, uint32_t service, struct latch_facts *ret);
     /* Likewise. */
     void (*dns)(const void *context, uint32_t service, struct dns_facts *ret);
+    /* Likewise. */
+    void (*backup)(const void *context, uint32_t service, uint32_t backup,
+                   struct backup_facts *ret);
     const void *trouble_context; /* of all these calls */
     /* The alarms that hold on this node, as bits: of the group, and of each service by its place.
      * For what a view shows; elsewhere none. */

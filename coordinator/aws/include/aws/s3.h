@@ -1,0 +1,18 @@
+/* Lists a backup's objects in S3, through all pages. */
+#ifndef AWS_S3_H
+#define AWS_S3_H
+
+#include "aws/client.h"
+#include "aws/s3_listing.h"
+#include "core/spec.h"
+
+/* error is NULL and the listing is whole, or listing is NULL. Neither outlives the call.
+ * wall_ms: S3's time at the last page, so that no clock of a node makes a backup late. */
+typedef void (*s3_list_cb)(void *context, const struct error *error,
+                           const struct s3_listing *listing, uint64_t wall_ms);
+
+/* Copies `backup`. on_listed fires exactly once, never from inside the call. */
+void s3_list(struct aws_client *client, const struct spec_backup *backup, s3_list_cb on_listed,
+             void *context);
+
+#endif

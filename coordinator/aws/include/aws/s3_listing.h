@@ -1,0 +1,37 @@
+/* Reads the pages of an S3 listing, and keeps the newest objects. Pure.
+ * Source: S3 API reference, ListObjectsV2. S3 sorts by key, so any page may hold the newest. */
+#ifndef AWS_S3_LISTING_H
+#define AWS_S3_LISTING_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/error.h"
+
+#define S3_KEY_SIZE 1025
+#define S3_TOKEN_SIZE 2048
+#define S3_PAGE_MAX 1000 /* of 1,000 objects each */
+#define S3_NEWEST_MAX 10
+
+struct s3_object {
+    uint64_t modified_wall_ms, size_bytes;
+};
+
+/* All zero before the first page. */
+struct s3_listing {
+    uint64_t count;                         /* of the objects that count */
+    struct s3_object newest[S3_NEWEST_MAX]; /* the newest first; at most `count` */
+    uint32_t page_count;
+    char key[S3_KEY_SIZE];     /* of newest[0], fit to be shown */
+    char token[S3_TOKEN_SIZE]; /* asks for the next page; "": that was the last */
+};
+
+/* Adds the body of a reply with status 200. Folders, and keys that don't end in `suffix`, don't
+ * count. After an error the listing is of no use. */
+enum error_code s3_listing_add_page(struct s3_listing *listing, const char *suffix,
+                                    const char *body, size_t size_bytes, struct error *error);
+
+/* The median size of the kept objects before the newest; 0: there are none. */
+uint64_t s3_listing_usual_size_bytes(const struct s3_listing *listing);
+
+#endif

@@ -1,0 +1,132 @@
+#include "aws/s3_listing.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "aws/text.h"
+#include "aws/xml_document.h"
+
+#define OBJECT_SIZE_MAX (UINT64_C(1) << 53) /* exact in JSON */
+
+/* Keys come URL-encoded, because XML can't hold every character of a key. False: too long, or
+ * wrongly encoded. */
+static bool decode_key(const char *text, char key[S3_KEY_SIZE]) {
+    size_t used = 0;
+    for (; *text != '\0' && used < S3_KEY_SIZE - 1; text++) {
+        unsigned char byte = *text == '+' ? ' ' : (unsigned char)*text;
+        if (byte == '%') {
+            if (strspn(text + 1, "0123456789abcdefABCDEF") < 2) {
+                return false;
+            }
+            const char hex[] = {(char)(text[1] | 0x20), (char)(text[2] | 0x20), '\0'};
+            (void)text_from_hex(hex, &byte, 1);
+            text += 2;
+        }
+        key[used++] = (char)(byte == 0 ? '?' : byte);
+    }
+    key[used] = '\0';
+    return *text == '\0';
+}
+
+static bool ends_with(const char *text, const char *end) {
+    size_t length = strlen(text);
+    return length >= strlen(end) && text_equal(text + length - strlen(end), end);
+}
+
+/* Of two objects of one second, the later key is the newer. */
+static void keep(struct s3_listing *listing, struct s3_object object, const char *key) {
+    size_t at = listing->count < S3_NEWEST_MAX ? (size_t)listing->count : S3_NEWEST_MAX;
+    listing->count++;
+    for (; at > 0 && listing->newest[at - 1].modified_wall_ms <= object.modified_wall_ms; at--) {
+        if (at < S3_NEWEST_MAX) {
+            listing->newest[at] = listing->newest[at - 1];
+        }
+    }
+    if (at < S3_NEWEST_MAX) {
+        listing->newest[at] = object;
+    }
+    if (at == 0) {
+        (void)TEXT_COPY(listing->key, key);
+        (void)text_make_line(text_clean(listing->key));
+    }
+}
+
+static bool add_object(struct s3_listing *listing, const char *suffix, bool is_encoded,
+                       const struct xml_document *page, const struct xml_node *node) {
+    const char *text = xml_child_text(page, node, "Key");
+    const char *modified = xml_child_text(page, node, "LastModified");
+    const char *size = xml_child_text(page, node, "Size");
+    struct s3_object object;
+    char key[S3_KEY_SIZE];
+    if (text == NULL || modified == NULL || size == NULL ||
+        !(is_encoded ? decode_key(text, key) : TEXT_COPY(key, text)) ||
+        !aws_parse_time(modified, &object.modified_wall_ms) ||
+        !text_to_u64(size, 0, OBJECT_SIZE_MAX, &object.size_bytes)) {
+        return false;
+    }
+    if (!ends_with(key, "/") && ends_with(key, suffix)) {
+        keep(listing, object, key);
+    }
+    return true;
+}
+
+static enum error_code read_token(struct s3_listing *listing, const struct xml_document *page,
+                                  struct error *error) {
+    const char *is_truncated = xml_child_text(page, xml_root(page), "IsTruncated");
+    const char *token = xml_child_text(page, xml_root(page), "NextContinuationToken");
+    if (is_truncated != NULL && text_equal(is_truncated, "false")) {
+        listing->token[0] = '\0';
+        return ERROR_OK;
+    }
+    if (token == NULL || token[0] == '\0' || text_equal(token, listing->token) ||
+        !TEXT_COPY(listing->token, token)) {
+        return error_set(error, ERROR_PROTOCOL, "the listing breaks off before its last page");
+    }
+    if (listing->page_count >= S3_PAGE_MAX) {
+        return error_set(error, ERROR_LIMIT,
+                         "the listing has more than %d pages: give `s3` a longer prefix",
+                         S3_PAGE_MAX);
+    }
+    return ERROR_OK;
+}
+
+static enum error_code read_page(struct s3_listing *listing, const char *suffix,
+                                 const struct xml_document *page, struct error *error) {
+    if (!xml_is(page, xml_root(page), "ListBucketResult")) {
+        return error_set(error, ERROR_PROTOCOL, "the answer is no listing of S3");
+    }
+    bool is_encoded = xml_child(page, xml_root(page), "EncodingType") != NULL;
+    listing->page_count++;
+    for (const struct xml_node *node = xml_first_child(page, xml_root(page)); node != NULL;
+         node = xml_next(page, node)) {
+        if (xml_is(page, node, "Contents") &&
+            !add_object(listing, suffix, is_encoded, page, node)) {
+            return error_set(error, ERROR_PROTOCOL, "an object has no right key, time or size");
+        }
+    }
+    return read_token(listing, page, error);
+}
+
+enum error_code s3_listing_add_page(struct s3_listing *listing, const char *suffix,
+                                    const char *body, size_t size_bytes, struct error *error) {
+    struct xml_document page;
+    if (xml_parse(body, size_bytes, &page, error) != ERROR_OK) {
+        return error_prefix(error, "the answer is no listing of S3");
+    }
+    enum error_code code = read_page(listing, suffix, &page, error);
+    xml_finish(&page);
+    return code;
+}
+
+uint64_t s3_listing_usual_size_bytes(const struct s3_listing *listing) {
+    uint64_t sorted[S3_NEWEST_MAX] = {0};
+    size_t count = 0;
+    for (size_t i = 1; i < S3_NEWEST_MAX && i < listing->count; i++) {
+        size_t at = count++;
+        for (; at > 0 && sorted[at - 1] > listing->newest[i].size_bytes; at--) {
+            sorted[at] = sorted[at - 1];
+        }
+        sorted[at] = listing->newest[i].size_bytes;
+    }
+    return sorted[count / 2];
+}

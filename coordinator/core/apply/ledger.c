@@ -1,0 +1,185 @@
+/* Keeps the ledger (core/ledger.h). The functions here read what a command has changed, and write
+ * nothing but the ledger. */
+#include <string.h>
+
+#include "apply.h"
+#include "base/text.h"
+#include "core/schedule.h"
+#include "core/steady.h"
+
+#define LATCH_FOLLOWS_MS                                                                           \
+    40000 /* until Route 53's checkers have read the object (docs/latch.md)                        \
+           */
+
+/* --- outages --- */
+
+static uint64_t last_end_wall_ms(const struct state *state, const char *service) {
+    for (uint64_t i = 0; i < state->outage_count && i < OUTAGE_MAX; i++) {
+        const struct outage_record *old =
+            &state->outages[(state->outage_count - 1 - i) % OUTAGE_MAX];
+        if (text_equal(old->service, service)) {
+            return old->ended_wall_ms;
+        }
+    }
+    return 0;
+}
+
+static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* The opinion that completes the votes dates the outage back to its first failed probe. So neither
+ * `fall` nor an election shortens the outage, and one node with a broken route doesn't lengthen
+ * it. */
+static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
+    struct service *s = &a->state->services[service];
+    const struct command *c = a->command;
+    uint64_t failing_ms = c->kind == COMMAND_OPINION ? c->opinion.failing_ms : 0;
+    uint64_t earliest_ms = later_of(s->watched_wall_ms, last_end_wall_ms(a->state, s->name));
+    s->outage = (struct outage_record){
+        .began_wall_ms = later_of(later_of(c->wall_ms, failing_ms) - failing_ms, earliest_ms),
+        .of_errors = of_errors};
+    (void)TEXT_COPY(s->outage.service, s->name);
+    (void)TEXT_COPY(s->outage.region, region_name(a->state, s->active));
+    (void)TEXT_COPY(s->outage.active, s->outage.region);
+}
+
+static void end_outage(struct apply *a, struct outage_record *outage) {
+    /* The next leader's clock may be behind. */
+    outage->ended_wall_ms = later_of(a->command->wall_ms, outage->began_wall_ms);
+    a->state->outages[a->state->outage_count++ % OUTAGE_MAX] = *outage;
+    memset(outage, 0, sizeof *outage);
+}
+
+/* Users come by the records of every zone, or by the latch. After an adoption, or a released step,
+ * the records are a person's work. */
+static void note_traffic(const struct service *s, struct outage_record *outage) {
+    const struct execution *execution = &s->execution;
+    bool by_latch = false;
+    bool by_records =
+        execution_kinds[execution->kind].records || execution->kind == EXECUTION_ADOPT;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step_is_latch(step)) {
+            by_latch = s->armed && step->phase == STEP_DONE;
+        } else if (step->kind == STEP_DNS && step->phase != STEP_DONE) {
+            by_records = by_records && step->phase == STEP_RELEASED;
+        }
+    }
+    if (execution->to == s->active && (by_latch || by_records)) {
+        outage->awaits_traffic = false;
+        outage->ttl_ms += by_records ? 0 : LATCH_FOLLOWS_MS;
+    }
+}
+
+static void note_switch(const struct state *state, uint32_t service, struct outage_record *outage) {
+    const struct service *s = &state->services[service];
+    (void)TEXT_COPY(outage->active, region_name(state, s->active));
+    outage->epoch = s->execution.epoch;
+    outage->ttl_ms = spec_longest_ttl_ms(&state->spec.services[service]);
+    outage->awaits_traffic = true;
+    for (uint32_t i = 0; i < s->execution.step_count; i++) {
+        if (s->execution.steps[i].kind == STEP_WRITE) {
+            outage->writable_wall_ms = s->execution.steps[i].ended_wall_ms;
+        }
+    }
+}
+
+/* A region with errors is alive all along: its outage lasts while Noctua wants to leave it. */
+static bool are_users_served(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    bool is_leaving =
+        s->outage.of_errors && s->outage.epoch == 0 && execution_is_moving(&s->execution);
+    return !s->outage.awaits_traffic && !s->suspect.open && !is_leaving &&
+           votes_say_alive(state, service, s->active);
+}
+
+static void follow_service(struct apply *a, uint32_t service) {
+    struct service *s = &a->state->services[service];
+    struct outage_record *outage = &s->outage;
+    if (!service_is_managed(s)) {
+        if (outage->began_wall_ms != 0) {
+            outage->was_released = true;
+            end_outage(a, outage);
+        }
+        return;
+    }
+    if (s->watched_wall_ms == 0) {
+        s->watched_wall_ms = a->command->wall_ms;
+    }
+    if (outage->began_wall_ms == 0) {
+        bool is_down = steady_is_voted_down(a->state, service, s->active);
+        if (is_down || (s->suspect.open && s->suspect.of_errors)) {
+            begin_outage(a, service, !is_down);
+        }
+        return;
+    }
+    if (!text_equal(outage->active, region_name(a->state, s->active))) {
+        note_switch(a->state, service, outage);
+    }
+    if (outage->awaits_traffic) {
+        note_traffic(s, outage);
+    }
+    if (are_users_served(a->state, service)) {
+        end_outage(a, outage);
+    }
+}
+
+/* --- backups and drills --- */
+
+static struct run_day *find_today(struct apply *a, const char *service) {
+    struct state *state = a->state;
+    uint64_t today = a->command->wall_ms / DAY_MS;
+    for (uint64_t i = 0; i < state->run_day_count && i < RUN_DAY_MAX; i++) {
+        struct run_day *row = &state->run_days[(state->run_day_count - 1 - i) % RUN_DAY_MAX];
+        if (row->day == today && text_equal(row->service, service)) {
+            return row;
+        }
+    }
+    struct run_day *row = &state->run_days[state->run_day_count++ % RUN_DAY_MAX];
+    *row = (struct run_day){.day = today};
+    (void)TEXT_COPY(row->service, service);
+    return row;
+}
+
+/* RUN: also for a runbook that this entry has taken out of the spec. */
+static enum run_purpose purpose_of(const struct spec *spec, const struct event *event) {
+    uint32_t service = spec_find_service(spec, event->service);
+    uint32_t runbook = service == NONE_INDEX
+                           ? NONE_INDEX
+                           : spec_find_runbook(&spec->services[service], event->subject);
+    return runbook == NONE_INDEX ? COUNTS_AS_RUN
+                                 : spec->services[service].runbooks[runbook].counts_as;
+}
+
+static void count_run(struct apply *a, const struct event *event) {
+    enum run_purpose purpose = purpose_of(&a->state->spec, event);
+    if (purpose == COUNTS_AS_RUN) {
+        return;
+    }
+    struct run_day *row = find_today(a, event->service);
+    struct run_tally *tally = purpose == COUNTS_AS_BACKUP ? &row->backups : &row->drills;
+    if (event->kind == EVENT_RUN_MISSED) {
+        tally->missed += (uint32_t)event->value;
+    } else if (text_equal(event->detail, run_phase_text(RUN_DONE))) {
+        tally->good++;
+    } else {
+        tally->bad++;
+    }
+}
+
+void ledger_follow(struct apply *a, uint64_t known_events) {
+    const struct state *state = a->state;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        /* Opinions come in bursts, and each gives votes about one service. */
+        if (a->command->kind != COMMAND_OPINION || a->command->opinion.service == s) {
+            follow_service(a, s);
+        }
+    }
+    for (uint64_t n = known_events; n < state->event_count; n++) {
+        const struct event *event = &state->events[n % EVENT_MAX];
+        if (event->kind == EVENT_RUN_ENDED || event->kind == EVENT_RUN_MISSED) {
+            count_run(a, event);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+#include "explain/backups.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/text.h"
+#include "explain/document_parts.h"
+
+#define SIZE_TEXT_SIZE 32
+
+/* Late is judged by the age at the listing: a newer backup may have come since. */
+void backup_judge(const struct api_facts *facts, uint32_t service, uint32_t backup,
+                  struct backup_verdict *ret) {
+    const struct spec_backup *spec = &facts->state->spec.services[service].backups[backup];
+    struct backup_facts *found = &ret->found;
+    *ret = (struct backup_verdict){.spec = spec, .found = {.key = "", .trouble = ""}};
+    if (facts->backup != NULL) {
+        facts->backup(facts->trouble_context, service, backup, found);
+    }
+    ret->is_unread = found->trouble[0] != '\0';
+    ret->is_listed = found->read_ms != 0;
+    if (ret->is_listed) {
+        ret->is_late = found->count == 0 || found->age_ms > spec->every_ms + spec->grace_ms;
+        ret->is_small =
+            found->count > 0 && spec->min_size_percent > 0 &&
+            (found->size_bytes == 0 ||
+             found->size_bytes * 100 < found->usual_size_bytes * spec->min_size_percent);
+        found->age_ms += facts->now_ms - found->read_ms;
+    }
+}
+
+bool backups_are_pending(const struct api_facts *facts, uint32_t service, enum alarm alarm) {
+    bool is_pending = false;
+    for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {
+        struct backup_verdict verdict;
+        backup_judge(facts, service, i, &verdict);
+        is_pending = is_pending ||
+                     !(verdict.is_listed || (alarm == ALARM_BACKUP_UNREAD && verdict.is_unread));
+    }
+    return is_pending && !facts->state->services[service].released;
+}
+
+/* "512 B", "1.5 GiB" */
+static const char *size_text(uint64_t bytes, char text[SIZE_TEXT_SIZE]) {
+    static const char *const units[] = {"KiB", "MiB", "GiB", "TiB"};
+    uint64_t tenths = bytes * 10 / 1024;
+    size_t unit = 0;
+    for (; tenths >= 10240 && unit + 1 < ARRAY_LENGTH(units); unit++) {
+        tenths /= 1024;
+    }
+    if (bytes < 1024) {
+        (void)snprintf(text, SIZE_TEXT_SIZE, "%" PRIu64 " B", bytes);
+    } else {
+        (void)snprintf(text, SIZE_TEXT_SIZE, "%" PRIu64 ".%" PRIu64 " %s", tenths / 10, tenths % 10,
+                       units[unit]);
+    }
+    return text;
+}
+
+static enum alarm worst_of(const struct backup_verdict *verdict) {
+    return verdict->is_late     ? ALARM_BACKUP_LATE
+           : verdict->is_small  ? ALARM_BACKUP_SMALL
+           : verdict->is_unread ? ALARM_BACKUP_UNREAD
+                                : ALARM_NONE;
+}
+
+char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
+                      char text[BACKUP_TEXT_SIZE]) {
+    const struct spec_backup *spec = verdict->spec;
+    const struct backup_facts *found = &verdict->found;
+    char age[DURATION_TEXT_SIZE], every[TEXT_DURATION_SIZE];
+    char size[SIZE_TEXT_SIZE], usual[SIZE_TEXT_SIZE];
+    char more[64] = "";
+    alarm = alarm == ALARM_NONE ? worst_of(verdict) : alarm;
+    if (alarm == ALARM_BACKUP_LATE) {
+        (void)snprintf(more, sizeof more, "; one is due every %s",
+                       text_from_duration_ms(spec->every_ms, every));
+    } else if (alarm == ALARM_BACKUP_SMALL && found->usual_size_bytes > 0) {
+        (void)snprintf(more, sizeof more, "; the usual size is %s",
+                       size_text(found->usual_size_bytes, usual));
+    }
+    if (alarm == ALARM_BACKUP_UNREAD) {
+        (void)snprintf(text, BACKUP_TEXT_SIZE, "can't list s3://%s: %.255s", spec->bucket,
+                       found->trouble);
+    } else if (!verdict->is_listed) {
+        (void)snprintf(text, BACKUP_TEXT_SIZE, "not listed yet");
+    } else if (found->count == 0) {
+        (void)snprintf(text, BACKUP_TEXT_SIZE, "there is no backup in s3://%s/%.200s%s%s",
+                       spec->bucket, spec->prefix, spec->suffix[0] == '\0' ? "" : " that ends in ",
+                       spec->suffix);
+    } else {
+        (void)snprintf(text, BACKUP_TEXT_SIZE, "the newest is %s old and has %s (s3://%s/%.128s)%s",
+                       document_duration(found->age_ms, age), size_text(found->size_bytes, size),
+                       spec->bucket, found->key, more);
+    }
+    return text_clean(text);
+}
+
+static const char *state_word(const struct backup_verdict *verdict) {
+    return verdict->is_late     ? "late"
+           : verdict->is_small  ? "small"
+           : verdict->is_unread ? "unread"
+           : verdict->is_listed ? "ok"
+                                : "unknown";
+}
+
+static json_t *backup_row(const struct backup_verdict *verdict, const char *service) {
+    const struct backup_facts *found = &verdict->found;
+    bool has_one = found->count > 0;
+    char text[BACKUP_TEXT_SIZE];
+    json_t *row = json_object();
+    document_set(row, "service", document_text(service));
+    document_set(row, "name", document_text(verdict->spec->name));
+    document_set(row, "state", document_text(state_word(verdict)));
+    document_set(row, "text", document_text(backup_describe(verdict, ALARM_NONE, text)));
+    document_set(row, "every_ms", document_number(verdict->spec->every_ms));
+    document_set(row, "count", verdict->is_listed ? document_number(found->count) : NULL);
+    document_set(row, "key", document_text(found->key));
+    document_set(row, "made_at", document_time(found->made_wall_ms));
+    document_set(row, "age_ms", has_one ? document_number(found->age_ms) : NULL);
+    document_set(row, "size_bytes", has_one ? document_number(found->size_bytes) : NULL);
+    document_set(row, "usual_size_bytes",
+                 found->count > 1 ? document_number(found->usual_size_bytes) : NULL);
+    document_set(row, "trouble", document_text(found->trouble));
+    return row;
+}
+
+json_t *document_append_backups(const struct api_facts *facts, uint32_t service, json_t *rows) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    for (uint32_t i = 0; i < spec->backup_count; i++) {
+        struct backup_verdict verdict;
+        backup_judge(facts, service, i, &verdict);
+        document_append(rows, backup_row(&verdict, spec->name));
+    }
+    return rows;
+}

@@ -1,0 +1,33 @@
+/* The concerns about watched backups. Each concern names all backups of the service that have it.
+ */
+#include "explain/backups.h"
+#include "rows.h"
+
+/* One failed listing is no reason to wake a person. */
+#define UNREAD_PAGE_AFTER_MS (15 * 60 * 1000)
+
+static bool find_backups(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {
+        struct backup_verdict verdict;
+        char text[BACKUP_TEXT_SIZE];
+        backup_judge(facts, service, i, &verdict);
+        bool holds = concern->alarm == ALARM_BACKUP_LATE    ? verdict.is_late
+                     : concern->alarm == ALARM_BACKUP_SMALL ? verdict.is_small
+                                                            : verdict.is_unread;
+        if (holds) {
+            concern_say(concern->text, "%sbackup %s: %s", concern->text[0] == '\0' ? "" : "; ",
+                        verdict.spec->name, backup_describe(&verdict, concern->alarm, text));
+        }
+    }
+    return concern->text[0] != '\0';
+}
+
+bool concern_backup_bad(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    return find_backups(facts, service, concern);
+}
+
+bool concern_backup_unread(const struct api_facts *facts, uint32_t service,
+                           struct concern *concern) {
+    concern->page_after_ms = UNREAD_PAGE_AFTER_MS;
+    return find_backups(facts, service, concern);
+}

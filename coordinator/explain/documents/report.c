@@ -1,0 +1,337 @@
+#include "explain/report.h"
+
+#include "base/text.h"
+#include "core/schedule.h"
+#include "explain/backups.h"
+#include "explain/document_parts.h"
+
+#define UNKNOWN UINT64_MAX
+#define LEAD_IN_MS 10000 /* of a timeline, before the outage or the decision */
+
+static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* 0 where clocks disagree about the order. */
+static uint64_t between(uint64_t from_ms, uint64_t to_ms) {
+    return later_of(from_ms, to_ms) - from_ms;
+}
+
+/* --- outages --- */
+
+/* Counts from 0, the newest first: the open ones, then those of the ring. NULL: there are no more.
+ * The record of a service without an open outage has no name. */
+static const struct outage_record *outage_at(const struct state *state, uint64_t n) {
+    if (n < state->spec.service_count) {
+        return &state->services[n].outage;
+    }
+    n -= state->spec.service_count;
+    return n < state->outage_count && n < OUTAGE_MAX
+               ? &state->outages[(state->outage_count - 1 - n) % OUTAGE_MAX]
+               : NULL;
+}
+
+static uint64_t end_of(const struct api_facts *facts, const struct outage_record *outage) {
+    return outage->ended_wall_ms != 0 ? outage->ended_wall_ms
+                                      : later_of(facts->wall_ms, outage->began_wall_ms);
+}
+
+static json_t *outage_row(const struct api_facts *facts, const struct outage_record *outage) {
+    bool has_moved = outage->epoch != 0;
+    json_t *row = json_object();
+    document_set(row, "service", document_text(outage->service));
+    document_set(row, "region", document_text(outage->region));
+    document_set(row, "cause", document_text(outage->of_errors ? "errors" : "down"));
+    document_set(row, "began_at", document_time(outage->began_wall_ms));
+    document_set(row, "ended_at", document_time(outage->ended_wall_ms));
+    document_set(row, "lasted_ms",
+                 document_number(between(outage->began_wall_ms, end_of(facts, outage))));
+    document_set(row, "ttl_ms", has_moved ? document_number(outage->ttl_ms) : NULL);
+    document_set(row, "ending",
+                 document_text(outage->ended_wall_ms == 0 ? "lasts"
+                               : outage->was_released     ? "released"
+                               : has_moved                ? "moved"
+                                                          : "came back"));
+    document_set(row, "to", has_moved ? document_text(outage->active) : NULL);
+    document_set(row, "epoch", has_moved ? document_number(outage->epoch) : NULL);
+    document_set(row, "writable_after_ms",
+                 outage->writable_wall_ms == 0
+                     ? NULL
+                     : document_number(between(outage->began_wall_ms, outage->writable_wall_ms)));
+    return row;
+}
+
+/* --- the figures of one service --- */
+
+/* The worst of some durations. */
+struct worst {
+    uint64_t ms;
+    bool has_any;
+    bool has_unknown; /* one may be worse than `ms` */
+};
+
+struct figures {
+    uint64_t from_ms; /* wall time */
+    uint64_t count, down_ms;
+    uint64_t repair_count, repair_ms; /* of the outages whose end is known */
+    struct worst rto, database_rto, rpo;
+};
+
+static void note_worst(struct worst *worst, uint64_t ms) {
+    worst->has_unknown = worst->has_unknown || ms == UNKNOWN;
+    worst->has_any = worst->has_any || ms != UNKNOWN;
+    worst->ms = ms == UNKNOWN ? worst->ms : later_of(worst->ms, ms);
+}
+
+/* Since when the ledger holds every outage of the service; 0: it holds none. A ring
+ * that is full has lost what came before its oldest row. */
+static uint64_t reach_wall_ms(const struct state *state, uint32_t service) {
+    uint64_t ms = state->services[service].watched_wall_ms;
+    if (ms != 0 && state->outage_count > OUTAGE_MAX) {
+        ms = later_of(ms, state->outages[state->outage_count % OUTAGE_MAX].ended_wall_ms);
+    }
+    return ms;
+}
+
+/* An outage that began before from_ms counts whole, but for the time down. */
+static void add_outage(const struct api_facts *facts, const struct outage_record *outage,
+                       struct figures *figures) {
+    uint64_t end_ms = end_of(facts, outage);
+    uint64_t lasted_ms = between(outage->began_wall_ms, end_ms);
+    figures->count++;
+    figures->down_ms += between(later_of(outage->began_wall_ms, figures->from_ms), end_ms);
+    note_worst(&figures->rto, lasted_ms + outage->ttl_ms);
+    if (outage->ended_wall_ms != 0 && !outage->was_released) {
+        figures->repair_count++;
+        figures->repair_ms += lasted_ms;
+    } else {
+        note_worst(&figures->rto, UNKNOWN);
+    }
+    if (outage->writable_wall_ms != 0) {
+        note_worst(&figures->database_rto,
+                   between(outage->began_wall_ms, outage->writable_wall_ms));
+    }
+}
+
+static void add_losses(const struct state *state, const char *service, struct figures *figures) {
+    for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
+        const struct move *move = &state->moves[i];
+        if (text_equal(move->service, service) && move->set_case != MONGO_CASE_NONE &&
+            move->set_case != MONGO_CASE_NOBODY &&
+            move->wall_ms + move->took_ms >= figures->from_ms) {
+            note_worst(&figures->rpo, move->lost_ms);
+        }
+    }
+    if (state->move_count > MOVE_MAX &&
+        state->moves[state->move_count % MOVE_MAX].wall_ms > figures->from_ms) {
+        note_worst(&figures->rpo, UNKNOWN);
+    }
+}
+
+static json_t *objective_row(const char *what, uint64_t declared_ms, const struct worst *worst) {
+    const char *result = worst->ms > declared_ms ? "MISSED"
+                         : worst->has_unknown    ? "unknown"
+                         : worst->has_any        ? "met"
+                                                 : NULL;
+    json_t *row = json_object();
+    document_set(row, "what", document_text(what));
+    document_set(row, "declared_ms", declared_ms == 0 ? NULL : document_number(declared_ms));
+    document_set(row, "real_ms", worst->has_any ? document_number(worst->ms) : NULL);
+    document_set(row, "result", declared_ms == 0 ? NULL : document_text(result));
+    return row;
+}
+
+static json_t *objective_rows(const struct spec_service *spec, const struct figures *figures) {
+    json_t *rows = json_array();
+    document_append(rows, objective_row("api.rto", spec->rto_ms, &figures->rto));
+    if (spec->mongo.used) {
+        document_append(
+            rows, objective_row("database.rto", spec->database_rto_ms, &figures->database_rto));
+        document_append(rows, objective_row("database.rpo", spec->database_rpo_ms, &figures->rpo));
+    }
+    return rows;
+}
+
+/* --- backups and drills --- */
+
+static void add_tally(struct run_tally *sum, const struct run_tally *tally) {
+    sum->good += tally->good;
+    sum->bad += tally->bad;
+    sum->missed += tally->missed;
+}
+
+/* The share is rounded down: only a perfect record shows 100 %. */
+static json_t *tally_object(const struct run_tally *tally) {
+    uint64_t total = (uint64_t)tally->good + tally->bad + tally->missed;
+    json_t *object = json_object();
+    document_set(object, "good", document_number(tally->good));
+    document_set(object, "bad", document_number(tally->bad));
+    document_set(object, "missed", document_number(tally->missed));
+    document_set(object, "percent",
+                 total == 0 ? NULL : document_number(tally->good * UINT64_C(100) / total));
+    return object;
+}
+
+static void fill_runs(const struct state *state, uint32_t service, uint64_t wanted_ms,
+                      json_t *row) {
+    const struct service *s = &state->services[service];
+    struct run_tally backups = {0}, drills = {0};
+    uint64_t first_day = wanted_ms / DAY_MS;
+    if (state->run_day_count > RUN_DAY_MAX) { /* the oldest day may have lost rows */
+        first_day =
+            later_of(first_day, state->run_days[state->run_day_count % RUN_DAY_MAX].day + 1);
+    }
+    for (uint64_t i = 0; i < state->run_day_count && i < RUN_DAY_MAX; i++) {
+        const struct run_day *day = &state->run_days[i];
+        if (day->day >= first_day && text_equal(day->service, s->name)) {
+            add_tally(&backups, &day->backups);
+            add_tally(&drills, &day->drills);
+        }
+    }
+    document_set(row, "runs_from_at",
+                 s->watched_wall_ms == 0
+                     ? NULL
+                     : document_time(later_of(first_day * DAY_MS, s->watched_wall_ms)));
+    document_set(row, "backups", tally_object(&backups));
+    document_set(row, "drills", tally_object(&drills));
+}
+
+/* --- the report --- */
+
+static json_t *mean(uint64_t sum_ms, uint64_t count) {
+    return count == 0 ? NULL : document_number(sum_ms / count);
+}
+
+static json_t *figures_row(const struct api_facts *facts, uint32_t service, uint64_t wanted_ms) {
+    const struct state *state = facts->state;
+    const struct spec_service *spec = &state->spec.services[service];
+    uint64_t reach_ms = reach_wall_ms(state, service);
+    struct figures figures = {.from_ms = reach_ms == 0 ? UNKNOWN : later_of(reach_ms, wanted_ms)};
+    const struct outage_record *outage;
+    for (uint64_t n = 0; (outage = outage_at(state, n)) != NULL; n++) {
+        if (text_equal(outage->service, spec->name) && end_of(facts, outage) >= figures.from_ms) {
+            add_outage(facts, outage, &figures);
+        }
+    }
+    add_losses(state, spec->name, &figures);
+    uint64_t up_ms = between(figures.down_ms, between(figures.from_ms, facts->wall_ms));
+    json_t *row = json_object();
+    document_set(row, "service", document_text(spec->name));
+    document_set(row, "from_at", reach_ms == 0 ? NULL : document_time(figures.from_ms));
+    document_set(row, "is_cut", document_bool(wanted_ms != 0 && figures.from_ms > wanted_ms));
+    document_set(row, "outages", reach_ms == 0 ? NULL : document_number(figures.count));
+    document_set(row, "down_ms", reach_ms == 0 ? NULL : document_number(figures.down_ms));
+    document_set(row, "mttr_ms", mean(figures.repair_ms, figures.repair_count));
+    document_set(row, "mtbf_ms", mean(up_ms, figures.count));
+    document_set(row, "objectives", objective_rows(spec, &figures));
+    fill_runs(state, service, wanted_ms, row);
+    return row;
+}
+
+static bool is_asked_for(const char *wanted, const char *service) {
+    return service[0] != '\0' && (wanted[0] == '\0' || text_equal(wanted, service));
+}
+
+json_t *document_report_since(const struct api_facts *facts, const char *service,
+                              uint64_t since_ms) {
+    const struct state *state = facts->state;
+    uint64_t wanted_ms = since_ms == 0 ? 0 : later_of(1, between(since_ms, facts->wall_ms));
+    json_t *services = json_array();
+    json_t *outages = json_array();
+    json_t *backups = json_array();
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (is_asked_for(service, state->services[s].name)) {
+            document_append(services, figures_row(facts, s, wanted_ms));
+            (void)document_append_backups(facts, s, backups);
+        }
+    }
+    const struct outage_record *outage;
+    for (uint64_t n = 0; (outage = outage_at(state, n)) != NULL; n++) {
+        if (is_asked_for(service, outage->service) && end_of(facts, outage) >= wanted_ms) {
+            document_append(outages, outage_row(facts, outage));
+        }
+    }
+    json_t *document = document_runbooks(facts, service);
+    document_set(document, "at", document_time(facts->wall_ms));
+    document_set(document, "since_ms", since_ms == 0 ? NULL : document_number(since_ms));
+    document_set(document, "services", services);
+    document_set(document, "outages", outages);
+    document_set(document, "backups", backups);
+    return document;
+}
+
+/* --- the post-mortem --- */
+
+const struct move *document_find_move(const struct state *state, const char *service,
+                                      uint64_t epoch) {
+    for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
+        if (state->moves[i].epoch == epoch && text_equal(state->moves[i].service, service)) {
+            return &state->moves[i];
+        }
+    }
+    return NULL;
+}
+
+/* The outage that the move ended, or else the newest one that the move overlaps; NULL: none. */
+static const struct outage_record *find_outage(const struct api_facts *facts,
+                                               const struct move *move) {
+    const struct outage_record *found = NULL;
+    const struct outage_record *outage;
+    for (uint64_t n = 0; (outage = outage_at(facts->state, n)) != NULL; n++) {
+        bool overlaps = outage->began_wall_ms <= move->wall_ms + move->took_ms &&
+                        end_of(facts, outage) >= move->wall_ms;
+        if (text_equal(outage->service, move->service) &&
+            (outage->epoch == move->epoch || (found == NULL && overlaps))) {
+            found = outage;
+        }
+    }
+    return found;
+}
+
+/* The events of the service, and those of the whole group, between two times. Every event of the
+ * move itself is among them, whatever the clocks said. */
+static void fill_timeline(const struct state *state, const struct move *move, uint64_t from_ms,
+                          uint64_t to_ms, json_t *document) {
+    uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;
+    bool is_cut = first > 1 && document_find_event(state, first)->wall_ms > from_ms;
+    json_t *rows = json_array();
+    for (uint64_t n = first; n <= state->event_count; n++) {
+        const struct event *event = document_find_event(state, n);
+        bool is_own = text_equal(event->service, move->service);
+        bool is_of_move = is_own && event->epoch == move->epoch && event->index <= move->index;
+        bool is_in_time = event->wall_ms >= from_ms && event->wall_ms <= to_ms;
+        if (is_of_move || (is_in_time && (is_own || event->service[0] == '\0'))) {
+            is_cut = is_cut || json_array_size(rows) == HISTORY_EVENT_MAX;
+            if (json_array_size(rows) == HISTORY_EVENT_MAX) {
+                (void)json_array_remove(rows, 0);
+            }
+            document_append(rows, document_timed_event(state, n));
+        }
+    }
+    document_set(document, "timeline", rows);
+    document_set(document, "timeline_is_cut", document_bool(is_cut));
+}
+
+json_t *document_post_mortem(const struct api_facts *facts, uint32_t service,
+                             const struct move *move) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    const struct outage_record *outage = find_outage(facts, move);
+    const struct history_query query = {.service = move->service, .epoch = move->epoch, .limit = 1};
+    uint64_t from_ms = move->wall_ms;
+    uint64_t to_ms = move->wall_ms + move->took_ms;
+    if (outage != NULL) {
+        from_ms = outage->began_wall_ms < from_ms ? outage->began_wall_ms : from_ms;
+        to_ms = later_of(to_ms, end_of(facts, outage));
+    }
+    json_t *history = document_history(facts, &query);
+    json_t *document = json_object();
+    document_set(document, "move",
+                 json_incref(json_array_get(json_object_get(history, "moves"), 0)));
+    json_decref(history);
+    document_set(document, "outage", outage == NULL ? NULL : outage_row(facts, outage));
+    document_set(document, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
+    document_set(document, "rpo_ms",
+                 spec->database_rpo_ms == 0 ? NULL : document_number(spec->database_rpo_ms));
+    fill_timeline(facts->state, move, between(LEAD_IN_MS, from_ms), to_ms, document);
+    return document;
+}

@@ -1,0 +1,194 @@
+#include "backup_watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "aws/s3.h"
+
+#define LISTINGS_A_PERIOD 30
+#define LIST_EVERY_MAX_MS (UINT64_C(5) * 60 * 1000)
+#define LISTING_MAX 8 /* under way at once */
+
+/* One place in S3. Backups of the spec that name the same place share it. */
+struct place {
+    struct backup_watch *watch; /* NULL: dropped while it was listed; the answer frees it */
+    struct place *next;
+    uint64_t next_ms; /* CLOCK_BOOTTIME */
+    struct spec_backup backup;
+    struct backup_facts facts;
+    char key[S3_KEY_SIZE], trouble[REASON_SIZE];
+    bool is_listed; /* right now */
+    bool is_wanted; /* in this round */
+};
+
+struct backup_watch {
+    const struct clock *clock;
+    struct aws_client *client; /* NULL: it couldn't be made yet */
+    struct place *places;
+    uint32_t listing_count;
+};
+
+static struct place *find_place(const struct backup_watch *watch,
+                                const struct spec_backup *backup) {
+    for (struct place *place = watch->places; place != NULL; place = place->next) {
+        const struct spec_backup *its = &place->backup;
+        if (text_equal(its->bucket, backup->bucket) && text_equal(its->prefix, backup->prefix) &&
+            text_equal(its->suffix, backup->suffix) && text_equal(its->region, backup->region) &&
+            text_equal(its->role, backup->role) &&
+            text_equal(its->external_id, backup->external_id) &&
+            its->every_ms == backup->every_ms) {
+            return place;
+        }
+    }
+    return NULL;
+}
+
+static void note_trouble(struct place *place, const struct error *error) {
+    (void)snprintf(place->trouble, sizeof place->trouble, "%.*s", REASON_SIZE - 1, error->message);
+    (void)text_make_line(text_clean(place->trouble));
+}
+
+/* A failed listing leaves the last whole one in place, so it ends no page about a late backup. */
+static void on_listed(void *context, const struct error *error, const struct s3_listing *listing,
+                      uint64_t wall_ms) {
+    struct place *place = context;
+    if (place->watch == NULL) {
+        free(place);
+        return;
+    }
+    uint64_t now_ms = clock_boottime_ms(place->watch->clock);
+    uint64_t pause_ms = place->backup.every_ms / LISTINGS_A_PERIOD;
+    place->watch->listing_count--;
+    place->is_listed = false;
+    place->next_ms = now_ms + (pause_ms < LIST_EVERY_MAX_MS ? pause_ms : LIST_EVERY_MAX_MS);
+    if (error != NULL) {
+        note_trouble(place, error);
+        return;
+    }
+    uint64_t made_ms = listing->newest[0].modified_wall_ms;
+    place->facts = (struct backup_facts){.read_ms = now_ms,
+                                         .count = listing->count,
+                                         .made_wall_ms = made_ms,
+                                         .age_ms = wall_ms > made_ms ? wall_ms - made_ms : 0,
+                                         .size_bytes = listing->newest[0].size_bytes,
+                                         .usual_size_bytes = s3_listing_usual_size_bytes(listing)};
+    (void)TEXT_COPY(place->key, listing->key);
+    place->trouble[0] = '\0';
+}
+
+static void list(struct noctuad *node, struct place *place) {
+    const struct credentials_options options = {.loop = node->loop,
+                                                .clock = node->clock,
+                                                .entropy = node->entropy,
+                                                .node = node->config.node,
+                                                .region = node->config.region};
+    struct backup_watch *watch = place->watch;
+    struct error error;
+    if (watch->client == NULL && aws_client_create(&options, &watch->client, &error) != ERROR_OK) {
+        note_trouble(place, &error);
+        return;
+    }
+    place->is_listed = true;
+    watch->listing_count++;
+    s3_list(watch->client, &place->backup, on_listed, place);
+}
+
+static void want(struct noctuad *node, const struct spec_backup *backup) {
+    if (node->backup_watch == NULL) {
+        node->backup_watch = allocate_zeroed(sizeof *node->backup_watch);
+        node->backup_watch->clock = node->clock;
+    }
+    struct backup_watch *watch = node->backup_watch;
+    struct place *place = find_place(watch, backup);
+    if (place == NULL) {
+        place = allocate_zeroed(sizeof *place);
+        *place = (struct place){.watch = watch, .next = watch->places, .backup = *backup};
+        watch->places = place;
+    }
+    place->is_wanted = true;
+}
+
+static void drop_unwanted(struct backup_watch *watch) {
+    for (struct place **link = &watch->places; *link != NULL;) {
+        struct place *place = *link;
+        if (place->is_wanted) {
+            place->is_wanted = false;
+            link = &place->next;
+            continue;
+        }
+        *link = place->next;
+        place->watch = NULL;
+        watch->listing_count -= place->is_listed;
+        if (!place->is_listed) {
+            free(place);
+        }
+    }
+}
+
+/* The one that has waited longest, so that buckets that hang don't keep the others waiting. */
+static struct place *find_due(const struct backup_watch *watch) {
+    uint64_t now_ms = clock_boottime_ms(watch->clock);
+    struct place *due = NULL;
+    for (struct place *place = watch->places; place != NULL; place = place->next) {
+        if (!place->is_listed && place->next_ms <= now_ms &&
+            (due == NULL || place->next_ms < due->next_ms)) {
+            due = place;
+        }
+    }
+    return due;
+}
+
+void node_watch_backups(struct noctuad *node) {
+    const struct state *state = replica_state(node->replica);
+    struct replica_status status;
+    replica_read_status(node->replica, &status);
+    for (uint32_t s = 0; status.leads && s < state->spec.service_count; s++) {
+        const struct spec_service *service = &state->spec.services[s];
+        for (uint32_t i = 0; i < service->backup_count && !state->services[s].released; i++) {
+            want(node, &service->backups[i]);
+        }
+    }
+    struct backup_watch *watch = node->backup_watch;
+    if (watch == NULL) {
+        return;
+    }
+    drop_unwanted(watch);
+    for (uint32_t room = LISTING_MAX - watch->listing_count; room > 0; room--) {
+        struct place *due = find_due(watch);
+        if (due != NULL) {
+            due->next_ms = clock_boottime_ms(node->clock) + 1;
+            list(node, due);
+        }
+    }
+}
+
+void node_backup_facts(const void *context, uint32_t service, uint32_t backup,
+                       struct backup_facts *ret) {
+    const struct noctuad *node = context;
+    const struct spec *spec = &replica_state(node->replica)->spec;
+    const struct place *place =
+        node->backup_watch == NULL
+            ? NULL
+            : find_place(node->backup_watch, &spec->services[service].backups[backup]);
+    *ret = place == NULL ? (struct backup_facts){0} : place->facts;
+    ret->key = place == NULL ? "" : place->key;
+    ret->trouble = place == NULL ? "" : place->trouble;
+}
+
+void node_close_backup_watch(struct noctuad *node, void (*on_closed)(void *context),
+                             void *context) {
+    struct backup_watch *watch = node->backup_watch;
+    struct aws_client *client = watch == NULL ? NULL : watch->client;
+    if (watch != NULL) {
+        drop_unwanted(watch);
+    }
+    free(watch);
+    node->backup_watch = NULL;
+    if (client == NULL) {
+        on_closed(context);
+    } else {
+        aws_client_close(client, on_closed, context);
+    }
+}

@@ -1,0 +1,103 @@
+/* `backups` of a service: where in S3 they are, and how often a new one is due (docs/backups.md).
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "yaml/control.h"
+#include "section.h"
+
+#define EVERY_MIN_MS (UINT64_C(60) * 1000)
+#define EVERY_MAX_MS (UINT64_C(366) * 24 * 3600 * 1000)
+#define MIN_SIZE_PERCENT 50
+#define BUCKET_MIN 3 /* S3 user guide, "Bucket naming rules" */
+
+#define AT(member) VALUE_AT(struct spec_backup, member)
+
+static const struct value_row backup_rows[] = {
+    {"s3", VALUE_OTHER, .required = true,
+     .doc = "`BUCKET/PREFIX`: each object whose key begins with the prefix is one backup",
+     .schema = AWS_TEXT},
+    {"region", VALUE_NAME, AT(region), .required = true, .doc = "the bucket's region of AWS"},
+    {"every", VALUE_DURATION, AT(every_ms), .required = true, .low = EVERY_MIN_MS,
+     .high = EVERY_MAX_MS, .doc = "how often a new backup is due"},
+    {"grace", VALUE_DURATION, AT(grace_ms), .low = 1000, .high = EVERY_MAX_MS,
+     .doc = "how much later a backup may come; default: half of `every`"},
+    {"min_size", VALUE_OTHER, .standard = "50%",
+     .doc = "the least size of the newest backup, as a share of the median of the 9 before it",
+     .schema = "{\"type\": \"string\", \"pattern\": \"^[0-9]+%$\"}"},
+    {"suffix", VALUE_TEXT, AT(suffix), .doc = "only keys with this end count, such as `.tar.gz`"},
+    AWS_ROLE_ROWS,
+};
+const struct value_table spec_backup_keys = {backup_rows, ARRAY_LENGTH(backup_rows), "a backup"};
+
+/* Also takes the form of the AWS CLI, s3://BUCKET/PREFIX. */
+static void read_place(const struct service_reader *s, const struct yaml_node *node,
+                       struct spec_backup *backup) {
+    struct spec_findings *findings = s->reader->findings;
+    const char *text = reader_text(s->reader, node, "s3");
+    if (text == NULL || !reader_is_plain(s->reader, node, text, "s3")) {
+        return;
+    }
+    text += text_starts_with(text, "s3://") ? strlen("s3://") : 0;
+    size_t length = strcspn(text, "/");
+    (void)snprintf(backup->bucket, sizeof backup->bucket, "%.*s", (int)length, text);
+    if (length < BUCKET_MIN || length >= NAME_SIZE || strchr(backup->bucket, '_') != NULL ||
+        !text_is_name(backup->bucket, NAME_SIZE - 1)) {
+        find_error(findings, node,
+                   "s3: '%.70s' doesn't begin with a bucket's name: 3 to 63 small letters, digits, "
+                   "dots and hyphens, as in my-backups/mongo/",
+                   text);
+    } else if (!TEXT_COPY(backup->prefix, text + length + (text[length] == '/')) ||
+               !text_is_line(backup->prefix)) {
+        find_error(findings, node, "s3: the prefix must be one line of at most %d bytes",
+                   URL_SIZE - 1);
+    } else if (strchr(backup->prefix, '*') != NULL || strchr(backup->suffix, '*') != NULL) {
+        find_warning(findings, node,
+                     "s3: S3 takes * for a letter of the key; end the prefix before the *, and "
+                     "write the end of the keys as in `suffix: .tar.gz`");
+    }
+}
+
+static void read_one(const struct service_reader *s, const struct yaml_node *node) {
+    struct spec_findings *findings = s->reader->findings;
+    struct spec_backup *backup = &s->service->backups[s->service->backup_count++];
+    if (!text_is_name(node->key->text, NAME_SIZE - 1) ||
+        !TEXT_COPY(backup->name, node->key->text)) {
+        find_error_at_key(findings, node,
+                          "'%.64s' is not a backup's name: a-z, 0-9 and inside - _ .",
+                          node->key->text);
+    }
+    if (!value_table_read(&spec_backup_keys, node, node, backup, findings)) {
+        return;
+    }
+    const struct yaml_node *place = yaml_find(node, "s3");
+    const struct yaml_node *min_size = yaml_find(node, "min_size");
+    if (place != NULL) {
+        read_place(s, place, backup);
+    }
+    if (backup->region[0] != '\0' && !control_is_aws_region(backup->region)) {
+        find_error(findings, yaml_find(node, "region"),
+                   "region: %s is no region of AWS; name the bucket's, as in us-east-1",
+                   backup->region);
+    }
+    backup->grace_ms = backup->grace_ms == 0 ? backup->every_ms / 2 : backup->grace_ms;
+    backup->min_size_percent = MIN_SIZE_PERCENT;
+    if (min_size != NULL && !yaml_is_null(min_size)) {
+        (void)read_count(s, min_size, "%", 0, 100, &backup->min_size_percent);
+    }
+    read_aws_role(s, node, backup->role, backup->external_id);
+}
+
+void read_backups(const struct service_reader *s, const struct yaml_node *node) {
+    if (node == NULL || yaml_is_null(node) || !reader_is_mapping(s->reader, node, "backups")) {
+        return;
+    }
+    for (const struct yaml_node *one = node->first; one != NULL; one = one->next) {
+        if (s->service->backup_count == BACKUP_MAX) {
+            find_error_at_key(s->reader->findings, one, "more than %d backups in one service",
+                              BACKUP_MAX);
+            return;
+        }
+        read_one(s, one);
+    }
+}

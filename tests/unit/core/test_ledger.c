@@ -1,0 +1,310 @@
+/* The ledger: when an outage begins and ends, and how backups and drills are counted. */
+#include "core/schedule.h"
+#include "core_test.h"
+
+#define SECOND UINT64_C(1000)
+#define HOUR (3600 * SECOND)
+
+static const struct outage_record *open_one(struct group *group) {
+    return &group_service(group)->outage;
+}
+
+static const struct outage_record *last(const struct group *group) {
+    assert_true(group->state->outage_count > 0);
+    return &group->state->outages[(group->state->outage_count - 1) % OUTAGE_MAX];
+}
+
+static void pass(struct group *group, uint64_t ms) {
+    group->now_ms += ms;
+    group->wall_ms += ms;
+}
+
+/* The survivors report that the east has failed for so long; the leader acts a second later. */
+static void lose_east(struct group *group, uint32_t failing_ms) {
+    group_report(group, WITHOUT_EAST, east_down);
+    group->reports[WEST]->opinions[0][EAST].failing_ms = failing_ms;
+    group->reports[EU]->opinions[0][EAST].failing_ms = failing_ms;
+    group_second(group);
+    (void)group_policy(group);
+}
+
+static void see_all_up(struct group *group) {
+    assert_true(group_run(group, EVERYBODY, all_up, 1, 0, NULL));
+}
+
+static void take_next_step(struct group *group) {
+    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
+}
+
+static void change_spec(struct group *group, void (*change)(struct spec *spec)) {
+    struct spec *spec = spec_example();
+    change(spec);
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    free(spec);
+}
+
+static uint32_t place_of(const struct group *group, const char *name) {
+    uint32_t place = 0;
+    while (!text_equal(group_execution(group)->steps[place].name, name)) {
+        assert_true(++place < STEP_MAX);
+    }
+    return place;
+}
+
+static void switch_to_west(struct group *group) {
+    lose_east(group, 0);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    take_next_step(group);
+    assert_string_equal(open_one(group)->active, "us-west-2");
+}
+
+static void test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done(void **state) {
+    struct group *group = *state;
+    group->state->spec.services[0].records[0].ttl_s = 20;
+    pass(group, 60 * SECOND);
+    uint64_t began_ms = group->wall_ms - 9 * SECOND;
+    lose_east(group, 9 * SECOND);
+    assert_int_equal(open_one(group)->began_wall_ms, began_ms);
+    assert_true(group_run(group, WITHOUT_EAST, east_down, 60, SECOND, has_decided));
+    take_next_step(group);
+    assert_int_equal(group_service(group)->active, WEST);
+    assert_int_equal(group->state->outage_count, 0);
+    pass(group, 7 * SECOND);
+    group_carry_out(group);
+    assert_int_equal(last(group)->began_wall_ms, began_ms);
+    assert_int_equal(last(group)->ended_wall_ms, group->wall_ms);
+    assert_int_equal(last(group)->epoch, group_service(group)->epoch);
+    assert_int_equal(last(group)->ttl_ms, 20 * SECOND);
+    assert_string_equal(last(group)->region, "us-east-1");
+    assert_int_equal(open_one(group)->began_wall_ms, 0);
+}
+
+static void test_one_observer_and_a_standby_make_no_outage(void **state) {
+    static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+    struct group *group = *state;
+    assert_int_equal(group_opinion(group, EU, EAST, OPINION_DOWN), CORE_OK);
+    assert_int_equal(open_one(group)->began_wall_ms, 0);
+    assert_true(group_run(group, EVERYBODY, west_down, 3, SECOND, NULL));
+    assert_int_equal(group->state->outage_count + open_one(group)->began_wall_ms, 0);
+}
+
+static void test_outages_neither_overlap_nor_precede_the_ledger(void **state) {
+    struct group *group = *state;
+    uint64_t earliest_ms = group_service(group)->watched_wall_ms;
+    for (uint32_t i = 0; i < OUTAGE_MAX + 2; i++) {
+        lose_east(group, HOUR);
+        see_all_up(group);
+        assert_int_equal(last(group)->began_wall_ms, earliest_ms);
+        assert_int_equal(last(group)->epoch, 0);
+        earliest_ms = last(group)->ended_wall_ms;
+    }
+    for (uint32_t i = 0; i < OUTAGE_MAX; i++) {
+        (void)TEXT_COPY(group->state->outages[i].service, "other");
+    }
+    lose_east(group, HOUR);
+    assert_int_equal(open_one(group)->began_wall_ms, group_service(group)->watched_wall_ms);
+    group->wall_ms -= HOUR; /* a leader whose clock is behind */
+    assert_int_equal(group_opinion(group, WEST, EAST, OPINION_UP), CORE_OK);
+    assert_int_equal(last(group)->ended_wall_ms, last(group)->began_wall_ms);
+}
+
+static void test_refused_dns_keeps_the_outage_open_until_a_repair(void **state) {
+    struct group *group = *state;
+    switch_to_west(group);
+    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
+    assert_true(open_one(group)->awaits_traffic);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
+    assert_true(open_one(group)->awaits_traffic);
+    group_carry_out(group);
+    assert_int_equal(group->state->outage_count, 1);
+}
+
+static void test_records_by_a_person_end_the_outage(void **state) {
+    struct group *group = *state;
+    switch_to_west(group);
+    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_ADOPT, 0), CORE_OK);
+    group_carry_out(group);
+    assert_int_equal(group->state->outage_count, 1);
+}
+
+static void test_an_armed_latch_ends_the_outage_without_the_records(void **state) {
+    struct group *group = *state;
+    change_spec(group, spec_add_latch);
+    group_service(group)->armed = true;
+    switch_to_west(group);
+    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
+    group_carry_out(group);
+    assert_int_equal(last(group)->ttl_ms, 40 * SECOND);
+}
+
+static void test_a_latch_that_is_not_armed_moves_no_user(void **state) {
+    struct group *group = *state;
+    change_spec(group, spec_add_latch);
+    switch_to_west(group);
+    struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
+    assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
+    group_carry_out(group);
+    assert_true(open_one(group)->awaits_traffic);
+}
+
+static void test_a_destination_that_is_down_serves_nobody(void **state) {
+    struct group *group = *state;
+    switch_to_west(group);
+    assert_true(group_run(group, WITHOUT_EAST, both_down, 1, SECOND, NULL));
+    group_carry_out(group);
+    assert_int_equal(group->state->outage_count, 0);
+    see_all_up(group);
+    assert_int_equal(group->state->outage_count, 1);
+}
+
+static void test_errors_that_move_the_service_are_one_outage(void **state) {
+    struct group *group = *state;
+    group->errors[EAST] = ERRORS_TOO_MANY;
+    group->is_better[WEST] = true;
+    assert_true(group_run(group, EVERYBODY, all_up, 60, SECOND, has_decided));
+    assert_int_equal(group->state->outage_count, 0);
+    group_carry_out(group);
+    assert_int_equal(group->state->outage_count, 1);
+    assert_true(last(group)->of_errors);
+    assert_true(last(group)->ended_wall_ms - last(group)->began_wall_ms >= 30 * SECOND);
+}
+
+static void test_a_release_ends_the_record(void **state) {
+    struct group *group = *state;
+    lose_east(group, 0);
+    assert_int_equal(group_move(group, "us-east-1", EXECUTION_RELEASE, 0), CORE_OK);
+    group_carry_out(group);
+    assert_true(last(group)->was_released);
+    assert_int_equal(group->state->outage_count, 1);
+}
+
+static void add_runbooks(struct spec *spec) {
+    static const char *const names[RUN_PURPOSE_COUNT] = {"other", "backup", "drill"};
+    spec->services[0].runbook_count = RUN_PURPOSE_COUNT;
+    for (enum run_purpose purpose = 0; purpose < RUN_PURPOSE_COUNT; purpose++) {
+        struct spec_runbook *runbook = &spec->services[0].runbooks[purpose];
+        (void)TEXT_COPY(runbook->name, names[purpose]);
+        runbook->counts_as = purpose;
+        runbook->step_count = 1;
+        runbook->steps[0] = (struct spec_run_step){
+            .kind = RUN_HTTP, .text = "http://a/", .on_failure = FAILURE_STOP};
+    }
+}
+
+static void run(struct group *group, const char *runbook, enum run_step_phase end) {
+    struct command *command = group_new(COMMAND_RUN);
+    (void)TEXT_COPY(command->run.service, "nocturnal");
+    (void)TEXT_COPY(command->run.runbook, runbook);
+    command->run.spec_index = group->state->spec_index;
+    assert_int_equal(group_do(group, command), CORE_OK);
+    uint64_t number = group->index;
+    for (int i = 0; i < 2; i++) {
+        command = group_new(COMMAND_RUN_STEP);
+        command->run_step =
+            (struct command_run_step){.number = number, .phase = i == 0 ? RUN_STEP_STARTED : end};
+        assert_int_equal(group_do(group, command), CORE_OK);
+    }
+}
+
+static void test_backups_and_drills_are_counted_by_day(void **state) {
+    struct group *group = *state;
+    const struct run_day *days = group->state->run_days;
+    change_spec(group, add_runbooks);
+    run(group, "other", RUN_STEP_DONE);
+    assert_int_equal(group->state->run_day_count, 0);
+    run(group, "backup", RUN_STEP_DONE);
+    run(group, "backup", RUN_STEP_DONE);
+    run(group, "backup", RUN_STEP_FAILED);
+    pass(group, DAY_MS);
+    run(group, "drill", RUN_STEP_FAILED);
+    assert_int_equal(group->state->run_day_count, 2);
+    assert_memory_equal(&days[0].backups, (&(struct run_tally){.good = 2, .bad = 1}),
+                        sizeof days->backups);
+    assert_memory_equal(&days[1].drills, (&(struct run_tally){.bad = 1}), sizeof days->drills);
+    assert_int_equal(days[1].day, days[0].day + 1);
+
+    (void)TEXT_COPY(group->state->run_days[1].service, "other");
+    group->state->run_day_count = RUN_DAY_MAX;
+    run(group, "drill", RUN_STEP_DONE);
+    assert_int_equal(days[0].drills.good, 1);
+    assert_int_equal(days[0].backups.good, 0);
+}
+
+static void add_hourly_backup(struct spec *spec) {
+    add_runbooks(spec);
+    spec->services[0].runbooks[COUNTS_AS_BACKUP].schedule =
+        (struct spec_schedule){.kind = SCHEDULE_EVERY, .every_ms = HOUR};
+}
+
+static void test_missed_backups_are_counted(void **state) {
+    struct group *group = *state;
+    change_spec(group, add_hourly_backup);
+    see_all_up(group);
+    pass(group, 4 * HOUR);
+    see_all_up(group);
+    assert_int_equal(group->state->run_days[0].backups.missed, 3);
+}
+
+static void test_all_of_it_waits_for_feature_level_3(void **state) {
+    struct group *group = *state;
+    group->state->feature_level = group->supports = 2;
+    lose_east(group, 5 * SECOND);
+    assert_int_equal(group_service(group)->opinions[EAST][WEST].value, OPINION_DOWN);
+    assert_int_equal(open_one(group)->began_wall_ms, 0);
+    struct command *command = group_new(COMMAND_OPINION);
+    command->opinion = (struct command_opinion){
+        .node_id = 2, .boot = 9, .spec_index = group->state->spec_index, .failing_ms = 1};
+    assert_int_equal(group_do(group, command), CORE_NOT_SUPPORTED);
+
+    struct spec *spec = spec_example();
+    spec->services[0].backup_count = 1;
+    assert_string_equal(spec_beyond_level(spec, 2), "`backups`");
+    assert_null(spec_beyond_level(spec, 3));
+    free(spec);
+}
+
+static void test_rules_of_watched_backups(void **state) {
+    static const struct spec_backup wrong[] = {{.bucket = "b", .every_ms = 1},
+                                               {.name = "a", .bucket = "b/", .every_ms = 1},
+                                               {.name = "a", .bucket = "b"}};
+    struct spec *spec = spec_example();
+    struct spec_service *service = &spec->services[0];
+    (void)state;
+    service->backup_count = 1;
+    for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++) {
+        service->backups[0] = wrong[i];
+        assert_non_null(spec_broken_rule(spec));
+    }
+    service->backups[0].every_ms = 1;
+    assert_null(spec_broken_rule(spec));
+    service->backup_count = BACKUP_MAX + 1;
+    assert_string_equal(spec_broken_rule(spec), "a service has too many backups");
+    service->records[0].kind = RECORD_ALIAS;
+    service->record_count = 2;
+    assert_int_equal(spec_longest_ttl_ms(service), 60 * SECOND);
+    free(spec);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        ADOPTED(test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done),
+        ADOPTED(test_one_observer_and_a_standby_make_no_outage),
+        ADOPTED(test_outages_neither_overlap_nor_precede_the_ledger),
+        ADOPTED(test_refused_dns_keeps_the_outage_open_until_a_repair),
+        ADOPTED(test_records_by_a_person_end_the_outage),
+        ADOPTED(test_an_armed_latch_ends_the_outage_without_the_records),
+        ADOPTED(test_a_latch_that_is_not_armed_moves_no_user),
+        ADOPTED(test_a_destination_that_is_down_serves_nobody),
+        ADOPTED(test_errors_that_move_the_service_are_one_outage),
+        ADOPTED(test_a_release_ends_the_record),
+        ADOPTED(test_backups_and_drills_are_counted_by_day),
+        ADOPTED(test_missed_backups_are_counted),
+        ADOPTED(test_all_of_it_waits_for_feature_level_3),
+        ADOPTED(test_rules_of_watched_backups),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

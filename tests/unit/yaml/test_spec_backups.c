@@ -1,0 +1,71 @@
+/* `backups` of a service. */
+#include "spec_scene.h"
+
+#define WHEN "region: us-east-1, every: 1h"
+
+static enum error_code parse_backups(const char *backups) {
+    char text[2048];
+    (void)snprintf(
+        text, sizeof text,
+        "version: 1\nregions: {us-east-1: {}, us-west-2: {}, eu-west-1: {role: witness}}\n"
+        "services:\n  shop:\n    home: us-east-1\n"
+        "    checks: {api: {url: 'https://$region/'}}\n    backups: %s\n",
+        backups);
+    return parse(text);
+}
+
+static void test_defaults_and_values(void **state) {
+    (void)state;
+    assert_int_equal(parse_backups("{db: {s3: my-backups/a/b, " WHEN
+                                   "}, files: {s3: 's3://x.y.z', " WHEN
+                                   ", grace: 5m, min_size: 80%, suffix: .gz, external_id: xy, "
+                                   "role: 'arn:aws:iam::111122223333:role/r'}}"),
+                     ERROR_OK);
+    const struct spec_backup *db = &spec->services[0].backups[0], *files = db + 1;
+    assert_int_equal(spec->services[0].backup_count, 2);
+    assert_string_equal(db->bucket, "my-backups");
+    assert_string_equal(db->prefix, "a/b");
+    assert_int_equal(db->grace_ms, 1800000);
+    assert_int_equal(db->min_size_percent, 50);
+    assert_string_equal(files->bucket, "x.y.z");
+    assert_string_equal(files->prefix, "");
+    assert_string_equal(files->suffix, ".gz");
+    assert_string_equal(files->role, "arn:aws:iam::111122223333:role/r");
+    assert_string_equal(files->external_id, "xy");
+    assert_int_equal(files->grace_ms, 300000);
+    assert_int_equal(files->min_size_percent, 80);
+}
+
+static void test_mistakes_are_named(void **state) {
+    static const char *const rows[][2] = {
+        {"{db: {" WHEN "}}", "s3"},
+        {"{db: {s3: 'https://b.s3.amazonaws.com/', " WHEN "}}", "a bucket's name"},
+        {"{db: {s3: /var/backups, " WHEN "}}", "a bucket's name"},
+        {"{db: {s3: my_backups/, " WHEN "}}", "a bucket's name"},
+        {"{db: {s3: bucket/$region/, " WHEN "}}", "s3"},
+        {"{db: {s3: bucket/*.gz, " WHEN "}}", "suffix: .tar.gz"},
+        {"{db: {s3: bucket, region: east, every: 1h}}", "no region of AWS"},
+        {"{db: {s3: bucket, region: us-east-1, every: 1s}}", "every"},
+        {"{db: {s3: bucket, " WHEN ", min_size: 1GB}}", "0% to 100%"},
+        {"{DB: {s3: bucket, " WHEN "}}", "not a backup's name"},
+        {"{a: {}, b: {}, c: {}, d: {}, e: {}, f: {}, g: {}, h: {}, i: {}}", "more than 8"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        bool is_found = false;
+        (void)parse_backups(rows[i][0]);
+        for (uint32_t f = 0; f < findings.count; f++) {
+            is_found = is_found || strstr(findings.items[f].message, rows[i][1]) != NULL;
+        }
+        if (!is_found) {
+            print_findings();
+            fail_msg("%s", rows[i][0]);
+        }
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_defaults_and_values),
+                                       cmocka_unit_test(test_mistakes_are_named)};
+    return cmocka_run_group_tests(tests, make_spec, free_spec);
+}
