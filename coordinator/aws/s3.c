@@ -69,8 +69,7 @@ static void on_page(void *context, const struct http_response *response) {
         ask_for_page(call);
     } else {
         call->on_listed(call->context, NULL, &call->listing,
-                        response->has_date ? response->date_wall_ms
-                                           : aws_http_wall_ms(call->client->http));
+                        response->has_date ? response->date_wall_ms : 0);
         free(call);
     }
 }

@@ -67,6 +67,7 @@ static void on_listed(void *context, const struct error *error, const struct s3_
         note_trouble(place, error);
         return;
     }
+    wall_ms = wall_ms != 0 ? wall_ms : clock_wall_ms(place->watch->clock);
     uint64_t made_ms = listing->newest[0].modified_wall_ms;
     place->facts = (struct backup_facts){.read_ms = now_ms,
                                          .count = listing->count,

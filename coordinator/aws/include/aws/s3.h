@@ -7,7 +7,8 @@
 #include "core/spec.h"
 
 /* error is NULL and the listing is whole, or listing is NULL. Neither outlives the call.
- * wall_ms: S3's time at the last page, so that no clock of a node makes a backup late. */
+ * wall_ms: S3's time at the last page, so that no clock of a node makes a backup late;
+ * 0: the reply had no date. */
 typedef void (*s3_list_cb)(void *context, const struct error *error,
                            const struct s3_listing *listing, uint64_t wall_ms);
 
