@@ -17,7 +17,8 @@
 #include "base/text.h"
 #include "yaml/control.h"
 #include "net/pem.h"
-#include "incident_file.h"
+#include "first_start.h"
+#include "init.h"
 #include "last_word.h"
 #include "receivers.h"
 #include "reload.h"
@@ -41,14 +42,17 @@ enum mode {
 
 struct arguments {
     enum mode mode;
+    bool is_init;
     const char *config, *last_word;
 };
 
-enum { KEY_CHECK = 256, KEY_REFERENCE, KEY_MANUAL, KEY_LAST_WORD };
+enum { KEY_CHECK = 256, KEY_INIT, KEY_REFERENCE, KEY_MANUAL, KEY_LAST_WORD };
 
 static const struct argp_option options[] = {
     {"config", 'c', "FILE", 0, "the node's configuration (default " CONFIG_DEFAULT ")", 0},
     {"check-config", KEY_CHECK, NULL, 0, "check the configuration, say what is wrong, and exit", 0},
+    {"init", KEY_INIT, NULL, 0,
+     "be a container's init, and run the node as a child (the default for process 1)", 0},
     {"last-word", KEY_LAST_WORD, "WHY", OPTION_HIDDEN, "page that this node has stopped, and exit",
      0},
     {"print-config-reference", KEY_REFERENCE, NULL, 0, "print every key of the configuration", 0},
@@ -77,6 +81,9 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
         return 0;
     case KEY_CHECK:
         arguments->mode = MODE_CHECK;
+        return 0;
+    case KEY_INIT:
+        arguments->is_init = true;
         return 0;
     case KEY_REFERENCE:
         arguments->mode = MODE_REFERENCE;
@@ -131,34 +138,33 @@ static bool become_owner(const char *directory) {
 }
 
 static int make_directory(const struct node_config *config, bool bootstrap) {
-    struct replica_peer peers[NODE_MAX];
     struct error error = {ERROR_OK, ""};
     if (!become_owner(config->data)) {
         (void)fprintf(stderr, "noctuad: can't write %s as its owner: %s\n", config->data,
                       strerror(errno));
         return EXIT_FAILURE;
     }
-    memset(peers, 0, sizeof peers);
-    for (uint32_t i = 0; i < config->peer_count; i++) {
-        peers[i].id = replica_node_id(config->cluster, config->peers[i].name);
-        (void)TEXT_COPY(peers[i].name, config->peers[i].name);
-        (void)TEXT_COPY(peers[i].host, config->peers[i].address.host);
-        peers[i].port = config->peers[i].address.port;
-    }
-    enum error_code code =
-        bootstrap ? replica_bootstrap(config->data, config->cluster, config->node, peers,
-                                      config->peer_count, &error)
-                  : replica_prepare_join(config->data, config->cluster, config->node, &error);
-    if (code == ERROR_OK) {
-        code = node_create_incidents(config, &error);
-    }
-    if (code != ERROR_OK) {
+    if (node_make_directory(config, bootstrap, &error) != ERROR_OK) {
         (void)fprintf(stderr, "noctuad: %s\n", error.message);
         return EXIT_FAILURE;
     }
     (void)printf("%s is ready for node %s of %s; start noctuad now\n", config->data, config->node,
                  config->cluster);
     return EXIT_SUCCESS;
+}
+
+static int start_and_run(struct noctuad *node) {
+    struct error error = {ERROR_OK, ""};
+    enum error_code code = node_first_start(node, &error);
+    if (code == ERROR_OK) {
+        return node_run(node);
+    }
+    if (code == ERROR_CANCELLED) {
+        return EXIT_SUCCESS;
+    }
+    LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(code)), LOG_TEXT("why", error.message));
+    node_spawn_last_word(node, error.message);
+    return EXIT_FAILURE;
 }
 
 static int run(const struct node_config *config, const char *path) {
@@ -173,7 +179,7 @@ static int run(const struct node_config *config, const char *path) {
     log_configure(config->log.level, config->log.format, config->node);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
-    int status = node_run(&node);
+    int status = start_and_run(&node);
     if (status == EXIT_SUCCESS) {
         (void)uv_loop_close(node.loop);
     }
@@ -228,7 +234,8 @@ static int check(const struct node_config *config, const char *path) {
         }
         tls_identity_unref(identity);
     }
-    if (access(config->data, R_OK | W_OK | X_OK) != 0) {
+    if (access(config->data, R_OK | W_OK | X_OK) != 0 &&
+        (errno != ENOENT || config->first_start == FIRST_START_MANUAL)) {
         (void)fprintf(stderr,
                       "%s: data: %s: %s. `noctuad bootstrap` makes it for a new group, "
                       "`noctuad join` for one that runs\n",
@@ -294,7 +301,7 @@ static int print_manual(void) {
 int main(int argc, char **argv) {
     static const struct argp parser = {options, parse_option, "[bootstrap|join]", doc, NULL,
                                        NULL,    NULL};
-    struct arguments arguments = {MODE_RUN, CONFIG_DEFAULT, NULL};
+    struct arguments arguments = {MODE_RUN, getpid() == 1, CONFIG_DEFAULT, NULL};
     static struct node_config config;
     if (program_is_runner(argv)) {
         return program_run(argc, argv);
@@ -310,6 +317,9 @@ int main(int argc, char **argv) {
     }
     if (arguments.mode == MODE_MANUAL) {
         return print_manual();
+    }
+    if (arguments.mode == MODE_RUN && arguments.is_init) {
+        init_fork_daemon();
     }
     if (arguments.mode == MODE_RUN || arguments.mode == MODE_LAST_WORD) {
         log_never_block();

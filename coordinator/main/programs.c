@@ -205,7 +205,7 @@ static bool look(const struct noctuad *node, const struct run *run, struct repor
     (void)program_last_line(&report, line, sizeof line);
     (void)snprintf(ret->detail, sizeof ret->detail, "%.120s%s%s", program_describe(&report, words),
                    line[0] == '\0' ? "" : ": ", line);
-    if (report.state == PROGRAM_ENDED) {
+    if (report.state == PROGRAM_ENDED && report.end != PROGRAM_INTERRUPTED) {
         ret->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
     } else if (report.state != PROGRAM_RUNNING) {
         ret->phase = RUN_STEP_UNKNOWN;

@@ -2,6 +2,7 @@ program_dep = declare_dependency(
   link_with: static_library(
     'program',
     'command.c',
+    'interrupt.c',
     'output.c',
     'record.c',
     'report.c',

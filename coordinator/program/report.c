@@ -42,6 +42,10 @@ char *program_describe(const struct program_report *report, char text[PROGRAM_WO
     case PROGRAM_STOPPED:
         (void)snprintf(text, PROGRAM_WORDS_SIZE, "was stopped");
         break;
+    case PROGRAM_INTERRUPTED:
+        (void)snprintf(text, PROGRAM_WORDS_SIZE,
+                       "was ended with its node's container, and nobody knows how far it came");
+        break;
     default:
         (void)snprintf(text, PROGRAM_WORDS_SIZE, "could not be started: %s",
                        describe_no_start(report->number));

@@ -161,7 +161,8 @@ static void read_signals(struct runner *r, uint64_t now_ms) {
     struct signalfd_siginfo signal_info;
     while (read(r->signals, &signal_info, sizeof signal_info) == (ssize_t)sizeof signal_info) {
         if (signal_info.ssi_signo != SIGCHLD) {
-            judge(r, PROGRAM_STOPPED, 0);
+            bool is_interrupted = signal_info.ssi_signo == RUNNER_INTERRUPT_SIGNAL;
+            judge(r, is_interrupted ? PROGRAM_INTERRUPTED : PROGRAM_STOPPED, 0);
             end_all(r, now_ms);
         }
     }
@@ -224,6 +225,7 @@ static int open_signals(void) {
     (void)sigaddset(&wanted, SIGTERM);
     (void)sigaddset(&wanted, SIGINT);
     (void)sigaddset(&wanted, SIGHUP);
+    (void)sigaddset(&wanted, RUNNER_INTERRUPT_SIGNAL);
     return sigprocmask(SIG_BLOCK, &wanted, NULL) == 0
                ? signalfd(-1, &wanted, SFD_CLOEXEC | SFD_NONBLOCK)
                : -1;

@@ -15,6 +15,7 @@
 #include "base/buffer.h"
 #include "base/entropy.h"
 #include "base/text.h"
+#include "replica/stage.h"
 
 #define META_SIZE_MAX 1024
 #define LOCK_TEXT_MAX 32
@@ -317,25 +318,47 @@ enum error_code storage_write_first_meta(struct storage *storage, const char *cl
     return write_meta(storage, error);
 }
 
+static enum error_code check_is_missing_or_empty(const char *directory, bool *ret_is_empty,
+                                                 struct error *error) {
+    struct stat status;
+    if (stat(directory, &status) == 0) {
+        return check_is_empty(directory, ret_is_empty, error);
+    }
+    if (errno != ENOENT) {
+        return io_error(error, directory, "can't open");
+    }
+    *ret_is_empty = true;
+    return ERROR_OK;
+}
+
+enum replica_stage replica_stage_of(const char *directory) {
+    struct storage storage;
+    struct error error;
+    bool is_empty = false;
+    if (set_directory(&storage, directory, &error) != ERROR_OK ||
+        check_is_missing_or_empty(directory, &is_empty, &error) != ERROR_OK) {
+        return REPLICA_STAGE_OTHER;
+    }
+    if (is_empty) {
+        return REPLICA_STAGE_EMPTY;
+    }
+    bool is_new = read_meta(&storage, &error) == ERROR_OK &&
+                  storage.meta.origin == STORAGE_BOOTSTRAPPED && storage.meta.boot == 0;
+    return is_new ? REPLICA_STAGE_BOOTSTRAPPED : REPLICA_STAGE_OTHER;
+}
+
 /* A directory without meta: say which of the three cases it is. */
 static enum error_code explain_missing_meta(const char *directory, struct error *error) {
     bool is_empty = false;
-    struct stat status;
-    if (stat(directory, &status) != 0) {
-        if (errno != ENOENT) {
-            return io_error(error, directory, "can't open");
-        }
-        is_empty = true;
-    } else {
-        enum error_code code = check_is_empty(directory, &is_empty, error);
-        if (code != ERROR_OK) {
-            return code;
-        }
+    enum error_code code = check_is_missing_or_empty(directory, &is_empty, error);
+    if (code != ERROR_OK) {
+        return code;
     }
     if (is_empty) {
         return error_set(error, ERROR_NOT_FOUND,
                          "no data in %s: run 'noctuad bootstrap' once on each node when the group "
-                         "is first made; a node that lost its disk joins again under a new name",
+                         "is first made, or set `first_start`; a node that lost its disk joins "
+                         "again under a new name",
                          directory);
     }
     return error_set(error, ERROR_CORRUPT,

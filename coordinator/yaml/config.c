@@ -16,6 +16,7 @@
 
 static const char *const level_words[] = {"debug", "info", "warning", "error", NULL};
 static const char *const format_words[] = {"text", "json", NULL};
+static const char *const first_start_words[] = {"manual", "bootstrap", "join", NULL};
 
 #define AT(member) VALUE_AT(struct node_config, member)
 #define ADDRESS_REQUIRED .low = 1
@@ -36,6 +37,10 @@ static const struct value_row config_rows[] = {
     {"data", VALUE_PATH, AT(data), .standard = "/var/lib/noctua",
      .doc = "directory of log and snapshots, on a local disk; `noctuad bootstrap` or `noctuad "
             "join` makes it"},
+    {"first_start", VALUE_WORD, AT(first_start), .words = first_start_words, .standard = "manual",
+     .doc = "what the node does when `data` is empty. `manual`: it stops. `bootstrap`: it makes a "
+            "new group, once every peer has answered that it is empty too. `join`: it waits to be "
+            "added to a running group"},
     {"tls", VALUE_PATH, AT(tls), .standard = "/etc/noctua/tls",
      .doc = "directory with ca.pem, node.pem, node.key and, if you revoke certificates, crl.pem"},
     {"secrets", VALUE_PATH, AT(secrets), .standard = "/etc/noctua/secrets",

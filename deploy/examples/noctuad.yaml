@@ -11,6 +11,9 @@ peers:
   n2: n2.noctua.example.com:7600
   n3: n3.noctua.example.com:7600
 
+# In place of `noctuad bootstrap`: make the group when every peer answers that it is empty too.
+# first_start: bootstrap
+
 # Hosts in regions where no service runs. A node that reaches fewer than half of them counts as cut
 # off, and has no vote.
 control: [sts.eu-central-1.amazonaws.com:443, sts.ca-central-1.amazonaws.com:443]

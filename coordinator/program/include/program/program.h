@@ -59,11 +59,12 @@ enum program_state {
 
 /*   end        word in the file   what `number` is */
 #define PROGRAM_END_TABLE(X)                                                                       \
-    X(EXITED, "exited")       /* exit status */                                                    \
-    X(KILLED, "killed")       /* signal, which wasn't ours */                                      \
-    X(TIMED_OUT, "timed out") /* 0 */                                                              \
-    X(STOPPED, "stopped")     /* 0; by program_stop, or as the machine went down */                \
-    X(NO_START, "no start")   /* errno: it could not be started */
+    X(EXITED, "exited")           /* exit status */                                                \
+    X(KILLED, "killed")           /* signal, which wasn't ours */                                  \
+    X(TIMED_OUT, "timed out")     /* 0 */                                                          \
+    X(STOPPED, "stopped")         /* 0; by program_stop, or as the machine went down */            \
+    X(NO_START, "no start")       /* errno: it could not be started */                             \
+    X(INTERRUPTED, "interrupted") /* 0; by program_interrupt_children */
 
 enum program_end {
 #define X(name, word) PROGRAM_##name,
@@ -114,6 +115,10 @@ char *program_last_line(const struct program_report *report, char *line, size_t 
 /* Asks its runner to end it, as at its timeout; program_look tells when it is over.
  * ERROR_NOT_FOUND: it isn't running. */
 enum error_code program_stop(const char *data, const char *id, struct error *error);
+
+/* For a container's init, whose daemon has ended: each runner that is a child of this process ends
+ * its program, and records why. */
+void program_interrupt_children(void);
 
 /* The runner. An executable that calls program_start begins its main with:
  *     if (program_is_runner(argv)) { return program_run(argc, argv); } */

@@ -32,6 +32,9 @@ struct config_peer {
     struct config_address address;
 };
 
+/* What a node does when its data directory is empty. */
+enum first_start { FIRST_START_MANUAL, FIRST_START_BOOTSTRAP, FIRST_START_JOIN };
+
 struct node_config {
     char cluster[NAME_SIZE];
     char node[NAME_SIZE];
@@ -70,6 +73,7 @@ struct node_config {
     } inspect;
     uint32_t snapshot_threshold; /* entries */
     uint32_t http_max_connections;
+    enum first_start first_start;
 };
 
 /* Reads a config file's text. `ret` is untouched unless ERROR_OK. ERROR_INVALID: see the findings
