@@ -17,7 +17,7 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default)
 	@deploy/bootstrap/configure release
@@ -92,7 +92,7 @@ test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clus
 	@deploy/bootstrap/install test-real
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug $(REAL_TARGETS)
-	@deploy/bootstrap/servers kubernetes -- $(PYTEST) tests/k8s
+	@deploy/bootstrap/servers kubernetes helm -- $(PYTEST) tests/k8s
 
 test-moto: ## all tests of ECS, Auto Scaling and CloudWatch, on moto_server
 	@deploy/bootstrap/install test
@@ -114,6 +114,9 @@ install: ## install below $(DESTDIR)$(PREFIX) (PREFIX=/usr/local)
 deb: ## the Debian package for this release of Debian: build/noctua_VERSION_ARCH.deb
 	@deploy/bootstrap/install package
 	@deploy/debian/build
+
+image: ## the container image noctua:VERSION, with podman or docker on any Linux; IMAGE= names it, BASE= its base (debian:13-slim)
+	@deploy/image
 
 fmt: ## format all C files with clang-format
 	@deploy/bootstrap/install test

@@ -17,6 +17,7 @@ HOME, OTHER = "us-east-1", "us-west-2"
 PAGE = (noctua.ROOT / "docs" / "endpoints.md").read_text()
 POD = "127.0.0.2"  # an address of the machine that isn't its own localhost
 NODE = "10.0.1.20"  # a noctuad's, on the page
+SERVICE = "noctua.noctua"  # likewise
 PORT = 7602  # likewise
 
 
@@ -53,11 +54,14 @@ def listen_as_documented(node, listen):
 
 
 def kubelet_finds_it_good(probe, node):
-    """As its prober: at the pod's address unless a host is named, the path as it stands, 200 to 399."""
+    """As its prober: a command's exit status; or 200 to 399 at the pod's address, the path as it stands."""
+    if "exec" in probe:
+        command = [word.replace(f"{SERVICE}:{PORT}", f"{POD}:{node.http_port}") for word in probe["exec"]["command"]]
+        assert command != probe["exec"]["command"]
+        return subprocess.run(command, env={"PATH": "/usr/bin:/bin"}, capture_output=True, timeout=30).returncode == 0
     action = probe["httpGet"]
-    assert action["port"] == PORT
-    host = action.get("host", POD)
-    status = ask(POD if host == NODE else host, node.http_port, action["path"], "kube-probe/1.31")
+    assert action["port"] == PORT and "host" not in action
+    status = ask(POD, node.http_port, action["path"], "kube-probe/1.31")
     return status is not None and 200 <= status < 400
 
 
@@ -72,7 +76,7 @@ def test_kubernetes(group):
     noctua.wait_until(lambda: kubelet_finds_it_good(ready, node), 20, "ready where it is active")
     group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes", "--wait", "30")
     noctua.wait_until(lambda: not kubelet_finds_it_good(ready, node), 20, "not ready any more")
-    ready["httpGet"]["path"] = ready["httpGet"]["path"].replace(HOME, OTHER)
+    ready["exec"]["command"] = [word.replace(HOME, OTHER) for word in ready["exec"]["command"]]
     noctua.wait_until(lambda: kubelet_finds_it_good(ready, node), 20, "ready in the other region")
 
 

@@ -116,6 +116,12 @@ def test_every_mutant_applies():
     assert not gone, gone
 
 
+def test_the_chart_has_the_version_of_the_product():
+    version = re.search(r"^ *version: '(.*)',$", (noctua.ROOT / "meson.build").read_text(), re.M).group(1)
+    chart = (noctua.ROOT / "deploy" / "helm" / "noctua" / "Chart.yaml").read_text()
+    assert re.findall(r"^(?:version|appVersion): (.*)$", chart, re.M) == [version, version]
+
+
 def without_code(page):
     return re.sub(r"^```.*?^```", "", page.read_text(), flags=re.M | re.S)
 

@@ -1,0 +1,80 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name | quote }}
+  labels: {{- include "noctua.labels" . | nindent 4 }}
+spec:
+  # A second pod would be a second node under the same name.
+  replicas: 1
+  serviceName: {{ .Release.Name | quote }}
+  # With the default policy, an upgrade never replaces a pod that isn't ready.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "noctua.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "noctua.labels" . | nindent 8 }}
+      annotations:
+        checksum/config: {{ toYaml .Values.config | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      serviceAccountName: {{ include "noctua.serviceAccount" . }}
+      enableServiceLinks: false
+      imagePullSecrets: {{- toYaml .Values.imagePullSecrets | nindent 8 }}
+      priorityClassName: {{ .Values.priorityClassName | quote }}
+      nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
+      tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
+      affinity: {{- toYaml .Values.affinity | nindent 8 }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: noctuad
+          image: "{{ required "set image.repository: see deploy/examples/helm-values.yaml" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          env: {{- toYaml .Values.env | nindent 12 }}
+          ports:
+            - {name: peer, containerPort: 7600}
+            - {name: api, containerPort: 7601}
+            - {name: http, containerPort: 7602}
+          # At its first start the node serves no HTTP until every peer is installed, and that may take days.
+          startupProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 2, failureThreshold: 1000000}
+          livenessProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 3}
+          readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 5, timeoutSeconds: 3}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/noctua}
+            - {name: config, mountPath: /etc/noctua/noctuad.yaml, subPath: noctuad.yaml, readOnly: true}
+            - {name: tls, mountPath: /etc/noctua/tls, readOnly: true}
+            - {name: secrets, mountPath: /etc/noctua/secrets, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: config
+          configMap: {name: {{ .Release.Name | quote }}}
+        # 288 is mode 0440: noctuad refuses a key that others can read.
+        - name: tls
+          secret: {secretName: {{ .Values.tlsSecret | quote }}, defaultMode: 288}
+        - name: secrets
+          secret: {secretName: {{ .Values.filesSecret | quote }}, defaultMode: 288, optional: true}
+        - name: tmp
+          emptyDir: {}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.volume.storageClassName }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.volume.size | quote }}}

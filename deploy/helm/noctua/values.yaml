@@ -1,0 +1,51 @@
+# One release is one node. deploy/examples/helm-values.yaml has the values that you must set.
+
+image:
+  repository: ""        # where you have pushed the image of `make image`
+  tag: ""               # default: the chart's version
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# noctuad.yaml (docs/configuration.md). It needs cluster, node, region and peers. Keep the default
+# ports and directories: the pod has them too.
+config:
+  first_start: bootstrap
+  listen:
+    http: 0.0.0.0:7602
+
+# Secrets that you create in the release's namespace.
+tlsSecret: noctua-tls           # ca.pem, node.pem, node.key, crl.pem
+filesSecret: noctua-secrets     # the files that `file:NAME` names; it may be missing
+
+env: []                 # as in a container, for example for `env:NAME` or HTTPS_PROXY
+
+serviceAccount:
+  create: true
+  name: ""              # default: the release's name
+  annotations: {}       # IRSA: eks.amazonaws.com/role-arn. Pod Identity needs none
+
+# The Service behind this node's address in `peers`. It has the ports of nodes and of noctuactl.
+peerService:
+  type: LoadBalancer
+  loadBalancerSourceRanges: []
+  # An internal NLB, by the AWS Load Balancer Controller.
+  annotations:
+    service.beta.kubernetes.io/aws-load-balancer-type: external
+    service.beta.kubernetes.io/aws-load-balancer-scheme: internal
+    service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
+    service.beta.kubernetes.io/aws-load-balancer-attributes: load_balancing.cross_zone.enabled=true
+
+# Block storage with ext4 or xfs, such as EBS.
+volume:
+  size: 2Gi
+  storageClassName: ""  # default: the cluster's default class
+
+resources:
+  requests: {cpu: 100m, memory: 128Mi}
+  limits: {memory: 512Mi}
+
+podAnnotations: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+affinity: {}
