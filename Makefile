@@ -19,7 +19,7 @@ JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
 .PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-real test-k8s test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
-all: ## build the product, and the test world of the demo, into build/release (default)
+all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release demo
 

@@ -33,29 +33,98 @@ if get_option('small_limits')
   add_project_arguments('-DNOCTUA_SMALL_LIMITS', language: 'c')
 endif
 
+# What the build needs. One run names everything that is missing or too old.
+lacking = []
+found = {}
+foreach name, least : {
+  'cmocka': '',
+  'expat': '',
+  'jansson': '',
+  'libcares': '1.18',
+  'libcurl': '7.87',
+  'liblz4': '',
+  'libprotobuf-c': '',
+  'libuv': '',
+  'openssl': '3.0',
+  'yaml-0.1': '',
+}
+  library = dependency(name, required: false)
+  if not library.found()
+    lacking += name + ' is missing'
+  elif least != '' and library.version().version_compare('< ' + least)
+    lacking += '@0@ @1@ is older than @2@'.format(name, library.version(), least)
+  endif
+  found += {name: library}
+endforeach
+
+# Version 2 of MongoDB's driver has new names.
+mongoc_dep = dependency('libmongoc-1.0', version: '>= 1.23', required: false)
+bson_name = 'libbson-1.0'
+if not mongoc_dep.found()
+  mongoc_dep = dependency('mongoc2', required: false)
+  bson_name = 'bson2'
+endif
+bson_dep = dependency(bson_name, include_type: 'system', required: false)
+if not mongoc_dep.found() or not bson_dep.found()
+  lacking += 'mongo-c-driver is missing (libmongoc-1.0 or mongoc2), or older than 1.23'
+endif
+
+http_parser_dep = cc.find_library('http_parser', has_headers: 'http_parser.h', required: false)
+if not http_parser_dep.found()
+  lacking += 'http-parser is missing'
+endif
+
+glibc_minor = cc.get_define('__GLIBC_MINOR__', prefix: '#include <features.h>')
+if glibc_minor == ''
+  lacking += 'the C library is not glibc'
+elif glibc_minor.to_int() < 36
+  lacking += 'glibc 2.@0@ is older than 2.36'.format(glibc_minor)
+endif
+
+foreach name : ['pkg-config', 'protoc', 'protoc-gen-c']
+  if not find_program(name, required: false).found()
+    lacking += 'the program ' + name + ' is missing'
+  endif
+endforeach
+
+if lacking.length() == 0 and get_option('raft_source') != ''
+  run_command(
+    'deploy/bootstrap/raft',
+    env: {'RAFT_SOURCE': meson.project_source_root() / get_option('raft_source')},
+    check: true,
+  )
+endif
+if get_option('raft_source') == '' and not import('fs').exists('build/deps/lib/libraft.a')
+  lacking += 'libraft is not built: add -Draft_source=FOLDER, with the source of libraft 0.22.1'
+endif
+
+if lacking.length() > 0
+  error(
+    '\n  '.join(['this system lacks what Noctua is built with:'] + lacking)
+    + '\nInstall the development packages (CONTRIBUTING.md, "Other Linuxes").'
+    + '\nOr build the container image, which needs only podman or docker: make image',
+  )
+endif
+
 thread_dep = dependency('threads')
-uv_dep = dependency('libuv')
-openssl_dep = dependency('openssl', version: '>= 3.0')
-curl_dep = dependency('libcurl')
-cares_dep = dependency('libcares', version: '>= 1.18')
-libyaml_dep = dependency('yaml-0.1')
-jansson_dep = dependency('jansson')
-expat_dep = dependency('expat')
-protobuf_c_dep = dependency('libprotobuf-c')
-mongoc_dep = dependency('libmongoc-1.0', version: '>= 1.23')
-bson_dep = dependency('libbson-1.0', version: '>= 1.23')
-http_parser_dep = cc.find_library('http_parser')
-bson_dep = dependency('libbson-1.0', include_type: 'system')
+uv_dep = found['libuv']
+openssl_dep = found['openssl']
+curl_dep = found['libcurl']
+cares_dep = found['libcares']
+libyaml_dep = found['yaml-0.1']
+jansson_dep = found['jansson']
+expat_dep = found['expat']
+protobuf_c_dep = found['libprotobuf-c']
+cmocka_dep = found['cmocka']
 # Made by deploy/bootstrap/raft. Not by pkg-config, which garbles a tree's path with an accent or a quote.
 raft_dep = declare_dependency(
   include_directories: include_directories('build/deps/include', is_system: true),
   dependencies: [
     cc.find_library('raft', dirs: meson.project_source_root() / 'build/deps/lib', static: true),
-    dependency('liblz4'),
+    found['liblz4'],
     uv_dep,
   ],
 )
-cmocka_dep = dependency('cmocka')
 
 # Left may not include right: a module's dependency list is what its include path shows.
 subdir('proto')

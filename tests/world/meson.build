@@ -169,7 +169,7 @@ test(
 # What a real kube-apiserver answered, against the rules of the cluster.
 test(
   'world-kubernetes',
-  find_program('/usr/bin/python3'),
+  find_program('/usr/bin/python3', 'python3'),
   args: [
     files('..' / 'unit' / 'world' / 'kubernetes_replay.py'),
     kubernetes_console,
@@ -183,7 +183,7 @@ test(
 foreach release : ['3.6', '4.4']
   test(
     'world-mongo-' + release,
-    find_program('/usr/bin/python3'),
+    find_program('/usr/bin/python3', 'python3'),
     args: [
       files('..' / 'unit' / 'world' / 'mongo_replay.py'),
       mongo_console,
