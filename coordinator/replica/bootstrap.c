@@ -44,9 +44,9 @@ static enum error_code write_log(struct writer *writer, const char *path, uint64
     raft_uv_set_tracer(&writer->io, NULL);
     code = raft_init(&writer->raft, &writer->io, &writer->fsm, node_id, node);
     if (code != 0) {
-        (void)replica_raft_error(error, code, writer->io.errmsg);
+        enum error_code result = replica_unusable_directory(error, code, writer->io.errmsg, path);
         raft_uv_close(&writer->io);
-        return error_prefix(error, "%s can't be used: needs ext4, xfs or the like", path);
+        return result;
     }
     writer->raft.data = writer;
     writer->raft.tracer = NULL;

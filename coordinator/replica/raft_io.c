@@ -20,7 +20,7 @@ static struct replica *of_io(struct raft_io *io) {
 static void fail_disk(struct replica *replica, const char *doing, int code) {
     const char *words = replica->io.errmsg[0] != '\0' ? replica->io.errmsg : raft_strerror(code);
     replica_fail(replica, ERROR_IO, "data directory %s: %s: %s", replica->storage.directory, doing,
-                 words);
+                 replica_disk_words(words));
 }
 
 static int io_set_term(struct raft_io *io, raft_term term) {

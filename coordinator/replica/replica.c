@@ -62,6 +62,29 @@ enum error_code replica_raft_error(struct error *error, int code, const char *wo
     }
 }
 
+/* libraft tells the cause only in words: the first when it starts, the second for a new segment. */
+static const char *aio_advice(const char *words) {
+    if (strstr(words, "io_setup: resource temporarily unavailable") != NULL ||
+        strstr(words, "AIO events user limit") != NULL) {
+        return "the machine's limit of asynchronous I/O is used up: raise sysctl fs.aio-max-nr";
+    }
+    return strstr(words, "io_setup: ") == NULL ? NULL
+                                               : "the kernel or the container must allow io_setup";
+}
+
+const char *replica_disk_words(const char *words) {
+    const char *advice = aio_advice(words);
+    return advice != NULL ? advice : words;
+}
+
+enum error_code replica_unusable_directory(struct error *error, int code, const char *words,
+                                           const char *directory) {
+    const char *advice = aio_advice(words);
+    (void)replica_raft_error(error, code, words);
+    return error_prefix(error, "data directory %s can't be used: %s", directory,
+                        advice != NULL ? advice : "needs ext4, xfs or the like");
+}
+
 static void on_idle(uv_idle_t *idle) {
     (void)idle; /* while it is active, the loop doesn't sleep */
 }
@@ -384,9 +407,8 @@ static enum error_code make_raft(struct replica *replica, struct error *error) {
     replica_machine_init(replica);
     result = raft_init(&replica->raft, &replica->io, &replica->fsm, replica->id, replica->node);
     if (result != 0) {
-        (void)replica_raft_error(error, result, replica->io.errmsg);
-        return error_prefix(error, "data directory %s can't be used: needs ext4, xfs or the like",
-                            replica->storage.directory);
+        return replica_unusable_directory(error, result, replica->io.errmsg,
+                                          replica->storage.directory);
     }
     replica->raft_made = true;
     replica->io.errmsg[0] = '\0'; /* watch.c takes what appears there later for an error */

@@ -301,6 +301,11 @@ static inline bool replica_is_mute(const struct replica *replica) {
 }
 /* The library's code and words as ours. */
 enum error_code replica_raft_error(struct error *error, int code, const char *words);
+/* The same of a failed raft_init, with what the directory or the machine needs. */
+enum error_code replica_unusable_directory(struct error *error, int code, const char *words,
+                                           const char *directory);
+/* The library's words about a failed write, or better ones. */
+const char *replica_disk_words(const char *words);
 
 /* raft_io.c */
 void replica_io_override(struct replica *replica);

@@ -66,7 +66,7 @@ static void check_appends(struct replica *replica, uint64_t now_ms) {
     /* Not at once: the words may be of something else, and this write is about to end. */
     if (replica->io.errmsg[0] != '\0' && now_ms - oldest->begun_ms >= ERROR_PATIENCE_MS) {
         replica_fail(replica, ERROR_IO, "data directory %s: can't write the log: %s",
-                     replica->storage.directory, replica->io.errmsg);
+                     replica->storage.directory, replica_disk_words(replica->io.errmsg));
     } else if (now_ms - oldest->begun_ms >= WRITE_STALL_MS) {
         replica_fail(replica, ERROR_IO,
                      "data directory %s: a write has not ended for %d s: check the disk",

@@ -1,6 +1,9 @@
 #include "aws/credential_program.h"
 
+#include <ctype.h>
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -107,18 +110,47 @@ static bool keep(char *to, size_t *size_bytes, size_t limit_bytes, const char *f
     return kept == count;
 }
 
+/* The complaint begins with its first word: the AWS CLI prints an empty line before an error. */
+static void keep_complaint(struct credential_program *p, const char *from, size_t count) {
+    while (p->complaint_bytes == 0 && count > 0 && isspace((unsigned char)*from)) {
+        from++;
+        count--;
+    }
+    (void)keep(p->complaint, &p->complaint_bytes, COMPLAINT_MAX_BYTES, from, count);
+}
+
 static void on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buffer) {
     struct credential_program *p = stream->data;
     if (got < 0) {
         close_handle(stream);
         finish_when_over(p);
     } else if (stream == (uv_stream_t *)&p->errors) {
-        (void)keep(p->complaint, &p->complaint_bytes, COMPLAINT_MAX_BYTES, buffer->base,
-                   (size_t)got);
+        keep_complaint(p, buffer->base, (size_t)got);
     } else if (!keep(p->printed, &p->printed_bytes, CREDENTIAL_PROGRAM_MAX_BYTES, buffer->base,
                      (size_t)got)) {
         end_early(p, ERROR_LIMIT, "it printed too much");
     }
+}
+
+/* Marks every descriptor but the standard streams as close-on-exec: not all libraries mark what
+ * they open. Returns 0, or libuv's error. */
+static int mark_descriptors(void) {
+    if (close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC) == 0) {
+        return 0;
+    }
+    /* Linux before 5.11, or a container's filter that doesn't know the call. */
+    DIR *directory = opendir("/proc/self/fd");
+    if (directory == NULL) {
+        return uv_translate_sys_error(errno);
+    }
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        uint64_t fd;
+        if (text_to_u64(entry->d_name, STDERR_FILENO + 1, INT_MAX, &fd)) {
+            (void)fcntl((int)fd, F_SETFD, FD_CLOEXEC); /* another thread may have closed it */
+        }
+    }
+    (void)closedir(directory);
+    return 0;
 }
 
 static int spawn(struct credential_program *p, uv_loop_t *loop, char **words, char **environment) {
@@ -137,15 +169,15 @@ static int spawn(struct credential_program *p, uv_loop_t *loop, char **words, ch
         .stdio = streams,
         .stdio_count = ARRAY_LENGTH(streams),
     };
-    /* Not all libraries mark what they open. */
-    if (close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC) != 0) {
-        return uv_translate_sys_error(errno);
+    int failure = mark_descriptors();
+    if (failure != 0) {
+        return failure;
     }
     uv_pipe_init(loop, &p->output, 0);
     open_handle(p, &p->output);
     uv_pipe_init(loop, &p->errors, 0);
     open_handle(p, &p->errors);
-    int failure = uv_spawn(loop, &p->process, &options);
+    failure = uv_spawn(loop, &p->process, &options);
     open_handle(p, &p->process);
     if (failure != 0) {
         close_handle(&p->process);

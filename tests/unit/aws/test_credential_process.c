@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 #include "credentials/process.h"
+#include "../../support/refuse_call.h"
 #include "stub_server.h"
 
 #define LONG_MS 20000
@@ -91,6 +92,8 @@ static void test_failures(void **state) {
     (void)state;
     assert_fails(PRINT_KEYS "; echo no token >&2; exit 3", ERROR_UNAVAILABLE,
                  "it ended with status 3: no token");
+    assert_fails("printf '\\r\\n%300s\\nError: expired\\nmore\\n' '' >&2; exit 255",
+                 ERROR_UNAVAILABLE, "it ended with status 255: Error: expired");
     assert_fails("kill -9 $$", ERROR_UNAVAILABLE, "it ended with signal 9");
     assert_fails("echo hello", ERROR_PROTOCOL, "no JSON object");
     assert_fails("yes", ERROR_LIMIT, "it printed too much");
@@ -167,6 +170,12 @@ static void test_no_descriptor_is_inherited(void **state) {
     assert_int_equal(close(low) | close(high), 0);
 }
 
+/* As Linux 5.10 answers. The filter stays for the rest of the process. */
+static void test_without_close_range(void **state) {
+    assert_true(refuse_system_call(SYS_close_range, EINVAL));
+    test_no_descriptor_is_inherited(state);
+}
+
 static void test_stop(void **state) {
     (void)state;
     struct credential_process *process = start("sleep 1000", LONG_MS);
@@ -189,6 +198,7 @@ int main(void) {
         TEST(test_it_takes_too_long),
         TEST(test_no_descriptor_is_inherited),
         TEST(test_stop),
+        TEST(test_without_close_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* The data directory: what is refused and in which words; the boot counter; the high-water mark;
  * and an entry of the log as bytes. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "../../support/refuse_call.h"
 #include "base/text.h"
 #include "entry.h"
 #include "group.h"
@@ -328,6 +330,26 @@ static void test_bad_options(void **state) {
     }
 }
 
+/* The kernel's answer when fs.aio-max-nr is used up. The filter stays: this test is the last. */
+static void test_no_asynchronous_io_is_left(void **state) {
+    struct group group;
+    struct error error = {0};
+    char path[PATH_MAX];
+    (void)state;
+    group_init(&group, &one_node);
+    group_bootstrap(&group);
+    assert_true(refuse_system_call(SYS_io_setup, EAGAIN));
+    path_of(&group, "another", path);
+    if (replica_prepare_join(path, "cluster", "n9", &error) == ERROR_OK) {
+        group_finish(&group);
+        skip(); /* libraft tries no asynchronous I/O at start on this file system */
+    }
+    assert_non_null(strstr(error.message, "raise sysctl fs.aio-max-nr"));
+    assert_null(strstr(error.message, "ext4"));
+    assert_refused(&group, ERROR_IO, "raise sysctl fs.aio-max-nr");
+    group_finish(&group);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_not_bootstrapped),
@@ -342,6 +364,7 @@ int main(void) {
         cmocka_unit_test(test_entry),
         cmocka_unit_test(test_node_ids),
         cmocka_unit_test(test_bad_options),
+        cmocka_unit_test(test_no_asynchronous_io_is_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
