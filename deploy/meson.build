@@ -21,3 +21,8 @@ install_data(
   'prometheus/alerts.yml',
   install_dir: get_option('datadir') / 'doc' / 'noctua' / 'examples',
 )
+
+# Messages name pages of the manual, as in "docs/alarms.md".
+manual_dir = get_option('datadir') / 'doc' / 'noctua'
+install_subdir('../docs', install_dir: manual_dir)
+install_data('../README.md', '../CHANGELOG.md', install_dir: manual_dir)

@@ -1,0 +1,111 @@
+"""The build on systems that aren't Debian, and the package on a machine with a past. Each test plays
+that system in a folder of its own."""
+
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import noctua
+import pytest
+
+DEPLOY = noctua.ROOT / "deploy"
+pytestmark = pytest.mark.slow
+
+
+def run(*command, **environment):
+    inherited = {name: value for name, value in os.environ.items() if name != "RAFT_SOURCE"}
+    return subprocess.run(command, env={**inherited, **{k: str(v) for k, v in environment.items()}},
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
+                          timeout=120 * noctua.PATIENCE)
+
+
+def write(path, text="", mode=0o644):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(mode)
+
+
+@pytest.fixture
+def tree(tmp_path):
+    """What the build reads before it comes to the sources."""
+    shutil.copytree(DEPLOY / "bootstrap", tmp_path / "tree/deploy/bootstrap")
+    for name in ("meson.build", "meson_options.txt"):
+        shutil.copy(noctua.ROOT / name, tmp_path / "tree")
+    return tmp_path / "tree"
+
+
+@pytest.fixture
+def without_apt(tmp_path):
+    """A PATH with this machine's programs, except those of dpkg and apt."""
+    folder = tmp_path / "bin"
+    folder.mkdir()
+    for program in Path("/usr/bin").iterdir():
+        if not program.name.startswith(("dpkg", "apt")):
+            (folder / program.name).symlink_to(program)
+    return folder
+
+
+def test_without_apt_the_build_goes_on(tree, without_apt):
+    done = run(tree / "deploy/bootstrap/install", "build", PATH=without_apt)
+    assert (done.returncode, done.stdout) == (0, "")
+    done = run(tree / "deploy/bootstrap/raft", PATH=without_apt)
+    assert done.returncode == 1 and "RAFT_SOURCE=" in done.stdout and "make image" in done.stdout, done
+
+
+def test_ubuntu_is_not_told_to_update_for_ever(tree, without_apt):
+    write(without_apt / "apt-get", "#!/bin/sh\necho 'Ubuntu|noble|http://127.0.0.1/ubuntu/'\n", 0o755)
+    done = run(tree / "deploy/bootstrap/raft", PATH=without_apt)
+    assert done.returncode == 1 and "RAFT_SOURCE=" in done.stdout and "make image" in done.stdout, done
+    assert "apt-get update" not in done.stdout
+
+
+@pytest.mark.parametrize("version, words", [(None, "holds no source of libraft"),
+                                            ("0.15.0", "libraft 0.15.0 is older than 0.22.1")])
+def test_a_wrong_source_of_libraft_is_refused(tree, tmp_path, version, words):
+    write(tmp_path / "a folder/configure.ac", f"AC_INIT([raft], [{version}])\n" if version else "")
+    done = run(tree / "deploy/bootstrap/raft", RAFT_SOURCE=tmp_path / "a folder")
+    assert done.returncode == 1 and words in done.stdout, done
+
+
+def test_meson_names_everything_that_lacks(tree, tmp_path):
+    libraries = {"cmocka": "1.1", "expat": "2.5", "libcares": "1.18.0", "libcurl": "7.81.0", "liblz4": "1.9",
+                 "libprotobuf-c": "1.4", "libuv": "1.44", "openssl": "3.0.2", "yaml-0.1": "0.2",
+                 "mongoc2": "2.0.0", "bson2": "2.0.0"}
+    for name, version in libraries.items():
+        write(tmp_path / f"pc/{name}.pc", f"Name: {name}\nDescription:\nVersion: {version}\n")
+    write(tmp_path / "include/features.h",
+          "#include_next <features.h>\n#undef __GLIBC_MINOR__\n#define __GLIBC_MINOR__ 34\n")
+    done = run("meson", "setup", tree / "build/mine", tree, PKG_CONFIG_LIBDIR=tmp_path / "pc", PKG_CONFIG_PATH="",
+               CMAKE="/bin/false", CFLAGS=f"-isystem {tmp_path}/include")
+    assert done.returncode == 1 and "make image" in done.stdout, done
+    assert re.findall(r"^  (\S.*)", done.stdout.split("ERROR")[-1], re.M) == [
+        "jansson is missing", "libcurl 7.81.0 is older than 7.87", "glibc 2.34 is older than 2.36",
+        "libraft is not built: add -Draft_source=FOLDER, with the source of libraft 0.22.1"], done.stdout
+
+
+def test_the_package_warns_of_an_earlier_make_install(tmp_path):
+    def configure():
+        done = run("sh", DEPLOY / "debian/postinst", "configure", DPKG_ROOT=tmp_path)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    assert configure() == ""
+    write(tmp_path / "usr/local/sbin/noctuad")
+    write(tmp_path / "usr/local/lib/systemd/system/noctuad.service")
+    assert "rm /usr/local/sbin/noctuad /usr/local/lib/systemd/system/noctuad.service\n" in configure()
+
+
+def test_scripts_and_folders_among_the_secrets_keep_their_run_bit(tmp_path):
+    """A kubeconfig names a program that gets a token, and certificates in a folder."""
+    secrets = tmp_path / "root/etc/noctua/secrets"
+    for name, mode in (("kubeconfig", 0o600), ("token.sh", 0o700), ("west/client.key", 0o600)):
+        write(secrets / name, mode=mode)
+    (secrets / "west").chmod(0o700)
+    rules = (DEPLOY / "systemd/noctua.tmpfiles").read_text()
+    write(tmp_path / "rules.conf", re.sub(r" +\w+ +(root|noctua)$", " - -", rules, flags=re.M))  # whoever tests
+    done = run("systemd-tmpfiles", "--create", f"--root={tmp_path}/root", tmp_path / "rules.conf")
+    assert done.returncode == 0, done
+    assert {str(p.relative_to(secrets)): p.stat().st_mode & 0o777 for p in secrets.rglob("*")} == {
+        "kubeconfig": 0o640, "token.sh": 0o750, "west": 0o750, "west/client.key": 0o640}
