@@ -12,6 +12,8 @@
 #include "commands.h"
 #include "views.h"
 
+#define REWORDED_SIZE 768
+
 int complain(const struct error *error) {
     (void)fprintf(stderr, "noctuactl: %s\n", error->message);
     switch (error->code) {
@@ -144,6 +146,29 @@ int ask_once(const struct options *options, Noctua__Request *request) {
         status = ask_command(options, connection, request, NULL, NULL);
         connection_destroy(connection);
     }
+    return status;
+}
+
+int ask_reworded(const struct options *options, Noctua__Request *request,
+                 bool (*reword)(const Noctua__Reply *reply, char *words, size_t size)) {
+    int status = EXIT_INTERNAL;
+    struct connection *connection = ask_connect(options, &status);
+    Noctua__Reply *reply = NULL;
+    struct error error = {ERROR_OK, ""};
+    if (connection == NULL) {
+        return status;
+    }
+    if (connection_call(connection, request, true, false, &reply, &error) != ERROR_OK) {
+        status = complain_of_command(connection, &error);
+    } else {
+        char words[REWORDED_SIZE];
+        Noctua__Reply shown = *reply;
+        shown.message = reword(reply, words, sizeof words) ? words : reply->message;
+        show(options, &shown, NULL);
+        status = (int)reply->exit_code;
+        noctua__reply__free_unpacked(reply, NULL);
+    }
+    connection_destroy(connection);
     return status;
 }
 

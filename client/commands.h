@@ -149,6 +149,9 @@ int ask_once(const struct options *options, Noctua__Request *request);
 /* The same, and shows the answer's document by `view`, however it went. */
 int ask_shown(const struct options *options, Noctua__Request *request,
               void (*view)(const json_t *document, FILE *out));
+/* Like ask_once. Where `reword` returns true, its words replace the sentence of the answer. */
+int ask_reworded(const struct options *options, Noctua__Request *request,
+                 bool (*reword)(const Noctua__Reply *reply, char *words, size_t size));
 /* A question whose answer isn't printed; *ret_document is the caller's, NULL without one. */
 int ask_document(const struct options *options, const char *what, json_t **ret_document);
 /* The same on a connection that is there. `epoch` 0: none is meant. NULL without a document;

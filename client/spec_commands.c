@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/buffer.h"
 #include "base/text.h"
 #include "yaml/spec.h"
@@ -39,9 +40,30 @@ int run_spec_validate(const struct options *options) {
     return status;
 }
 
+/* The leader found errors in a spec that is good here. Its own advice, `spec validate`, would not
+ * help. */
+static bool tell_of_older_leader(const Noctua__Reply *reply, char *words, size_t size) {
+    json_t *document =
+        text_equal(reply->error_code, "SPEC") ? json_loads(reply->document, 0, NULL) : NULL;
+    const json_t *findings = json_object_get(document, "findings");
+    bool found = false;
+    for (size_t i = 0; i < json_array_size(findings) && !found; i++) {
+        const json_t *finding = json_array_get(findings, i);
+        found = text_equal(field_text(finding, "severity"), "error");
+        (void)snprintf(
+            words, size,
+            "the leader %s can't read this spec, which is good for noctuactl %s: "
+            "%.320s. If %s runs an older version, upgrade it first; %s shows the versions",
+            reply->leader_name, NOCTUA_VERSION, field_text(finding, "message"), reply->leader_name,
+            ADVICE(nodes));
+    }
+    json_decref(document);
+    return found;
+}
+
 /* `base`: the revision that it replaces; NULL: whichever is there. */
 static int apply(const struct options *options, const struct buffer *text, const char *name,
-                 const char *reason, const uint64_t *base) {
+                 const char *reason, const uint64_t *base, bool is_checked) {
     Noctua__SpecApplyRequest wanted = NOCTUA__SPEC_APPLY_REQUEST__INIT;
     Noctua__Request request = NOCTUA__REQUEST__INIT;
     wanted.text.data = (uint8_t *)(text->data == NULL ? "" : text->data);
@@ -53,7 +75,8 @@ static int apply(const struct options *options, const struct buffer *text, const
     wanted.reason = (char *)reason;
     request.body_case = NOCTUA__REQUEST__BODY_SPEC_APPLY;
     request.spec_apply = &wanted;
-    return ask_once(options, &request);
+    return is_checked ? ask_reworded(options, &request, tell_of_older_leader)
+                      : ask_once(options, &request);
 }
 
 int run_spec_apply(const struct options *options) {
@@ -62,7 +85,7 @@ int run_spec_apply(const struct options *options) {
     if (status == EXIT_DONE && check(options->arguments[0], &source)) {
         status = apply(options, &source.text, options->arguments[0],
                        options->reason == NULL ? "" : options->reason,
-                       options->has_expected ? &options->expected_index : NULL);
+                       options->has_expected ? &options->expected_index : NULL, true);
     } else if (status == EXIT_DONE) {
         status = EXIT_USAGE;
     }
@@ -205,8 +228,8 @@ int run_spec_rollback(const struct options *options) {
         status = EXIT_CANCELLED;
     } else if (status == EXIT_DONE) {
         (void)snprintf(reason, sizeof reason, "back to revision %" PRIu64, revision);
-        status =
-            apply(&asked, &to, reason, options->reason == NULL ? reason : options->reason, &newest);
+        status = apply(&asked, &to, reason, options->reason == NULL ? reason : options->reason,
+                       &newest, false);
     }
     json_decref(asked.more_keys);
     buffer_finish(&from);

@@ -17,6 +17,7 @@ operators_dep = declare_dependency(
     'server.c',
     'session.c',
     'spec.c',
+    'spec_levels.c',
     'transfer.c',
     'watch.c',
     include_directories: include_directories('include'),

@@ -6,10 +6,10 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "yaml/notify.h"
 #include "yaml/control.h"
 #include "yaml/spec.h"
 #include "server_private.h"
+#include "spec_levels.h"
 
 static json_t *finding_row(const struct finding *finding) {
     char text[FINDING_TEXT_SIZE];
@@ -85,6 +85,9 @@ static void judge(const struct api_request *request, const struct api_facts *fac
                   uint32_t warning_count, struct answer *answer) {
     struct command_spec c;
     fill_command(request, facts, &c);
+    if (!api_spec_is_readable(facts, &c, answer)) {
+        return;
+    }
     enum core_error error = state_judge_spec(facts->state, &c);
     if (error == CORE_OK) {
         (void)snprintf(answer->message, sizeof answer->message,
@@ -156,34 +159,17 @@ void api_command_check_spec(struct api_request *request, const struct api_facts 
     }
 }
 
-/* Like spec_beyond_level, of `notify`, which stands in the text alone (yaml/notify.h). */
-static const char *notify_beyond_level(const struct api_request *request, uint32_t level) {
-    const Noctua__SpecApplyRequest *apply = request->message->spec_apply;
-    struct notify *notify = level < 3 ? calloc(1, sizeof *notify) : NULL;
-    const char *beyond = NULL;
-    if (notify != NULL &&
-        notify_parse((const char *)apply->text.data, apply->text.len, notify) == ERROR_OK) {
-        beyond = level < 2 && notify->receiver_count > 0 ? "`notify`" : notify->of_level_3;
-    }
-    free(notify);
-    return beyond;
-}
-
 bool api_spec_build(struct api_request *request, const struct api_facts *facts) {
     if (!parse(request, facts, false, false)) {
         return false;
     }
-    const char *beyond = spec_beyond_level(request->spec, facts->state->feature_level);
-    if (beyond == NULL) {
-        beyond = notify_beyond_level(request, facts->state->feature_level);
-    }
-    if (beyond != NULL) {
-        char why[REASON_SIZE];
-        outcome_sentence(CORE_NOT_SUPPORTED, "", why, sizeof why);
-        api_request_fail(request, outcome_exit_code(CORE_NOT_SUPPORTED),
-                         core_error_name(CORE_NOT_SUPPORTED), "%s: %s", beyond, why);
+    struct command_spec c;
+    struct answer answer = {.index = facts->state->applied_index};
+    fill_command(request, facts, &c);
+    if (!api_spec_is_readable(facts, &c, &answer)) {
+        api_request_answer(request, &answer);
         return false;
     }
-    fill_command(request, facts, &request->command->spec);
+    request->command->spec = c;
     return true;
 }

@@ -23,6 +23,7 @@ yaml_dep = declare_dependency(
     'spec/headers.c',
     'spec/inputs.c',
     'spec/latch.c',
+    'spec/levels.c',
     'spec/mongo.c',
     'spec/policy.c',
     'spec/reader.c',

@@ -149,13 +149,12 @@ static void read_severity(const struct yaml_node *node, struct notify_receiver *
     }
 }
 
-static void check_delays(const struct yaml_node *node, struct notify *notify,
-                         const struct notify_receiver *receiver, struct spec_findings *findings) {
+static void check_delays(const struct yaml_node *node, const struct notify_receiver *receiver,
+                         struct spec_findings *findings) {
     const struct yaml_node *delays = yaml_find_entry(node, "delay");
     if (delays == NULL) {
         return;
     }
-    notify->of_level_3 = "`delay` of a receiver";
     for (unsigned severity = receiver->severity + 1; severity < SEVERITY_COUNT; severity++) {
         const char *word = severity_words[severity];
         const struct yaml_node *delay = yaml_find(delays, word);
@@ -201,7 +200,7 @@ static void read_receiver(const struct yaml_node *node, struct notify *notify,
     read_addresses(node, notify, receiver, findings);
     read_components(node, notify, receiver, findings);
     read_severity(node, receiver, findings);
-    check_delays(node, notify, receiver, findings);
+    check_delays(node, receiver, findings);
     if (receiver->kind == RECEIVER_STATUSPAGE && receiver->server[0] == '\0') {
         (void)TEXT_COPY(receiver->server, STATUSPAGE_URL);
     }

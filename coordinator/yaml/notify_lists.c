@@ -170,7 +170,6 @@ void read_components(const struct yaml_node *node, struct notify *notify,
     if (list == NULL) {
         return;
     }
-    notify->of_level_3 = "`components` of a receiver";
     if (list->kind != YAML_MAPPING && !yaml_says_null(list)) {
         read_list(&reader, list);
         return;

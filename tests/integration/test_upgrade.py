@@ -9,6 +9,7 @@ import json
 import re
 import threading
 import time
+from datetime import datetime
 
 import invariants
 import mongod
@@ -17,6 +18,7 @@ import pytest
 import released
 from conftest import running_group
 from test_mongo_move import FIVE, knows_all, section
+from test_runbooks import install
 
 HOME = "us-east-1"
 OTHER = "us-west-2"
@@ -199,6 +201,13 @@ def test_rolling_upgrade(bare_group, world):
     noctua.wait_until(lambda: ready(old), 30, "the new one runs again")
 
 
+def is_refused(group, spec, status, *words):
+    """What an old node can't read never gets into the log, whoever leads."""
+    for how in (["--dry-run"], []):
+        done = group.ctl("spec", "apply", spec, *how, check=False)
+        assert done.returncode == status and all(w in done.stderr for w in words), done
+
+
 @pytest.fixture(params=released.ALL, ids=lambda release: release.name)
 def release(request):
     return request.param
@@ -235,13 +244,12 @@ def test_from_a_release(release, released_group, tmp_path, world):
             lead(group, "n1")
             move(group, load, HOME)
             assert {level(n) for n in group.nodes.values()} == before
-            # What the old one couldn't read is refused before it is in the log.
             spec = group.directory / "spec.yaml"
             spec.write_text(spec.read_text().replace(
-                "        expect: 200\n", "        expect: 200\n        headers: {X-Probe: noctua}\n"))
-            if release == released.FIRST:
-                done = group.ctl("spec", "apply", spec, check=False)
-                assert done.returncode == 3 and "`headers` of a check" in done.stderr, done
+                "        expect: 200\n", "        expect: 200\n        errors: 50% in 2m\n"))
+            is_refused(group, spec, 3, "`services.nocturnal.checks.api.errors` needs a newer version on n2 (")
+            lead(group, "n2")
+            is_refused(group, spec, 2, "the leader n2 can't read this spec", "'errors'")
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")
             group.ctl("spec", "apply", spec)
@@ -267,6 +275,71 @@ def test_an_old_spec_from_a_released_node_is_marked(released_group):
     done = group.ctl("spec", "get", "-o", "json", "--timeout", "3s", nodes=[survivor.name])
     assert json.loads(done.stdout).get("stale") is True, done
     assert "may be out of date" in done.stderr
+
+
+RUNBOOKS = """    runbooks:
+      backup: {every: 1m, counts_as: backup, steps: [{run: restore.sh backup}]}
+      restore: [{run: restore.sh restore, timeout: 30m}]
+      careful: [{approve: May it go on?}, {run: restore.sh careful}]
+"""
+
+
+@pytest.mark.slow
+def test_runs_and_schedules_outlast_an_upgrade(tmp_path, world, monkeypatch):
+    """The last release starts a program, asks a person and makes one minute's backup. This version
+    ends both runs and makes the next minute's backup. The service moves under both."""
+    def backups():
+        return [r for r in group.ask("runs")["runs"] if r["runbook"] == "backup"]
+
+    def backups_beyond(count):
+        def each_ran_once():
+            runs = backups()
+            starts = [line for line in began() if line.startswith("backup")]
+            return len(starts) == len(runs) > count and {r["phase"] for r in runs} == {"done"} and runs
+        return each_ran_once
+
+    def phase(runbook):
+        return next(r["phase"] for r in group.ask("runs")["runs"] if r["runbook"] == runbook)
+
+    with contextlib.ExitStack() as stack:
+        with monkeypatch.context() as patch:
+            patch.setattr(noctua, "NOCTUAD", released.noctuad())
+            group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64,
+                                                      more=f"programs: {tmp_path}/group/programs"))
+        go_on = tmp_path / "go-on"
+        stack.callback(go_on.touch)
+        began = install(group, f'[ "$1" != restore ] || until [ -e {go_on} ]; do sleep 0.2; done')
+        group.wait_for_level(2)
+        lead(group, "n2")
+        two_services(group, extra=RUNBOOKS)
+        restart(group, "n1", noctua.NOCTUAD)
+        # Moves and restarts come right after a backup: a move makes an open run ask a person, and the
+        # release loses a program whose leader restarts as the step begins.
+        before = len(noctua.wait_until(backups_beyond(len(backups())), 90, "the release's backup"))
+        with Load(group) as load:
+            move(group, load, OTHER)
+            group.ctl("run", "nocturnal", "restore", "--yes")
+            group.ctl("run", "nocturnal", "careful", "--yes")
+            noctua.wait_until(lambda: any(line.startswith("restore") for line in began()), 30, "it began")
+            lead(group, "n1")
+            restart(group, "n2", noctua.NOCTUAD)
+            restart(group, "n3", noctua.NOCTUAD)
+            group.wait_for_level()
+            noctua.wait_until(lambda: load.polls > 100, 30, "the endpoints were polled")
+        load.check()
+
+        assert phase("restore") == "running"
+        go_on.touch()
+        careful = next(r for r in group.ask("runs")["runs"] if r["runbook"] == "careful")
+        group.ctl("runs", "approve", careful["number"])
+        noctua.wait_until(lambda: phase("restore") == phase("careful") == "done", 60, "both runs end")
+        runs = noctua.wait_until(backups_beyond(before), 90, "this version's backup")
+        minutes = sorted(int(datetime.fromisoformat(r["began_at"]).timestamp()) // 60 for r in runs)
+        assert minutes == list(range(minutes[0], minutes[0] + len(runs))), runs
+        assert sorted(line.split()[0] for line in began() if not line.startswith("backup")) == [
+            "careful", "restore"]
+        move(group, load, HOME)
+        assert world.dig() == [noctua.ADDRESSES[HOME]]
 
 
 def numbers(proto):

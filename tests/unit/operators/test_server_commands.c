@@ -449,6 +449,7 @@ static void test_spec_of_a_later_level(void **state) {
     static const char words[] = "the group's feature level is too low for this. It rises by itself "
                                 "within seconds once every node runs this version: noctuactl nodes "
                                 "shows their versions";
+    static const char key[] = "`services.nocturnal.checks.api.headers`: ";
     (void)state;
     static struct tester tester;
     open_as(&tester, ADMIN);
@@ -457,13 +458,48 @@ static void test_spec_of_a_later_level(void **state) {
     const Noctua__Reply *reply = ask_spec(&tester, with_headers, false, 0);
     expect(reply, 3, "NOT_SUPPORTED");
     assert_non_null(strstr(reply->message, words));
-    assert_true(text_starts_with(reply->message, "`headers` of a check: "));
+    assert_true(text_starts_with(reply->message, key));
     reply = ask_spec(&tester, with_headers, true, 0);
     expect(reply, 3, "NOT_SUPPORTED");
+    assert_true(text_starts_with(reply->message, key));
     assert_non_null(strstr(reply->message, words));
     assert_int_equal(node.group.state->applied_index, applied_index);
     node.group.state->feature_level = 2;
     expect(ask_spec(&tester, with_headers, false, 0), 0, "");
+    leave(&tester);
+}
+
+/* An older node knows these keys, but not these forms of their values. */
+static void test_values_of_a_later_level(void **state) {
+    static const struct {
+        uint32_t level;
+        const char *added, *words;
+    } table[] = {
+        {2, "notify: {a: {from: d@e, server: 'smtps://f', email: [a@b, c@d]}}", "`email` with"},
+        {1, "    mongo: {uri: 'mongodb+srv://db.example.com/'}", "without `replicaSet`"},
+        {1,
+         "    mongo: {uri: 'mongodb://a:1/?replicaSet=rs&authMechanism=DEFAULT', "
+         "credentials: 'file:m'}",
+         "`authMechanism=DEFAULT`"},
+    };
+    (void)state;
+    static struct tester tester;
+    open_as(&tester, ADMIN);
+    for (size_t i = 0; i < 2 * ARRAY_LENGTH(table); i++) {
+        char text[512];
+        (void)snprintf(text, sizeof text,
+                       "version: 1\n"
+                       "regions: {us-east-1: {}, us-west-2: {}}\n"
+                       "services:\n"
+                       "  nocturnal:\n"
+                       "    home: us-east-1\n"
+                       "    checks: {api: {url: 'http://$region.test/'}}\n%s\n",
+                       table[i / 2].added);
+        node.group.state->feature_level = table[i / 2].level;
+        const Noctua__Reply *reply = ask_spec(&tester, text, i % 2 == 1, 0);
+        expect(reply, 3, "NOT_SUPPORTED");
+        assert_non_null(strstr(reply->message, table[i / 2].words));
+    }
     leave(&tester);
 }
 
@@ -505,6 +541,7 @@ int main(void) {
         CASE(test_choices),
         CASE(test_spec),
         CASE(test_spec_of_a_later_level),
+        CASE(test_values_of_a_later_level),
         CASE(test_spec_and_control),
     };
     return cmocka_run_group_tests(tests, make_certificates, remove_certificates);

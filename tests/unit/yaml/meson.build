@@ -13,6 +13,7 @@ foreach name : [
   'spec_inputs',
   'spec_keys',
   'spec_kubernetes',
+  'spec_levels',
   'spec_mongo',
   'spec_notify',
   'spec_sources',

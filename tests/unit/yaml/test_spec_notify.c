@@ -31,13 +31,6 @@ static void addresses_are_read_as_people_write_them(void **state) {
     }
 }
 
-static void new_keys_wait_for_feature_level_3(void **state) {
-    (void)state;
-    assert_null(read_notify(HOOK("severity: P1"))->of_level_3);
-    assert_non_null(read_notify(HOOK("delay: {P1: 30m}"))->of_level_3);
-    assert_non_null(read_notify(PAGE("c1"))->of_level_3);
-}
-
 static void mistakes_are_told(void **state) {
     static const struct row rows[] = {
         {"", MAIL("[]"), 40, 39, "email has no value"},
@@ -63,7 +56,6 @@ static void mistakes_are_told(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(addresses_are_read_as_people_write_them),
-        cmocka_unit_test(new_keys_wait_for_feature_level_3),
         cmocka_unit_test(mistakes_are_told),
     };
     return cmocka_run_group_tests(tests, make_spec, free_spec);

@@ -1,0 +1,160 @@
+/* The keys that each release could read. The table is closed: a key or a word that it lacks counts
+ * as new, so whoever adds one to the spec has nothing to add here. The table grows only when the
+ * next feature level begins (tests/released/README.md). */
+#include "yaml/spec_levels.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "core/limits.h"
+#include "yaml/tree.h"
+
+#define LEVELS_RELEASED 2
+#define PATH_SIZE ERROR_MESSAGE_MAX
+
+/* Both kinds of text are lists with blanks between their items. */
+struct released_mapping {
+    const char *paths;                 /* `*` is a name, `[]` an item of a list */
+    const char *keys[LEVELS_RELEASED]; /* that each level added; KEY=A|B takes only these words */
+};
+
+#define SEVERITY "severity=P0|P1|P2|P3"
+
+/* The keys of a mapping that has no row are names: of regions, services, checks, headers. */
+static const struct released_mapping released[] = {
+    {"spec", {"version regions services notify runbooks", ""}},
+    {"spec.regions.*", {"role=serve|witness risk_group max_active", ""}},
+    {"spec.notify.*", {"", "slack statuspage email webhook page server from login " SEVERITY}},
+    {"spec.services.*",
+     {"owner mode=observe|advise|auto home targets checks mongo dns policy objectives plan "
+      "capacity",
+      "runbooks notify"}},
+    {"spec.services.*.checks.*",
+     {"url expect match interval timeout fall rise critical standby=up|skip keep_alive insecure ca "
+      "cert key server_name",
+      "headers"}},
+    {"spec.services.*.mongo",
+     {"uri credentials region_tag max_lag max_lag_age write_check on_majority_lost=ask|never "
+      "on_own_election=page|follow interval timeout fall rise",
+      ""}},
+    {"spec.services.*.dns spec.services.*.dns[]",
+     {"zone role external_id fence mode records", "latch"}},
+    {"spec.services.*.dns.records.* spec.services.*.dns[].records.*",
+     {"alias cname values type types ttl routing=simple|weighted|failover sets", ""}},
+    {"spec.services.*.policy",
+     {"confirm cooldown max_moves failback=manual foreign_change=page lease", ""}},
+    {"spec.services.*.objectives", {"api database", ""}},
+    {"spec.services.*.objectives.api", {"rto", ""}},
+    {"spec.services.*.objectives.database", {"rto rpo", ""}},
+    {"spec.services.*.notify", {"", "every initial progress resolution stopped " SEVERITY}},
+    {"spec.services.*.capacity.*",
+     {"", "kubernetes ecs autoscaling replicas minimum enough ready_within standby"}},
+    {"spec.services.*.capacity.*.kubernetes",
+     {"", "cluster kubeconfig context namespace deployment statefulset"}},
+    {"spec.services.*.capacity.*.ecs", {"", "cluster service role external_id"}},
+    {"spec.services.*.capacity.*.autoscaling", {"", "group role external_id"}},
+    {"spec.services.*.runbooks.*",
+     {"", "steps every at expect moves=allow|hold counts_as=run|backup|drill"}},
+    {"spec.services.*.runbooks.*[] spec.services.*.runbooks.*.steps "
+     "spec.services.*.runbooks.*.steps[]",
+     {"", "approve wait http scale restart run notify failover switchover to for expect match "
+          "timeout on_failure=ask|stop|continue"}},
+};
+
+struct place {
+    char pattern[PATH_SIZE]; /* as in the table */
+    char path[PATH_SIZE];    /* as the author would say it */
+};
+
+/* Finds the item that is `word` or begins with `word=`, and returns what follows the word. A blank
+ * that is not the separator ends the list. */
+static const char *find_item(const char *list, char separator, const char *word) {
+    const char ends[] = {separator, ' ', '\0'};
+    size_t length = strlen(word);
+    for (const char *item = list;; item++) {
+        if (strcspn(item, "=| ") == length && strncmp(item, word, length) == 0) {
+            return item + length;
+        }
+        item += strcspn(item, ends);
+        if (*item != separator) {
+            return NULL;
+        }
+    }
+}
+
+static const struct released_mapping *find_mapping(const char *pattern) {
+    for (size_t i = 0; i < ARRAY_LENGTH(released); i++) {
+        if (find_item(released[i].paths, ' ', pattern) != NULL) {
+            return &released[i];
+        }
+    }
+    return NULL;
+}
+
+static enum error_code check_entry(const struct released_mapping *mapping, uint32_t level,
+                                   const struct yaml_node *entry, const char *path,
+                                   struct error *error) {
+    const char *words = NULL;
+    for (uint32_t i = 0; i < level && words == NULL; i++) {
+        words = find_item(mapping->keys[i], ' ', entry->key->text);
+    }
+    if (words == NULL) {
+        return error_set(error, ERROR_UNSUPPORTED, "`%s`", path);
+    }
+    if (*words == '=' && entry->kind == YAML_SCALAR && !yaml_is_null(entry) &&
+        find_item(words + 1, '|', entry->text) == NULL) {
+        return error_set(error, ERROR_UNSUPPORTED, "`%s: %s`", path, entry->text);
+    }
+    return ERROR_OK;
+}
+
+/* A path that is too long is cut; no row of the table is that long. */
+static void extend(char path[PATH_SIZE], const char *between, const char *word) {
+    size_t used = strlen(path);
+    (void)snprintf(path + used, PATH_SIZE - used, "%s%s", used == 0 ? "" : between, word);
+}
+
+static enum error_code check_children(const struct yaml_node *node, const struct place *place,
+                                      uint32_t level, struct error *error) {
+    const struct released_mapping *mapping =
+        node->kind == YAML_MAPPING ? find_mapping(place->pattern) : NULL;
+    enum error_code code = ERROR_OK;
+    for (const struct yaml_node *child = node->first; child != NULL && code == ERROR_OK;
+         child = child->next) {
+        struct place below = *place;
+        if (node->kind == YAML_SEQUENCE) {
+            extend(below.pattern, "", "[]");
+        } else {
+            extend(below.pattern, ".", mapping == NULL ? "*" : child->key->text);
+            extend(below.path, ".", child->key->text);
+        }
+        if (mapping != NULL) {
+            code = check_entry(mapping, level, child, below.path, error);
+        }
+        if (code == ERROR_OK) {
+            code = check_children(child, &below, level, error);
+        }
+    }
+    return code;
+}
+
+enum error_code spec_check_keys_of_level(const char *text, size_t size_bytes, uint32_t level,
+                                         struct error *error) {
+    if (level > LEVELS_RELEASED) {
+        return ERROR_OK;
+    }
+    struct yaml_tree tree;
+    struct spec_findings *findings = calloc(1, sizeof *findings);
+    enum error_code code = findings == NULL
+                               ? ERROR_NO_MEMORY
+                               : yaml_tree_read(text, size_bytes, SPEC_TEXT_MAX, &tree, findings);
+    free(findings);
+    if (code != ERROR_OK) {
+        return error_set(error, code, "%s", error_text(code));
+    }
+    code = check_children(tree.root, &(const struct place){.pattern = "spec"}, level, error);
+    yaml_tree_finish(&tree);
+    return code;
+}

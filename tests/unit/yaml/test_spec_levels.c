@@ -1,0 +1,69 @@
+/* What the releases of earlier feature levels can read of a spec's text. */
+#include "spec_scene.h"
+
+#include "yaml/spec_levels.h"
+
+#define SERVICE(keys) "services: {shop: {" keys "}}"
+
+static enum error_code check(const char *text, uint32_t level, struct error *error) {
+    return spec_check_keys_of_level(text, strlen(text), level, error);
+}
+
+static void new_keys_and_words_are_named(void **state) {
+    static const struct {
+        const char *text;
+        uint32_t level; /* the first that reads it */
+        const char *named;
+    } table[] = {
+        {SERVICE("checks: {api: {headers: {X-A: a}}}"), 2, "`services.shop.checks.api.headers`"},
+        {SERVICE("dns: [{zone: Z}, {latch: {a: b}}]"), 2, "`services.shop.dns.latch`"},
+        {SERVICE("notify: {severity: P1}"), 2, "`services.shop.notify`"},
+        {"notify: {team: {slack: 'file:a'}}", 2, "`notify.team.slack`"},
+        {"notify: {team: {severity: P1, delay: {P1: 1m}}}", 3, "`notify.team.delay`"},
+        {"notify: {team: {components: null}}", 3, "`notify.team.components`"},
+        {SERVICE("mongo: {steer: config}"), 3, "`services.shop.mongo.steer`"},
+        {SERVICE("capacity: {app: {kubernetes: {role: r}}}"), 3,
+         "`services.shop.capacity.app.kubernetes.role`"},
+        {SERVICE("runbooks: {a: [{run: x, timeout: 1s, on: n1}]}"), 3,
+         "`services.shop.runbooks.a.on`"},
+        {SERVICE("runbooks: {a: {steps: [{run: x, by: another}]}}"), 3,
+         "`services.shop.runbooks.a.steps.by`"},
+        {SERVICE("runbooks: {a: {timeout: 1s}}"), 3, "`services.shop.runbooks.a.timeout`"},
+        {SERVICE("policy: {foreign_change: repair}"), 3,
+         "`services.shop.policy.foreign_change: repair`"},
+        /* Keys and words that no version has yet; and parts and neighbours of old ones. */
+        {"tomorrow: 1", 3, "`tomorrow`"},
+        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 3, "`services.shop.dns.records.a.com.tt`"},
+        {SERVICE("homes: a"), 3, "`services.shop.homes`"},
+        {SERVICE("auto: a"), 3, "`services.shop.auto`"},
+        {SERVICE("mode: home"), 3, "`services.shop.mode: home`"},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
+        struct error error = {ERROR_OK, ""};
+        assert_int_equal(check(table[i].text, table[i].level - 1, &error), ERROR_UNSUPPORTED);
+        assert_string_equal(error.message, table[i].named);
+        assert_int_equal(check(table[i].text, table[i].level, &error), ERROR_OK);
+    }
+}
+
+static void old_specs_pass(void **state) {
+    static const char *const texts[] = {
+        good,
+        "services: null",
+        "services: {errors: {mode: auto, checks: {steer: {url: {delay: 'tcp://a:1'}}}}}",
+        SERVICE("mode: null, policy: {failback: manual, foreign_change: page}"),
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
+        assert_int_equal(check(texts[i], 1, NULL), ERROR_OK);
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(new_keys_and_words_are_named),
+        cmocka_unit_test(old_specs_pass),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
