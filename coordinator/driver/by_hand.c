@@ -60,7 +60,7 @@ static uint32_t list_steps(const struct by_hand *move,
         steps[count].place = PLACE_OF_CAPACITY + c;
         (void)snprintf(steps[count++].name, STEP_NAME_SIZE, "scale-%s", service->capacity[c].name);
     }
-    if (service->mongo.used) {
+    if (spec_promotes(&service->mongo)) {
         steps[count++] = (struct script_step){"promote", PLACE_OF_SET};
     }
     if (spec_has_latch(service) && service->latch.region == move->to) {
@@ -128,9 +128,10 @@ enum error_code by_hand_write(const struct by_hand *move, struct error *error) {
     struct script_step steps[PLACE_OF_LATCH + 1];
     uint32_t count = list_steps(move, steps);
     if (count == 0) {
-        return error_set(error, ERROR_INVALID,
-                         "%s has no `dns`, `capacity` or `mongo`: a script has nothing to change",
-                         service->name);
+        return error_set(
+            error, ERROR_INVALID,
+            "%s has no `dns`, `capacity` or `mongo` to steer: a script has nothing to change",
+            service->name);
     }
     write_head(move);
     buffer_append_text(move->script, "step() {\n  case $1 in\n");

@@ -172,3 +172,22 @@ def test_mongosh_gets_no_secret_and_bad_input_is_refused(tmp_path, world):
                           env={"PATH": f"{tmp_path}:/usr/bin:/bin", "MONGOSH_OPTIONS": "--username alice"}).stdout
     assert f"mongodb://{hosts}/?tls=true&replicaSet=rs0\n--username\nalice\n" in said
     assert f'const tag = "region", region = "{NEXT}";' in said and "force" not in said
+
+
+def test_the_script_steers_no_more_than_the_spec_says(tmp_path, world):
+    uri = f"mongodb://127.0.0.1:{noctua.free_ports(1)[0]}/?replicaSet=rs0"
+    scripts = {}
+    with running_group(tmp_path / "group", world) as group:
+        group.wait_for_level()
+        for steer in "primary", "none":
+            group.apply_spec(mode="observe", extra=f'    mongo: {{uri: "{uri}", steer: {steer}}}\n')
+            scripts[steer] = group.ask("plan", "nocturnal", "--shell")["script"]
+    assert "steps='dns'" in scripts["none"]
+    mongosh = tmp_path / "mongosh"
+    mongosh.write_text('#!/bin/sh\necho "$1"\nfor last; do :; done\ncat "$last"\n'
+                       '[ -z "${HEIR:-}" ] || printf db-w1:27017 >"$HEIR"\n')
+    mongosh.chmod(0o755)
+    said = subprocess.run(["sh", "-c", scripts["primary"], "move.sh", "promote"], capture_output=True, text=True,
+                          check=True, env={"PATH": f"{tmp_path}:/usr/bin:/bin"}).stdout
+    assert "replSetStepUp" in said.split("mongodb://db-w1:27017/?tls=false&directConnection=true")[1]
+    assert "reconfig" not in said

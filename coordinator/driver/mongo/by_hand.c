@@ -1,5 +1,6 @@
-/* Moves the primary with mongosh. The lines raise priorities and never force a config: a member
- * takes over only when it has caught up, and only a person may declare members dead. */
+/* Moves the primary with mongosh. The lines raise priorities, or with `steer: primary` call an
+ * election. They never force a config: a member takes over only when it has caught up, and only a
+ * person may declare members dead. */
 #include "driver/by_hand.h"
 
 #include <ctype.h>
@@ -25,6 +26,26 @@ static const char promote_lines[] =
     "  try { answer = db.adminCommand({isMaster: 1}); } catch (error) { print(error.message); }\n"
     "  if (answer.ismaster && isThere(answer)) { print(`${answer.me} is primary`); break; }\n"
     "  if (seconds === 120) throw new Error(`no primary in ${region} yet: see rs.status()`);\n"
+    "  sleep(1000);\n"
+    "}\n";
+
+/* A member stands for election only at a command to that member, so the first mongosh writes the
+ * member's host into a file, and a second mongosh connects there. */
+static const char choose_lines[] =
+    "const heirs = rs.conf().members.filter((m) => m.tags?.[tag] === region && m.priority > 0);\n"
+    "const members = rs.status().members.filter((m) => heirs.some((h) => h._id === m._id));\n"
+    "const heir = members.find((m) => m.state === 1) ?? members.find((m) => m.state === 2);\n"
+    "if (!heir) throw new Error(`no member in ${region} may become primary`);\n"
+    "require('fs').writeFileSync(process.env.HEIR, heir.name);\n";
+
+static const char elect_lines[] =
+    "for (let seconds = 0; ; seconds++) {\n"
+    "  try {\n"
+    "    const answer = db.adminCommand({isMaster: 1});\n"
+    "    if (answer.ismaster) { print(`${answer.me} is primary`); break; }\n"
+    "    if (seconds % 5 === 0) db.adminCommand({replSetStepUp: 1});\n"
+    "  } catch (error) { print(error.message); }\n"
+    "  if (seconds === 120) throw new Error('the member is not primary yet: see rs.status()');\n"
     "  sleep(1000);\n"
     "}\n";
 
@@ -73,11 +94,21 @@ enum error_code mongo_by_hand(const struct by_hand *move, uint32_t place, struct
         "    # This needs a primary. If the set has lost its majority, follow \"By hand\" in\n"
         "    # Noctua's docs/mongodb-recovery.md first.\n");
     write_uri(move, &uri);
+    bool writes_config = spec_writes_config(mongo);
     buffer_append_format(
         move->script,
         "    cat >\"$work/promote.js\" <<'END'\nconst tag = %s, region = \"%s\";\n%sEND\n"
-        "    mongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/promote.js\"\n",
-        tag_text, move->spec->regions[move->to].name, promote_lines);
+        "    %smongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/promote.js\"\n",
+        tag_text, move->spec->regions[move->to].name, writes_config ? promote_lines : choose_lines,
+        writes_config ? "" : "HEIR=\"$work/heir\" ");
+    if (!writes_config) {
+        buffer_append_format(
+            move->script,
+            "    cat >\"$work/elect.js\" <<'END'\n%sEND\n"
+            "    uri=\"mongodb://$(cat \"$work/heir\")/?tls=%s&directConnection=true\"\n"
+            "    mongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/elect.js\"\n",
+            elect_lines, uri.tls ? "true" : "false");
+    }
     free(tag_text);
     return ERROR_OK;
 }
