@@ -147,7 +147,7 @@ static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost) {
             return "DNS doesn't answer the new region";
         }
     }
-    if (s == 0 && sim->set != NULL && sim->set_steer == MONGO_STEER_CONFIG &&
+    if (s == 0 && sim->set != NULL && sim->set_steer != MONGO_STEER_NONE &&
         set_primary_region(sim->set) != to) {
         return "the primary isn't in the new region";
     }

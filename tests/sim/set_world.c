@@ -60,7 +60,10 @@ void set_begin(struct sim *sim) {
         struct sim_set_options options = {.regions = world_regions,
                                           .seed = chance_next(&sim->set_chance) ^ sim->options.salt,
                                           .wall_ms = WORLD_START_WALL_MS};
-        options.equal_priorities = sim->options.of_steer && chance_below(&sim->set_chance, 3) != 0;
+        /* `ready` would warn of other priorities. */
+        options.equal_priorities =
+            sim->options.of_steer &&
+            (sim->options.of_ready || chance_below(&sim->set_chance, 3) != 0);
         sim->set = set_create(sim, &options);
     }
 }
