@@ -52,7 +52,7 @@ static void note_contact(struct replica *replica, struct peer *peer,
     uint64_t leader_term = 0;
     if (message->type == RAFT_APPEND_ENTRIES_RESULT &&
         message->append_entries_result.term == term) {
-        peer->contact_ms = now_ms;
+        replica_note_answer(replica, peer);
     } else if (message->type == RAFT_APPEND_ENTRIES) {
         leader_term = message->append_entries.term;
     } else if (message->type == RAFT_INSTALL_SNAPSHOT) {

@@ -225,7 +225,8 @@ struct replica {
     /* the snapshot that must wait (guards.c) */
     bool has_held;
     struct raft_message held;
-    uint64_t heard_term, heard_leader, heard_commit, heard_ms; /* of the leader, last */
+    uint64_t heard_term, heard_leader, heard_commit; /* of the leader, last */
+    uint64_t heard_ms; /* from a leader; or, as the leader, from a majority */
 
     /* proposals.c */
     uint64_t proposer, batch_count;
@@ -364,6 +365,10 @@ void replica_keep_members(struct replica *replica);
 void replica_complete_change(struct replica *replica);
 void replica_abandon_change(struct replica *replica);
 enum replica_member replica_member_of(const struct replica *replica, uint64_t id);
+
+/* status.c */
+/* The peer has answered an append of this term. */
+void replica_note_answer(struct replica *replica, struct peer *peer);
 
 /* transfer.c */
 void replica_pass_on(struct replica *replica);

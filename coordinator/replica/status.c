@@ -42,6 +42,13 @@ static uint64_t majority_contact_ms(struct replica *replica) {
     return contact_ms > replica->heard_ms ? contact_ms : replica->heard_ms;
 }
 
+void replica_note_answer(struct replica *replica, struct peer *peer) {
+    peer->contact_ms = clock_boottime_ms(replica->clock);
+    if (raft_state(&replica->raft) == RAFT_LEADER) {
+        replica->heard_ms = majority_contact_ms(replica); /* it counts on after a step-down */
+    }
+}
+
 static void read_peers(struct replica *replica, struct replica_status *status) {
     status->peer_count = replica->peer_count;
     for (uint32_t i = 0; i < replica->peer_count; i++) {

@@ -208,12 +208,38 @@ static void test_vote_of_one_that_is_not_told_yet(void **state) {
     group_finish(&group);
 }
 
+static bool has_stepped_down(struct group *group, void *context) {
+    (void)group;
+    return raft_state(&((struct replica *)context)->raft) != RAFT_LEADER;
+}
+
+/* The time without a quorum counts from the last answer of a majority, not from the election. */
+static void test_a_leader_that_steps_down_keeps_its_last_contact(void **state) {
+    struct group group;
+    struct replica_status status;
+    uint32_t place;
+    (void)state;
+    (void)group_open(&group, &small_log, 1, &place);
+    group_run_ms(&group, 10);
+    uint64_t written_ms = clock_boottime_ms(group.nodes[place].replica->clock);
+    group_write(&group, 1, 1);
+    place = group_wait_leader(&group);
+    struct replica *leader = group.nodes[place].replica;
+    group_stop_node(&group, (place + 1) % 3);
+    group_stop_node(&group, (place + 2) % 3);
+    group_wait(&group, has_stepped_down, leader);
+    replica_read_status(leader, &status);
+    assert_true(status.quorum_contact_ms >= written_ms);
+    group_finish(&group);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_vote_that_comes_late),
         cmocka_unit_test(test_pre_vote_tells_the_term),
         cmocka_unit_test(test_elected_by_a_full_disk),
         cmocka_unit_test(test_vote_of_one_that_is_not_told_yet),
+        cmocka_unit_test(test_a_leader_that_steps_down_keeps_its_last_contact),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
