@@ -142,3 +142,11 @@ def test_links_between_pages_lead_somewhere():
             if not to.exists() or (anchor and anchor not in anchors(to)):
                 broken.append(f"{page.relative_to(noctua.ROOT)}: {link}")
     assert len(pages) > 20 and not broken
+
+
+def test_the_web_page_names_every_kind_of_step():
+    table = (noctua.ROOT / "coordinator/core/include/core/steps.def").read_text()
+    page = (noctua.ROOT / "coordinator/endpoints/page/operation.js").read_text()
+    kinds = re.findall(r'^X\(\d+, \w+, "(\w+)"', table, re.M)
+    titled = re.findall(r'^    (\w+): "', page, re.M)
+    assert len(kinds) > 10 and [kind for kind in kinds if kind not in titled] == []

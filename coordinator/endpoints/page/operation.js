@@ -10,6 +10,7 @@ const AXES_S = [1, 2, 4, 10, 20, 40, 60, 90, 120, 240, 600, 1200, 3600];
 /** By the step's kind; `$` is its target. @type {Record<string, string>} */
 const STEP_TITLES = {
     adopt: "Write the fence $",
+    before_switch: "Run the runbook $",
     capacity: "Wait for enough copies",
     dns: "Change DNS: $",
     force: "Force a new config on $",
