@@ -98,8 +98,10 @@ enum error_code scaler_lacks_number(const char *key, struct error *error) {
 }
 
 /* AWS has no code for it. EC2: "your current vCPU limit", "Your quota allows for 0 more"; ECS:
- * "You've reached the limit on the number of ...". A rate limit passes. */
+ * "You've reached the limit on the number of ...". A rate limit passes. ECS begins with the
+ * service's name, which may have one of these words in it. */
 static bool names_quota(const char *words) {
+    words += text_starts_with(words, "(service ") ? strcspn(words, ")") : 0;
     return (strcasestr(words, "quota") != NULL || strcasestr(words, "limit") != NULL) &&
            strcasestr(words, "request limit") == NULL && strcasestr(words, "rate limit") == NULL;
 }

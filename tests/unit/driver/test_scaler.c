@@ -261,6 +261,7 @@ static void copies_are_counted(void **state) {
 #define EVENTS(pending, list) "],\"pendingCount\":" pending ",\"events\":[" list "]"
 #define NO_MACHINE EVENT("was unable to place a task because no container instance met")
 #define AT_LIMIT EVENT("was unable to place a task. Reason: You've reached the limit on vCPUs")
+#define LIMITER "{\"message\":\"(service rate-limiter) was unable to place a task\"}"
 #define BROKEN(status)                                                                             \
     ",{\"status\":\"" status "\",\"rolloutState\":\"FAILED\",\"rolloutStateReason\":\"breaker\"}"
 
@@ -286,6 +287,7 @@ static void ecs_tells_why_tasks_are_missing(void **state) {
          "no container", false},
         {SERVICE("6", "3", EVENTS("0", EVENT("has reached a steady state.") "," AT_LIMIT)), "",
          false},
+        {SERVICE("6", "3", EVENTS("0", LIMITER)), "unable to place", false},
         {SERVICE("6", "6", EVENTS("0", AT_LIMIT)), "", false},
         {SERVICE("6", "3", BROKEN("PRIMARY") EVENTS("0", "")), "starts no tasks. breaker", true},
         {SERVICE("6", "3", BROKEN("ACTIVE") EVENTS("0", "")), "", false}, /* rolled back */
