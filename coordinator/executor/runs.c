@@ -382,6 +382,24 @@ static void tell(struct work *work, const struct run *run) {
     }
 }
 
+/* The end of the move ends the step, unless the latch has moved the users before. A written latch
+ * proves nothing while the name servers answer with another region. */
+static void await_move(struct work *work, const struct run *run, uint64_t passed_ms) {
+    const struct runs_options *options = &work->runs->options;
+    const struct state *state = state_of(work->runs);
+    (void)TEXT_COPY(work->trouble, "the move is under way");
+    if (passed_ms < LATCHED_AFTER_MS || !run_move_is_latched(state, run)) {
+        return;
+    }
+    enum answers_result answers =
+        options->dns_answers(options->context, state_find_service(state, run->service));
+    if (answers == ANSWERS_ELSEWHERE) {
+        (void)TEXT_COPY(work->trouble, "the latch is written, but DNS leads to another region");
+    } else if (answers != ANSWERS_NOT_YET) {
+        propose(work, RUN_STEP_DONE, "the latch has moved the users; the records follow");
+    }
+}
+
 static void carry_on(struct work *work, const struct run *run, const struct run_step *step) {
     /* The clock of the leader that started the step may have been ahead. A stopwatch may run
      * fast, by less than 1 %. */
@@ -398,10 +416,7 @@ static void carry_on(struct work *work, const struct run *run, const struct run_
     } else if (step->what.kind == RUN_NOTIFY) {
         tell(work, run);
     } else if (run_step_moves(step->what.kind)) {
-        (void)TEXT_COPY(work->trouble, "the move is under way");
-        if (passed_ms >= LATCHED_AFTER_MS && run_move_is_latched(state_of(work->runs), run)) {
-            propose(work, RUN_STEP_DONE, "the latch has moved the users; the records follow");
-        }
+        await_move(work, run, passed_ms);
     } else if (is_done(work, &step->what)) {
         propose(work, RUN_STEP_DONE, work->trouble);
     } else if (work->is_hopeless || passed_ms >= step->what.timeout_ms) {

@@ -23,3 +23,9 @@ void node_dns_facts(const void *context, uint32_t service, struct dns_facts *ret
     const struct noctuad *node = context;
     dns_watch_find(node->dns_watch, service, ret);
 }
+
+enum answers_result node_dns_answers(void *context, uint32_t service) {
+    struct dns_facts dns;
+    node_dns_facts(context, service, &dns);
+    return dns.answers.result;
+}

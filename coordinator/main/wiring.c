@@ -302,6 +302,7 @@ static enum error_code start_work(struct noctuad *node, struct error *error) {
         .report = report_of,
         .plan_move = plan_for_run,
         .tell = node_tell_for_run,
+        .dns_answers = node_dns_answers,
         .context = node,
     };
     if (node_watch_routes(node, runs.drivers, error) != ERROR_OK) {

@@ -92,6 +92,13 @@ static void test_ends_while_it_asks(void **unused) {
 }
 
 static bool step_is_done;
+static enum answers_result dns_result;
+
+static enum answers_result dns_answers(void *context, uint32_t service) {
+    (void)context;
+    assert_int_equal(service, 0);
+    return dns_result;
+}
 
 static void on_proposal(void *context, const struct command *command, propose_cb on_done,
                         void *done_context) {
@@ -101,7 +108,7 @@ static void on_proposal(void *context, const struct command *command, propose_cb
 }
 
 /* Whether the leader ends a failover step that began so long ago, while only the records wait. */
-static bool ends_latched_move(uint64_t ago_ms) {
+static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
     static struct leading leading;
     struct error error;
     group_open_adopted(&leading.group);
@@ -122,9 +129,11 @@ static bool ends_latched_move(uint64_t ago_ms) {
     struct runs_options options = {
         .loop = &leading.loop,
         .clock = &clock_system,
+        .dns_answers = dns_answers,
         .proposer = {.propose = on_proposal, .state = state_now, .context = &leading}};
     assert_int_equal(runs_create(&options, &leading.runs, &error), ERROR_OK);
     step_is_done = false;
+    dns_result = answers;
     runs_lead(leading.runs, true, 1);
     while (runs_trouble(leading.runs, state->runs[0].number)[0] == '\0' && !step_is_done) {
         (void)uv_run(&leading.loop, UV_RUN_ONCE);
@@ -138,8 +147,12 @@ static bool ends_latched_move(uint64_t ago_ms) {
 
 static void test_a_move_by_the_latch_lets_the_run_go_on(void **unused) {
     (void)unused;
-    assert_false(ends_latched_move(0));
-    assert_true(ends_latched_move(180000));
+    assert_false(ends_latched_move(0, ANSWERS_RIGHT));
+    assert_true(ends_latched_move(180000, ANSWERS_RIGHT));
+    assert_true(ends_latched_move(180000, ANSWERS_OFF));
+    assert_true(ends_latched_move(180000, ANSWERS_UNVERIFIED));
+    assert_false(ends_latched_move(180000, ANSWERS_NOT_YET));
+    assert_false(ends_latched_move(180000, ANSWERS_ELSEWHERE));
 }
 
 int main(void) {

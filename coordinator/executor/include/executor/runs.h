@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "core/dns.h"
 #include "core/policy.h"
 #include "executor/executor.h"
 #include "driver/driver.h"
@@ -27,9 +28,11 @@ struct runs_options {
     /* The move that the run's current step is. False: why it can't begin now. */
     bool (*plan_move)(void *context, const struct run *run, struct command_move *ret,
                       char why[REASON_SIZE]);
-    /* Sends the message of the run's current step to everybody; on_told fires once, later, with
-     * what came of it. False, and no callback: there is nobody to tell. */
+    /* Sends the message of the run's current step to everybody; on_told fires once with what came
+     * of it, perhaps inside this call. False, and no callback: there is nobody to tell. */
     bool (*tell)(void *context, const struct run *run, runs_told_cb on_told, void *told_context);
+    /* Where the name servers send the users of the service at that place in the spec. */
+    enum answers_result (*dns_answers)(void *context, uint32_t service);
     void *context;
 };
 
