@@ -127,6 +127,11 @@ void view_runs(const json_t *document, FILE *out) {
     table_finish(&table);
 }
 
+/* An older node knows only schedules. */
+static const char *starts_of(const json_t *runbook) {
+    return field_text(runbook, field_is_null(runbook, "starts") ? "schedule" : "starts");
+}
+
 void view_runbooks(const json_t *document, FILE *out) {
     const json_t *rows = json_object_get(document, "runbooks");
     struct table table;
@@ -138,9 +143,8 @@ void view_runbooks(const json_t *document, FILE *out) {
     table_add(&table, (const char *const[]){"RUNBOOK", "SCHEDULE", "STEPS"});
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        table_add(&table,
-                  (const char *const[]){field_text(row, "runbook"), field_text(row, "schedule"),
-                                        field_text(row, "outline")});
+        table_add(&table, (const char *const[]){field_text(row, "runbook"), starts_of(row),
+                                                field_text(row, "outline")});
     }
     table_print(&table, out);
     table_finish(&table);
@@ -151,19 +155,20 @@ void view_runbooks(const json_t *document, FILE *out) {
 struct table table_of_runbooks(const json_t *document) {
     const json_t *rows = json_object_get(document, "runbooks");
     struct table table;
-    table_init(&table, 8);
+    table_init(&table, 9);
     table_add(&table, (const char *const[]){"SERVICE", "RUNBOOK", "COUNTS AS", "SCHEDULE", "NEXT",
-                                            "LAST GOOD", "GOOD", "BAD"});
+                                            "LAST GOOD", "GOOD", "BAD", "MISSED"});
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        char next[CELL_SIZE], last[CELL_SIZE], good[CELL_SIZE], bad[CELL_SIZE];
+        char next[CELL_SIZE], last[CELL_SIZE], good[CELL_SIZE], bad[CELL_SIZE], missed[CELL_SIZE];
         (void)snprintf(next, sizeof next, "%.16s", field_text(row, "next_at"));
         (void)snprintf(last, sizeof last, "%.16s", field_text(row, "good_at"));
         table_add(&table,
                   (const char *const[]){field_text(row, "service"), field_text(row, "runbook"),
-                                        field_text(row, "counts_as"), field_text(row, "schedule"),
-                                        next, last, cell_u64(field_u64(row, "good"), good),
-                                        cell_u64(field_u64(row, "bad"), bad)});
+                                        field_text(row, "counts_as"), starts_of(row), next, last,
+                                        cell_u64(field_u64(row, "good"), good),
+                                        cell_u64(field_u64(row, "bad"), bad),
+                                        cell_u64(field_u64(row, "missed"), missed)});
     }
     return table;
 }

@@ -288,6 +288,7 @@ static const struct bind_row slot_rows[] = {
     ROW_TIME(struct command_slot, slot_ms),
     ROW_ENUM(struct command_slot, choice, SLOT_CHOICE_COUNT),
     ROW_TIME(struct command_slot, hold_until_ms),
+    ROW_BOOL(struct command_slot, after_move),
 };
 static const struct bind_table slot_table =
     BIND_TABLE(struct command_slot, noctua__slot_command__descriptor, slot_rows);

@@ -160,12 +160,34 @@ static const struct bind_row spec_run_input_rows[] = {
 const struct bind_table spec_run_input_table =
     BIND_TABLE(struct spec_run_input, noctua__spec_run_input__descriptor, spec_run_input_rows);
 
+static const struct bind_row spec_clock_change_rows[] = {
+    ROW_NUMBER(struct spec_clock_change, month, 12),
+    ROW_NUMBER(struct spec_clock_change, week, LAST_WEEK),
+    ROW_NUMBER(struct spec_clock_change, weekday, 6),
+    ROW_NUMBER(struct spec_clock_change, minute, ZONE_MINUTES_MAX),
+};
+static const struct bind_table spec_clock_change_table = BIND_TABLE(
+    struct spec_clock_change, noctua__spec_clock_change__descriptor, spec_clock_change_rows);
+
+static const struct bind_row spec_time_zone_rows[] = {
+    ROW_TEXT(struct spec_time_zone, name),
+    ROW_NUMBER(struct spec_time_zone, standard_minutes, ZONE_MINUTES_MAX),
+    ROW_NUMBER(struct spec_time_zone, summer_minutes, ZONE_MINUTES_MAX),
+    ROW_MESSAGE(struct spec_time_zone, to_summer, spec_clock_change_table),
+    ROW_MESSAGE(struct spec_time_zone, to_standard, spec_clock_change_table),
+};
+static const struct bind_table spec_time_zone_table =
+    BIND_TABLE(struct spec_time_zone, noctua__spec_time_zone__descriptor, spec_time_zone_rows);
+
 static const struct bind_row spec_schedule_rows[] = {
     ROW_ENUM(struct spec_schedule, kind, SCHEDULE_KIND_COUNT),
     ROW_NUMBER(struct spec_schedule, minute, 24 * 60 - 1),
     ROW_NUMBER(struct spec_schedule, weekday, 6),
-    ROW_NUMBER(struct spec_schedule, week, 4),
+    ROW_NUMBER(struct spec_schedule, week, LAST_WEEK),
     ROW_TIME(struct spec_schedule, every_ms),
+    ROW_NUMBER(struct spec_schedule, day, 31),
+    ROW_NUMBER(struct spec_schedule, months, ALL_MONTHS),
+    ROW_MESSAGE(struct spec_schedule, zone, spec_time_zone_table),
 };
 static const struct bind_table spec_schedule_table =
     BIND_TABLE(struct spec_schedule, noctua__spec_schedule__descriptor, spec_schedule_rows);
@@ -178,6 +200,9 @@ static const struct bind_row spec_runbook_rows[] = {
     ROW_TIME(struct spec_runbook, expect_ms),
     ROW_ENUM(struct spec_runbook, moves, RUN_MOVES_COUNT),
     ROW_COUNTED(struct spec_runbook, inputs, input_count, spec_run_input_table),
+    ROW_TIME(struct spec_runbook, timeout_ms),
+    ROW_BOOL(struct spec_runbook, after_failover),
+    ROW_BOOL(struct spec_runbook, after_switchover),
 };
 const struct bind_table spec_runbook_table =
     BIND_TABLE(struct spec_runbook, noctua__spec_runbook__descriptor, spec_runbook_rows);
@@ -214,6 +239,7 @@ static const struct bind_row spec_service_rows[] = {
     ROW_COUNTED(struct spec_service, capacity, capacity_count, spec_capacity_table),
     ROW_COUNTED(struct spec_service, runbooks, runbook_count, spec_runbook_table),
     ROW_MESSAGE(struct spec_service, latch, spec_latch_table),
+    ROW_NAME_OR_NONE(struct spec_service, before_switch),
     ROW_COUNTED(struct spec_service, backups, backup_count, spec_backup_table),
 };
 const struct bind_table spec_service_table =

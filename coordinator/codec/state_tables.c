@@ -126,9 +126,15 @@ static const struct bind_row told_rows[] = {
 const struct bind_table told_table = BIND_TABLE(struct told, noctua__told__descriptor, told_rows);
 
 static const struct bind_row record_rows[] = {
-    ROW_TIME(struct runbook_record, slot_ms),      ROW_TIME(struct runbook_record, since_ms),
-    ROW_TIME(struct runbook_record, good_wall_ms), ROW_ANY(struct runbook_record, good),
+    ROW_TIME(struct runbook_record, slot_ms),
+    ROW_TIME(struct runbook_record, since_ms),
+    ROW_TIME(struct runbook_record, good_wall_ms),
+    ROW_ANY(struct runbook_record, good),
     ROW_ANY(struct runbook_record, bad),
+    ROW_TIME(struct runbook_record, begun_ms),
+    ROW_TIME(struct runbook_record, moved_wall_ms),
+    ROW_TIME(struct runbook_record, missed_ms),
+    ROW_ANY(struct runbook_record, missed),
 };
 static const struct bind_table record_table =
     BIND_TABLE(struct runbook_record, noctua__runbook_record__descriptor, record_rows);
@@ -203,6 +209,7 @@ static const struct bind_row service_rows[] = {
     ROW_MESSAGE(struct service, roster, roster_table),
     ROW_PLACES_NUMBERS(struct service, back_ms, TIME_MAX_MS),
     ROW_MESSAGE(struct service, raise, raise_table),
+    ROW_NAME_OR_NONE(struct service, left),
     ROW_MESSAGE(struct service, outage, outage_record_table),
     ROW_TIME(struct service, watched_wall_ms),
     ROW_BOOL(struct service, set_is_new),
@@ -311,6 +318,12 @@ static const struct bind_row run_rows[] = {
     ROW_TIME(struct run, ready_wall_ms),
     ROW_COUNTED(struct run, inputs, input_count, run_input_table),
     ROW_COUNTED(struct run, told, told_count, told_table),
+    ROW_NAME_OR_NONE(struct run, from),
+    ROW_NAME_OR_NONE(struct run, to),
+    ROW_INDEX(struct run, epoch),
+    ROW_BOOL(struct run, of_failover),
+    ROW_TIME(struct run, timeout_ms),
+    ROW_TIME(struct run, timed_wall_ms),
 };
 const struct bind_table run_table = BIND_TABLE(struct run, noctua__run__descriptor, run_rows);
 

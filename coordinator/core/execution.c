@@ -46,6 +46,11 @@ static bool is_capacity(const struct step *step) {
     return step->kind == STEP_CAPACITY;
 }
 
+static bool is_before_switch(const struct step *step) {
+    return step->kind == STEP_BEFORE_SWITCH;
+}
+
+static const struct step_guard of_runbook = {"before_switch", is_before_switch};
 static const struct step_guard of_lease = {"lease", is_lease};
 static const struct step_guard of_capacity = {"capacity", is_capacity};
 static const struct step_guard unsent = {"nothing sent", nothing_sent};
@@ -63,6 +68,8 @@ const struct step_transition step_transitions[] = {
      "the old region gets no new lease; its last lease runs out"},
     {STEP_WAITING, ON_INTENT, STEP_INTENDED, CLASS_WAIT, &of_capacity,
      "the wait for ready copies in the new region begins"},
+    {STEP_WAITING, ON_INTENT, STEP_INTENDED, CLASS_WAIT, &of_runbook,
+     "the runbook's run begins, and counts as a promotion"},
     {STEP_WAITING, ON_SWITCH, STEP_DONE, CLASS_ENTRY, NULL, "the log entry itself is the change"},
     {STEP_WAITING, ON_CLOSING, STEP_CLOSING, CLASS_BURN, NULL,
      "an older epoch's fence is burnt: replaced, so that its requests fail"},
@@ -74,6 +81,13 @@ const struct step_transition step_transitions[] = {
      "no region can hold an old lease any more"},
     {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, &of_capacity,
      "enough copies are ready, or a failover gains nothing by waiting longer"},
+    {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, &of_runbook, "the run is done"},
+    {STEP_INTENDED, ON_UNKNOWN, STEP_UNKNOWN, CLASS_WAIT, &of_runbook,
+     "the run has stopped or was aborted: a failover goes on, a switchover ends"},
+    {STEP_INTENDED, ON_CANCEL, STEP_UNKNOWN, CLASS_WAIT, &of_runbook,
+     "cancelled: the run is aborted, and what it did stays"},
+    {STEP_INTENDED, ON_RELEASE, STEP_RELEASED, CLASS_WAIT, &of_runbook,
+     "an operator released the step: the run is aborted, and the move goes on"},
     {STEP_INTENDED, ON_DONE, STEP_DONE, ANY, &unmarked, "there is no fence to delete"},
     {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_REPEATABLE, NULL,
      "a read shows that the change is there already"},

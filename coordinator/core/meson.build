@@ -1,4 +1,6 @@
 core_sources = files(
+  'before_switch.c',
+  'calendar.c',
   'capacity.c',
   'clocks.c',
   'execution.c',
@@ -12,6 +14,7 @@ core_sources = files(
   'run_inputs.c',
   'run_nodes.c',
   'run_places.c',
+  'run_slots.c',
   'runs.c',
   'schedule.c',
   'spec.c',

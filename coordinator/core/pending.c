@@ -20,12 +20,15 @@ static enum effect_kind effect_of(const struct state *state, const struct servic
         if (new_steps_are_held(state, service) || !step_can_start(&service->execution, i)) {
             return EFFECT_KIND_COUNT;
         }
-        if (!step_is(step->kind, CLASS_ENTRY)) {
-            return EFFECT_INTEND;
+        if ((step->kind == STEP_SWITCH || step->kind == STEP_BEFORE_SWITCH) &&
+            steady_holds_switch(state, (uint32_t)(service - state->services))) {
+            return EFFECT_KIND_COUNT;
         }
-        return steady_holds_switch(state, (uint32_t)(service - state->services)) ? EFFECT_KIND_COUNT
-                                                                                 : EFFECT_SWITCH;
+        return step_is(step->kind, CLASS_ENTRY) ? EFFECT_SWITCH : EFFECT_INTEND;
     case STEP_INTENDED:
+        if (step->kind == STEP_BEFORE_SWITCH) {
+            return EFFECT_KIND_COUNT; /* its run goes on as every run does */
+        }
         if (step_is(step->kind, CLASS_WAIT)) {
             return EFFECT_OUTLAST;
         }
@@ -136,6 +139,22 @@ bool run_move_is_latched(const struct state *state, const struct run *run) {
     }
     return is_written && service->armed && run->steps[run->step].epoch == execution->epoch &&
            execution_is_moving(execution) && !state_holds_runs(state, s, false);
+}
+
+bool state_holds_run(const struct state *state, const struct run *run, enum run_step_kind kind) {
+    return !run_is_before_switch(run) &&
+           state_holds_runs(state, state_find_service(state, run->service), run_step_moves(kind));
+}
+
+const struct run *state_find_before_switch(const struct state *state, uint32_t service) {
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        if (run_is_before_switch(run) && run_is_open(run) &&
+            text_equal(run->service, state->services[service].name)) {
+            return run;
+        }
+    }
+    return NULL;
 }
 
 /* The wanted fence is there. It must also be durable: a change that the target accepted can still

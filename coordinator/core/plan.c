@@ -26,7 +26,7 @@ static uint32_t add_numbered(struct plan *plan, enum step_kind kind, uint32_t nu
 }
 
 _Static_assert(ZONE_MAX < 9 && DEBT_MAX < 9, "one digit is enough for a step's name");
-_Static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 4 + CAPACITY_MAX + 1 <= STEP_MAX,
+_Static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 5 + CAPACITY_MAX + 1 <= STEP_MAX,
                "every derived plan fits");
 
 static uint64_t bit_of(uint32_t step) {
@@ -273,6 +273,22 @@ static uint64_t add_promotion(enum promotion promotion, uint64_t before, struct 
     return before | write;
 }
 
+/* A move to the active region needs the runbook only to undo what it did for another region. */
+static bool has_before_switch(const struct state *state, uint32_t service, enum execution_kind kind,
+                              uint32_t to) {
+    const struct service *s = &state->services[service];
+    return state->spec.services[service].before_switch[0] != '\0' && execution_kind_moves(kind) &&
+           (to != s->active || s->promoted_away);
+}
+
+/* After a failure, a failover goes on: users are no better off in the old region. */
+static uint64_t add_before_switch(enum execution_kind kind, uint64_t needs, struct plan *plan) {
+    uint32_t step = add_step(plan, STEP_BEFORE_SWITCH, "");
+    plan->steps[step].needs = needs;
+    plan->steps[step].continue_on_failure = kind == EXECUTION_FAILOVER;
+    return bit_of(step);
+}
+
 enum core_error policy_plan(const struct state *state, uint32_t service, enum execution_kind kind,
                             uint32_t to, uint32_t skipped_gates, const struct mongo_view *view,
                             struct plan *ret) {
@@ -315,6 +331,9 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     }
     if (promotion != PROMOTION_NONE) {
         before = add_promotion(promotion, before | lease, ret);
+    }
+    if (has_before_switch(state, service, kind, to)) {
+        before |= add_before_switch(kind, before | lease, ret);
     }
     if (readmits) {
         (void)add_on_set(ret, STEP_READMIT, before);
@@ -428,7 +447,8 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
             return false;
         }
         if (stage == STAGE_SWITCH &&
-            !needs_all(needs, marks | steps[STEP_LEASE] | steps[STEP_WRITE])) {
+            !needs_all(needs,
+                       marks | steps[STEP_LEASE] | steps[STEP_WRITE] | steps[STEP_BEFORE_SWITCH])) {
             return false; /* traffic before writes, or while the old region may be written to */
         }
         if (stage == STAGE_DATA && !needs_all(needs, steps[STEP_LEASE])) {
@@ -436,6 +456,13 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         }
         if (plan->steps[i].kind == STEP_WRITE && !needs_all(needs, steps[STEP_PROMOTE])) {
             return false;
+        }
+        if (plan->steps[i].kind == STEP_BEFORE_SWITCH) {
+            if (!needs_all(needs, steps[STEP_WRITE]) ||
+                plan->steps[i].continue_on_failure != (kind == EXECUTION_FAILOVER)) {
+                return false;
+            }
+            continue;
         }
         if (stage != STAGE_TRAFFIC && plan->steps[i].continue_on_failure &&
             (may_fail & bit_of(i)) == 0) {
@@ -545,6 +572,7 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
            (facts.steps[STEP_CAPACITY] != 0) == (moves && spec->capacity_count > 0) &&
            facts.places[STEP_LOWER] == (stands_by ? capacities(spec, true) : 0) &&
            (facts.steps[STEP_READMIT] != 0) == readmits &&
+           (facts.steps[STEP_BEFORE_SWITCH] != 0) == has_before_switch(state, service, kind, to) &&
            (facts.steps[STEP_LEASE] != 0) ==
                (!stands_by && lease_must_run_out(state, service, to)) &&
            (waived || facts.places[STEP_SETTLE] == (stands_by ? 0 : all_debts)) &&

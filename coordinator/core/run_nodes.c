@@ -6,6 +6,11 @@
 bool run_may_use_node(const struct state *state, const struct run *run, uint32_t step,
                       uint32_t node) {
     const char *on = run->steps[step].what.on;
+    /* A switchover's old region is well, so a step may ask for it by `on`. */
+    if (run_is_before_switch(run) && (run->of_failover || on[0] == '\0') &&
+        text_equal(state->nodes[node].region, run->from)) {
+        return false;
+    }
     if (on[0] == '\0') {
         return true;
     }
@@ -28,7 +33,7 @@ bool run_program_is_lacking(const struct state *state, const struct report *repo
 }
 
 static uint64_t preferred_node_id(const struct state *state, const struct run *run) {
-    if (run->steps[run->step].what.on[0] == '\0') {
+    if (!run_step_is_placed(run, run->step)) {
         return state->leader_id;
     }
     for (uint32_t i = run->step; i-- > 0;) {
@@ -41,11 +46,11 @@ static uint64_t preferred_node_id(const struct state *state, const struct run *r
 
 uint32_t run_choose_node(const struct state *state, const struct run *run,
                          const struct report *const reports[NODE_MAX]) {
-    enum { MAY = 1, IS_PREFERRED = 2, HAS_PROGRAM = 4 };
+    enum { MAY = 1, IS_IN_NEW_REGION = 1, IS_PREFERRED = 2, HAS_PROGRAM = 4 };
     uint64_t preferred_id = preferred_node_id(state, run);
     /* Without `on`, a leader that lacks the program fails the step: a silent change to another
      * node's disk would be worse. */
-    bool is_free = run->steps[run->step].what.on[0] != '\0';
+    bool is_free = run_step_is_placed(run, run->step);
     uint32_t best = NONE_INDEX;
     uint32_t best_rank = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -58,6 +63,8 @@ uint32_t run_choose_node(const struct state *state, const struct run *run,
         bool has_program = (is_preferred && !is_free) ||
                            !run_program_is_lacking(state, reports[n], run, run->step);
         uint32_t rank = MAY + (is_preferred ? IS_PREFERRED : 0) + (has_program ? HAS_PROGRAM : 0);
+        rank +=
+            run_is_before_switch(run) && text_equal(node->region, run->to) ? IS_IN_NEW_REGION : 0;
         if (rank > best_rank) {
             best = n;
             best_rank = rank;

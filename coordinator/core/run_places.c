@@ -25,7 +25,9 @@ static uint32_t rank_ended(const struct state *state, const struct run *run) {
 static uint32_t rank_waiting(const struct state *state, const struct run *run) {
     (void)state;
     bool has_done_nothing = run->step == 0 && run->phase == RUN_OPEN;
-    return run_waits_for_person(run) ? 1 + (uint32_t)run->scheduled + 2 * has_done_nothing : 0;
+    return run_waits_for_person(run) && !run_is_before_switch(run)
+               ? 1 + (uint32_t)run->scheduled + 2 * has_done_nothing
+               : 0;
 }
 
 /* The oldest run of the highest rank; NONE_INDEX: all have rank 0. */
@@ -65,4 +67,17 @@ uint32_t run_find_place(const struct state *state, const struct spec_runbook *ru
     }
     bool may_displace = !by_schedule || runbook->counts_as == COUNTS_AS_BACKUP;
     return find_first(state, ended == 0 && may_displace ? rank_waiting : rank_ended);
+}
+
+/* Which run at work goes first: one that no person has started. */
+static uint32_t rank_working(const struct state *state, const struct run *run) {
+    (void)state;
+    return run_is_before_switch(run) ? 0 : 1 + (uint32_t)run->scheduled;
+}
+
+_Static_assert(RUN_MAX >= SERVICE_MAX, "all services can move at once");
+
+uint32_t run_find_place_for_move(const struct state *state, const struct spec_runbook *runbook) {
+    uint32_t place = run_find_place(state, runbook, false);
+    return place != NONE_INDEX ? place : find_first(state, rank_working);
 }

@@ -6,10 +6,8 @@
 #include "base/text.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"
-#include "core/schedule.h"
+#include "run_rules.h"
 #include "words.h"
-
-#define MISSED_MAX 1000 /* times that one event counts */
 
 static struct run *find_run(struct state *state, uint64_t number) {
     return (struct run *)(uintptr_t)state_find_run(state, number);
@@ -47,6 +45,9 @@ static void end_run_saying(struct apply *a, struct run *run, enum run_phase phas
     record_end(a, run);
     override_drop(a, run->number);
     (void)TEXT_COPY(add_event(a, EVENT_RUN_ENDED, run)->detail, words);
+    if (run_is_before_switch(run)) {
+        before_switch_note_run(a, run);
+    }
 }
 
 static void end_run(struct apply *a, struct run *run, enum run_phase phase) {
@@ -79,11 +80,35 @@ static void go_on(struct apply *a, struct run *run) {
     }
 }
 
+void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_phase phase) {
+    struct run_step *step = &run->steps[run->step];
+    bool runs = step->what.kind == RUN_PROGRAM && step->phase == RUN_STEP_STARTED;
+    /* Its node may be cut off, and the program go on there. */
+    if (run->phase == RUN_OPEN) {
+        end_step(a, step, runs ? RUN_STEP_UNKNOWN : RUN_STEP_FAILED, why);
+    }
+    if (phase == RUN_ASKS) {
+        run->phase = RUN_ASKS;
+        ask(a, run, why);
+    } else {
+        end_run(a, run, phase);
+    }
+}
+
+/* Nobody waits for a run of a schedule, and the next one must begin. A failover waits for nobody
+ * either, but a switchover does. */
+static enum run_failure after_failure(const struct run *run, enum run_step_phase phase) {
+    enum run_failure wanted = run->steps[run->step].what.on_failure;
+    if (run_is_before_switch(run) && !run->of_failover) {
+        return phase == RUN_STEP_UNKNOWN || wanted == FAILURE_STOP ? FAILURE_ASK : wanted;
+    }
+    return phase == RUN_STEP_UNKNOWN && !run->scheduled ? FAILURE_ASK : wanted;
+}
+
 static void fail(struct apply *a, struct run *run, enum run_step_phase phase, const char *detail) {
     struct run_step *step = &run->steps[run->step];
     end_step(a, step, phase, detail);
-    /* Nobody waits for a run of a schedule, and the next one must begin. */
-    switch (phase == RUN_STEP_UNKNOWN && !run->scheduled ? FAILURE_ASK : step->what.on_failure) {
+    switch (after_failure(run, phase)) {
     case FAILURE_CONTINUE:
         go_on(a, run);
         break;
@@ -99,15 +124,15 @@ static void fail(struct apply *a, struct run *run, enum run_step_phase phase, co
 
 /* --- starting one --- */
 
-static bool is_running(const struct state *state, const char *service, const char *runbook) {
+struct run *run_find_open(const struct state *state, const char *service, const char *runbook) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
         if (run_is_open(run) && text_equal(run->service, service) &&
             text_equal(run->runbook, runbook)) {
-            return true;
+            return (struct run *)(uintptr_t)run;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Pauses and maintenance hold back what begins by itself, but never a backup. */
@@ -140,7 +165,7 @@ enum core_error run_refusal(const struct state *state, uint32_t service, uint32_
     if (!service_is_managed(&state->services[service])) {
         return CORE_NOT_ADOPTED;
     }
-    if (is_running(state, state->services[service].name, wanted->name)) {
+    if (run_find_open(state, state->services[service].name, wanted->name) != NULL) {
         return CORE_IN_PROGRESS;
     }
     if (run_find_place(state, wanted, by_schedule) == NONE_INDEX ||
@@ -150,7 +175,7 @@ enum core_error run_refusal(const struct state *state, uint32_t service, uint32_
     return by_schedule ? schedule_refusal(state, service, wanted) : CORE_OK;
 }
 
-static void hold_moves(struct apply *a, const struct run *run, uint64_t until_ms) {
+void run_hold_moves(struct apply *a, const struct run *run, uint64_t until_ms) {
     struct command_override veto = {.kind = OVERRIDE_VETO, .until_ms = until_ms};
     memcpy(veto.service, run->service, sizeof veto.service);
     struct override *held = override_add(a, &veto);
@@ -158,14 +183,15 @@ static void hold_moves(struct apply *a, const struct run *run, uint64_t until_ms
     (void)TEXT_COPY(held->reason, WORDS_HOLDS);
 }
 
-/* Everything was checked. */
-static struct run *begin(struct apply *a, uint32_t service, uint32_t runbook, bool by_schedule) {
+struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t place,
+                      const char *starter) {
     struct state *state = a->state;
+    struct service *s = &state->services[service];
     const struct spec_runbook *wanted = &state->spec.services[service].runbooks[runbook];
-    uint32_t place = run_find_place(state, wanted, by_schedule);
     struct run *run = &state->runs[place];
     if (place < state->run_count && run_is_open(run)) {
-        end_run_saying(a, run, RUN_STOPPED, WORDS_DISPLACED);
+        end_run_saying(a, run, RUN_STOPPED,
+                       run_waits_for_person(run) ? WORDS_DISPLACED : WORDS_MOVE_NEEDS_PLACE);
     }
     state->run_count += place == state->run_count;
     memset(run, 0, sizeof *run);
@@ -175,15 +201,21 @@ static struct run *begin(struct apply *a, uint32_t service, uint32_t runbook, bo
     run->ready_wall_ms = a->command->wall_ms;
     memcpy(run->service, state->services[service].name, sizeof run->service);
     memcpy(run->runbook, wanted->name, sizeof run->runbook);
-    run->scheduled = by_schedule;
+    run->scheduled = starter != NULL;
+    (void)TEXT_COPY(run->actor, run->scheduled ? starter : a->command->origin.actor);
     (void)run_fill(run, wanted, a->command->run.inputs,
-                   by_schedule ? 0 : a->command->run.input_count);
+                   run->scheduled ? 0 : a->command->run.input_count);
+    if (spec_runbook_is_of_moves(wanted)) {
+        (void)TEXT_COPY(run->to, region_name(state, s->active));
+        (void)TEXT_COPY(run->from, s->left);
+    }
+    s->records[runbook].missed_ms = 0;
+    (void)TEXT_COPY(add_event(a, EVENT_RUN, run)->actor, run->actor);
     return run;
 }
 
-/* Finds the runbook of that spec; a run that holds moves says until when. */
-static enum core_error find_runbook(const struct apply *a, uint32_t service, const char *name,
-                                    uint64_t spec_index, uint64_t hold_until_ms, uint32_t *ret) {
+enum core_error run_find_runbook(const struct apply *a, uint32_t service, const char *name,
+                                 uint64_t spec_index, uint64_t hold_until_ms, uint32_t *ret) {
     const struct state *state = a->state;
     if (spec_index != state->spec_index) {
         return CORE_CHANGED;
@@ -206,7 +238,7 @@ enum core_error apply_run(struct apply *a) {
     }
     enum core_error error = find_owned_service(a, c->service, &service);
     if (error == CORE_OK) {
-        error = find_runbook(a, service, c->runbook, c->spec_index, c->hold_until_ms, &runbook);
+        error = run_find_runbook(a, service, c->runbook, c->spec_index, c->hold_until_ms, &runbook);
     }
     if (error == CORE_OK) {
         error = run_refusal(a->state, service, runbook, false);
@@ -214,93 +246,18 @@ enum core_error apply_run(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
+    const struct spec_runbook *wanted = &a->state->spec.services[service].runbooks[runbook];
     struct run trial;
-    if (!run_fill(&trial, &a->state->spec.services[service].runbooks[runbook], c->inputs,
-                  c->input_count)) {
+    if (!run_fill(&trial, wanted, c->inputs, c->input_count)) {
         return CORE_MALFORMED;
     }
-    struct run *run = begin(a, service, runbook, false);
-    memcpy(run->actor, origin->actor, sizeof run->actor);
+    struct run *run = run_begin(a, service, runbook, run_find_place(a->state, wanted, false), NULL);
     memcpy(run->reason, origin->reason, sizeof run->reason);
     if (origin->role != ROLE_ADMIN) {
         memcpy(run->owner, origin->owner, sizeof run->owner);
     }
-    (void)add_event(a, EVENT_RUN, run);
     if (c->hold_until_ms != 0) {
-        hold_moves(a, run, c->hold_until_ms);
-    }
-    return CORE_OK;
-}
-
-/* --- by a schedule --- */
-
-static enum core_error check_slot(const struct apply *a, uint32_t service, uint32_t runbook) {
-    const struct command_slot *c = &a->command->slot;
-    const struct spec_runbook *spec = &a->state->spec.services[service].runbooks[runbook];
-    const struct runbook_record *record = &a->state->services[service].records[runbook];
-    if (c->slot_ms == 0 || schedule_last_ms(&spec->schedule, c->slot_ms) != c->slot_ms) {
-        return CORE_MALFORMED;
-    }
-    if (schedule_counts(record, c->slot_ms) == (c->choice == SLOT_NOTED) ||
-        (c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms)) {
-        return CORE_CHANGED;
-    }
-    return c->choice == SLOT_BEGUN ? run_refusal(a->state, service, runbook, true) : CORE_OK;
-}
-
-/* Times that went by without a run, up to this one. */
-static void record_missed(struct apply *a, uint32_t service, uint32_t runbook) {
-    const struct command_slot *c = &a->command->slot;
-    const struct spec_runbook *spec = &a->state->spec.services[service].runbooks[runbook];
-    uint64_t slot_ms = a->state->services[service].records[runbook].slot_ms;
-    uint64_t count = c->choice == SLOT_SKIPPED;
-    while (count < MISSED_MAX &&
-           (slot_ms = schedule_next_ms(&spec->schedule, slot_ms)) < c->slot_ms) {
-        count++;
-    }
-    if (count > 0) {
-        struct event *event = event_add_service(a, EVENT_RUN_MISSED, service);
-        memcpy(event->subject, c->runbook, sizeof event->subject);
-        event->value = count;
-        (void)TEXT_COPY(event->detail, WORDS_LATE);
-    }
-}
-
-enum core_error apply_slot(struct apply *a) {
-    const struct command_slot *c = &a->command->slot;
-    uint32_t runbook;
-    if (a->state->feature_level < 2) {
-        return CORE_NOT_SUPPORTED;
-    }
-    uint32_t service = state_find_service(a->state, c->service);
-    if (service == NONE_INDEX) {
-        return CORE_NO_SERVICE;
-    }
-    enum core_error error =
-        find_runbook(a, service, c->runbook, c->spec_index, c->hold_until_ms, &runbook);
-    if (error == CORE_OK) {
-        error = check_slot(a, service, runbook);
-    }
-    if (error != CORE_OK) {
-        return error;
-    }
-    struct runbook_record *record = &a->state->services[service].records[runbook];
-    if (c->choice == SLOT_NOTED) {
-        record->since_ms = c->slot_ms;
-        if (record->good_wall_ms > c->slot_ms + DAY_MS) {
-            record->good_wall_ms = c->slot_ms;
-        }
-    } else {
-        record_missed(a, service, runbook);
-    }
-    record->slot_ms = c->slot_ms;
-    if (c->choice == SLOT_BEGUN) {
-        struct run *run = begin(a, service, runbook, true);
-        (void)TEXT_COPY(run->actor, WORDS_SCHEDULE);
-        (void)TEXT_COPY(add_event(a, EVENT_RUN, run)->actor, WORDS_SCHEDULE);
-        if (c->hold_until_ms != 0) {
-            hold_moves(a, run, c->hold_until_ms);
-        }
+        run_hold_moves(a, run, c->hold_until_ms);
     }
     return CORE_OK;
 }
@@ -359,6 +316,10 @@ enum core_error apply_run_choice(struct apply *a) {
     if ((c->choice == CHOICE_APPROVE || c->choice == CHOICE_SKIP) &&
         run_needs_another(run, step, a->command->origin.actor)) {
         return CORE_ROLE;
+    }
+    if (run_is_before_switch(run) && run->phase == RUN_ASKS &&
+        (c->choice == CHOICE_RETRY || c->choice == CHOICE_SKIP)) {
+        run->timed_wall_ms = a->command->wall_ms; /* its timeout counts anew */
     }
     switch (c->choice) {
     case CHOICE_APPROVE:
@@ -446,7 +407,7 @@ static enum core_error start(struct apply *a, struct run *run, struct run_step *
     if (!service_is_managed(service)) {
         return CORE_NOT_ADOPTED;
     }
-    if (state_holds_runs(a->state, s, run_step_moves(step->what.kind))) {
+    if (state_holds_run(a->state, run, step->what.kind)) {
         return CORE_IN_PROGRESS;
     }
     if (run_step_moves(step->what.kind)) {
@@ -462,7 +423,8 @@ static enum core_error start(struct apply *a, struct run *run, struct run_step *
     step->node_id = a->command->run_step.node_id;
     step->boot = a->command->run_step.boot;
     step->start_index = names_node ? a->index : 0;
-    (void)TEXT_COPY(step->region, region_name(a->state, service->active));
+    (void)TEXT_COPY(step->region,
+                    run_is_before_switch(run) ? run->to : region_name(a->state, service->active));
     if (step->what.kind == RUN_APPROVE) {
         ask_question(a, run);
     }
@@ -471,11 +433,11 @@ static enum core_error start(struct apply *a, struct run *run, struct run_step *
 
 /* How a move ended, apply knows itself; a leader says only that none is needed, or may begin. A
  * step that was never started may be too late: then nobody knows whether it is still wanted. A
- * program with `on` may find no node. */
+ * program with `on`, or before a switch, may find no node. */
 static bool leader_may_end(const struct run *run, const struct run_step *step,
                            enum run_step_phase as) {
     bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN ||
-                        (as == RUN_STEP_FAILED && step->what.on[0] != '\0');
+                        (as == RUN_STEP_FAILED && run_step_is_placed(run, run->step));
     bool from_started = !run_step_moves(step->what.kind) && step->what.kind != RUN_APPROVE;
     return run->phase == RUN_OPEN && ((step->phase == RUN_STEP_WAITING && from_waiting) ||
                                       (step->phase == RUN_STEP_STARTED && from_started));
@@ -510,6 +472,10 @@ enum core_error apply_run_step(struct apply *a) {
         fail(a, run, c->phase, c->detail);
         return CORE_OK;
     case RUN_STEP_LAPSED:
+        if (run_is_before_switch(run) && run->phase == RUN_OPEN) {
+            run_cut_short(a, run, WORDS_RUN_TIMED_OUT, run->of_failover ? RUN_STOPPED : RUN_ASKS);
+            return CORE_OK;
+        }
         if (!run_waits_for_person(run)) {
             return CORE_PHASE;
         }
@@ -538,16 +504,7 @@ void runs_note_move(struct apply *a, uint32_t service) {
             is_own_move(a->state, run, service)) {
             continue;
         }
-        struct run_step *step = &run->steps[run->step];
-        bool runs = step->what.kind == RUN_PROGRAM && step->phase == RUN_STEP_STARTED;
-        /* Its node may be cut off, and the program go on there. */
-        end_step(a, step, runs ? RUN_STEP_UNKNOWN : RUN_STEP_FAILED, why);
-        if (run->scheduled) {
-            end_run(a, run, RUN_STOPPED);
-        } else {
-            run->phase = RUN_ASKS;
-            ask(a, run, why);
-        }
+        run_cut_short(a, run, why, run->scheduled ? RUN_STOPPED : RUN_ASKS);
     }
 }
 
@@ -612,6 +569,7 @@ bool run_gave_way(const struct run *run) {
     for (uint32_t i = 0; i < run->step_count; i++) {
         const char *why = run->steps[i].detail;
         gave = gave || text_equal(why, WORDS_SPEC) || text_equal(why, WORDS_LEFT_ALONE) ||
+               text_equal(why, WORDS_MOVE_RUNS_IT) ||
                (run->scheduled && text_equal(why, WORDS_MOVED));
     }
     return gave;

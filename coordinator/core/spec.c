@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "core/run.h"
+#include "core/schedule.h"
 
 uint32_t spec_find_region(const struct spec *spec, const char *name) {
     for (uint32_t i = 0; i < spec->region_count; i++) {
@@ -131,6 +132,20 @@ static bool has_runbook_of_level_3(const struct spec_service *service) {
     return false;
 }
 
+/* As the spec names it; NULL: the service's runbooks begin as they could at feature level 2. */
+static const char *find_start_of_level_3(const struct spec_service *service) {
+    for (uint32_t i = 0; i < service->runbook_count; i++) {
+        const struct spec_schedule *at = &service->runbooks[i].schedule;
+        if (spec_runbook_is_of_moves(&service->runbooks[i])) {
+            return "`before_switch`, or `after` of a runbook";
+        }
+        if (at->week == LAST_WEEK || (at->day | at->months) != 0 || at->zone.name[0] != '\0') {
+            return "`time_zone` of a runbook, or `last`, `day` or months in its `at`";
+        }
+    }
+    return NULL;
+}
+
 const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
     for (uint32_t i = 0; level < 3 && i < spec->service_count; i++) {
         if (has_kubernetes_role(&spec->services[i])) {
@@ -152,6 +167,10 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
         }
         if (has_runbook_of_level_3(&spec->services[i])) {
             return "`inputs`, `on` or `by` of a runbook";
+        }
+        const char *start = find_start_of_level_3(&spec->services[i]);
+        if (start != NULL) {
+            return start;
         }
         const char *source = find_source(&spec->services[i]);
         if (source != NULL) {
@@ -394,12 +413,24 @@ static const char *capacity_rule(const struct spec_service *service) {
     return NULL;
 }
 
-static bool schedule_is_right(const struct spec_schedule *schedule) {
-    bool is_monthly = schedule->kind == SCHEDULE_MONTHLY;
-    return (unsigned)schedule->kind < SCHEDULE_KIND_COUNT && schedule->minute < 24 * 60 &&
-           schedule->weekday < 7 && (schedule->week >= 1) == is_monthly && schedule->week <= 4 &&
-           (schedule->every_ms >= 60000) == (schedule->kind == SCHEDULE_EVERY) &&
-           schedule->every_ms <= TIME_MAX_MS;
+/* A move waits for no person, and no move causes the next one. */
+static const char *runbook_of_moves_rule(const struct spec_service *service,
+                                         const struct spec_runbook *runbook) {
+    bool is_before = text_equal(runbook->name, service->before_switch);
+    if (is_before != (runbook->timeout_ms != 0) || runbook->timeout_ms > DAY_MS) {
+        return "a runbook's timeout is out of range, or the runbook isn't before_switch";
+    }
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        const struct spec_run_step *step = &runbook->steps[i];
+        if (spec_runbook_is_of_moves(runbook) && run_step_moves(step->kind)) {
+            return "a runbook of moves has a step that moves";
+        }
+        if (is_before && (step->kind == RUN_APPROVE || step->on_failure == FAILURE_ASK ||
+                          runbook->moves == MOVES_HOLD)) {
+            return "before_switch asks a person, or holds moves";
+        }
+    }
+    return NULL;
 }
 
 /* A run that holds moves must end, and can't move the service itself. */
@@ -418,8 +449,8 @@ static const char *runbook_rule(const struct spec *spec, const struct spec_servi
     }
     struct run trial;
     if (runbook->input_count > RUN_INPUT_MAX ||
-        (runbook->schedule.kind != SCHEDULE_NONE && !run_fill(&trial, runbook, NULL, 0))) {
-        return "a runbook has too many inputs, or a schedule and an input without a default";
+        (spec_runbook_begins_by_itself(runbook) && !run_fill(&trial, runbook, NULL, 0))) {
+        return "a runbook has too many inputs, or begins by itself and lacks a default";
     }
     for (uint32_t i = 0; i < runbook->step_count; i++) {
         const struct spec_run_step *step = &runbook->steps[i];
@@ -429,7 +460,7 @@ static const char *runbook_rule(const struct spec *spec, const struct spec_servi
             return "a runbook's step can't move its service there";
         }
     }
-    return NULL;
+    return runbook_of_moves_rule(service, runbook);
 }
 
 static const char *run_step_rule(const struct spec_service *service,
@@ -453,6 +484,10 @@ static const char *run_step_rule(const struct spec_service *service,
 static const char *runbooks_rule(const struct spec *spec, const struct spec_service *service) {
     if (service->runbook_count > RUNBOOK_MAX) {
         return "a service has too many runbooks";
+    }
+    if (service->before_switch[0] != '\0' &&
+        spec_find_runbook(service, service->before_switch) == NONE_INDEX) {
+        return "before_switch names no runbook";
     }
     for (uint32_t i = 0; i < service->runbook_count; i++) {
         const struct spec_runbook *runbook = &service->runbooks[i];

@@ -105,7 +105,8 @@ bool spec_service_is_unchanged(const struct spec *a, uint32_t ai, const struct s
         x->record_count == y->record_count && x->capacity_count == y->capacity_count &&
         policy_is_equal(&x->policy, &y->policy) && x->rto_ms == y->rto_ms &&
         x->database_rto_ms == y->database_rto_ms && x->database_rpo_ms == y->database_rpo_ms &&
-        mongo_is_equal(&x->mongo, &y->mongo) && latch_is_equal(&x->latch, &y->latch);
+        mongo_is_equal(&x->mongo, &y->mongo) && latch_is_equal(&x->latch, &y->latch) &&
+        text_equal(x->before_switch, y->before_switch);
     for (uint32_t i = 0; equal && i < x->target_count; i++) {
         equal = x->targets[i] == y->targets[i];
     }

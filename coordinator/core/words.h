@@ -34,5 +34,14 @@
 #define WORDS_ERRORS "too many probes fail"
 #define WORDS_ERRORS_NOW "it answers, but too many probes fail: the window starts anew"
 #define WORDS_ERRORS_OVER "too few regions see its errors, or no region is clearly better"
+#define WORDS_BEFORE_SWITCH "before_switch"
+#define WORDS_AFTER "after"
+#define WORDS_RUN_DONE "its run is done"
+#define WORDS_RUN_NOT_DONE "its run didn't finish"
+#define WORDS_RUN_TIMED_OUT "the runbook's timeout is over"
+#define WORDS_STEP_GIVEN_UP "the move was cancelled, or its step released"
+#define WORDS_MOVE_RUNS_IT "a move runs this runbook now"
+#define WORDS_MOVE_NEEDS_PLACE "stopped: a move's before_switch needed its place"
+#define WORDS_MOVED_AGAIN "the service moved again, or was released"
 
 #endif

@@ -86,13 +86,19 @@ static void write_head(const struct by_hand *move) {
         "#\n"
         "# First stop every noctuad that still runs. This script checks no gate.\n"
         "# Load balancers that poll Noctua's endpoints don't follow: switch them yourself.\n"
-        "%s"
-        "# When Noctua is back: %s\n\n%s\n",
+        "%s",
         service->name, to,
         service->policy.lease_ms == 0 ? ""
                                       : "# No region gets the lease without Noctua: let the new "
-                                        "region's writers go on without it.\n",
-        ADVICE(adopt_to, service->name, to), helpers);
+                                        "region's writers go on without it.\n");
+    if (service->before_switch[0] != '\0') {
+        buffer_append_format(move->script,
+                             "# The script lacks the runbook %s (before_switch): do its steps "
+                             "yourself, before DNS.\n",
+                             service->before_switch);
+    }
+    buffer_append_format(move->script, "# When Noctua is back: %s\n\n%s\n",
+                         ADVICE(adopt_to, service->name, to), helpers);
 }
 
 static void write_end(const struct by_hand *move, const struct script_step *steps, uint32_t count) {

@@ -44,7 +44,7 @@ static bool judge_never_begun(const struct state *state, const struct run *run,
                       "it never began; the clock of its node is ahead of the leader's");
     }
     ret->boot = sight->report->boot;
-    return !state_holds_runs(state, state_find_service(state, run->service), false);
+    return !state_holds_run(state, run, RUN_PROGRAM);
 }
 
 bool run_program_judge(const struct state *state, const struct run *run,

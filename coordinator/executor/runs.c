@@ -35,6 +35,7 @@ struct work {
     uint64_t acted_ms, holds_since_ms; /* CLOCK_BOOTTIME; 0: not yet, it doesn't */
     uint64_t seen_ms;                  /* CLOCK_BOOTTIME when this leader first saw the step so */
     uint64_t next_ms;                  /* no request to a capacity before */
+    uint64_t timed_wall_ms, timed_ms;  /* a run's timeout counts from then; by this stopwatch */
     uint64_t wanted_ms;                /* since when its move or program should have begun */
     char trouble[REASON_SIZE];
 };
@@ -260,28 +261,41 @@ static void work_on_capacity(struct work *work, const struct run *run,
 
 /* --- programs --- */
 
+static void say_no_node(struct work *work, const struct run *run) {
+    const char *on = run->steps[run->step].what.on;
+    if (on[0] == '\0') {
+        (void)snprintf(work->trouble, sizeof work->trouble, "no node outside %s is up", run->from);
+    } else {
+        (void)snprintf(work->trouble, sizeof work->trouble,
+                       "`on` names %s, but no such node is up%s%s", on,
+                       run->of_failover ? " outside " : "", run->of_failover ? run->from : "");
+    }
+}
+
 /* The entry names the node that is to start the program, and that node's process. */
 static void begin_program(struct work *work, const struct run *run) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
     const struct report *reports[NODE_MAX] = {NULL};
     uint64_t now_ms = clock_boottime_ms(options->clock);
+    uint32_t allowed = 0;
     uint32_t unheard = 0;
     work->wanted_ms = work->wanted_ms == 0 ? now_ms : work->wanted_ms;
     for (uint32_t n = 0; n < state->node_count; n++) {
         reports[n] = options->report(options->context, state->nodes[n].id);
-        unheard += reports[n] == NULL && !state->nodes[n].expired &&
-                   run_may_use_node(state, run, run->step, n);
+        bool may = run_may_use_node(state, run, run->step, n);
+        allowed += may;
+        unheard += may && reports[n] == NULL && !state->nodes[n].expired;
     }
-    const char *on = run->steps[run->step].what.on;
-    if (on[0] != '\0' && unheard > 0 && now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
+    if (run_step_is_placed(run, run->step) && unheard > 0 &&
+        now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
         return; /* a new leader would choose whichever node reports first */
     }
     uint32_t node = run_choose_node(state, run, reports);
     if (node == NONE_INDEX) {
-        (void)snprintf(work->trouble, sizeof work->trouble, "`on` names %s, but no such node is up",
-                       on);
-        if (now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
+        say_no_node(work, run);
+        /* In a failover, users wait only for a node that could come back. */
+        if ((run->of_failover && allowed == 0) || now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
             propose(work, RUN_STEP_FAILED, work->trouble);
         }
         return;
@@ -400,13 +414,16 @@ static void await_move(struct work *work, const struct run *run, uint64_t passed
     }
 }
 
+/* Since that time of the wall clock, which this leader has known since seen_ms. The clock of an
+ * earlier leader may have been ahead. A stopwatch may run fast, by less than 1 %. */
+static uint64_t time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t seen_ms) {
+    uint64_t watched_ms = (clock_boottime_ms(runs->options.clock) - seen_ms) / 101 * 100;
+    uint64_t passed_ms = since_ms(runs, wall_ms);
+    return watched_ms > passed_ms ? watched_ms : passed_ms;
+}
+
 static void carry_on(struct work *work, const struct run *run, const struct run_step *step) {
-    /* The clock of the leader that started the step may have been ahead. A stopwatch may run
-     * fast, by less than 1 %. */
-    uint64_t watched_ms =
-        (clock_boottime_ms(work->runs->options.clock) - work->seen_ms) / 101 * 100;
-    uint64_t passed_ms = since_ms(work->runs, step->started_wall_ms);
-    passed_ms = watched_ms > passed_ms ? watched_ms : passed_ms;
+    uint64_t passed_ms = time_passed_ms(work->runs, step->started_wall_ms, work->seen_ms);
     if (step->what.kind == RUN_PROGRAM) {
         hear_of_program(work, run, passed_ms);
     } else if (step->what.kind == RUN_WAIT) {
@@ -438,13 +455,17 @@ static void look_at(struct runs *runs, uint32_t place) {
     }
     const struct run_step *step = &run->steps[run->step];
     if (!is_about(work, run)) {
+        uint64_t now_ms = clock_boottime_ms(runs->options.clock);
+        bool is_timed = work->number == run->number && work->timed_wall_ms == run->timed_wall_ms;
         *work = (struct work){.runs = runs,
                               .number = run->number,
                               .step = run->step,
                               .retries = step->retries,
                               .term = runs->term,
                               .started_wall_ms = step->started_wall_ms,
-                              .seen_ms = clock_boottime_ms(runs->options.clock)};
+                              .timed_wall_ms = run->timed_wall_ms,
+                              .timed_ms = is_timed ? work->timed_ms : now_ms,
+                              .seen_ms = now_ms};
     }
     if (run_waits_for_person(run)) {
         if (since_ms(runs, run->asked_wall_ms) >= RUN_ANSWER_WITHIN_MS) {
@@ -454,9 +475,12 @@ static void look_at(struct runs *runs, uint32_t place) {
     }
     uint32_t s = state_find_service(state, run->service);
     const struct service *service = &state->services[s];
-    if (step->phase == RUN_STEP_STARTED) {
+    if (run_is_before_switch(run) &&
+        time_passed_ms(runs, run->timed_wall_ms, work->timed_ms) >= run->timeout_ms) {
+        propose(work, RUN_STEP_LAPSED, "");
+    } else if (step->phase == RUN_STEP_STARTED) {
         carry_on(work, run, step);
-    } else if (state_holds_runs(state, s, run_step_moves(step->what.kind))) {
+    } else if (state_holds_run(state, run, step->what.kind)) {
         (void)TEXT_COPY(work->trouble, "waits until the move has ended");
         work->wanted_ms = 0;
     } else if (since_ms(runs, run->ready_wall_ms) >= RUN_START_WITHIN_MS) {

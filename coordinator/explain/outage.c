@@ -5,6 +5,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/pending.h"
 #include "concerns/rows.h"
 #include "core/errors.h"
 #include "core/steady.h"
@@ -125,8 +126,9 @@ static uint64_t began_at(const struct state *state, const struct service *s) {
 static bool is_leaving(const struct api_facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
+    const struct run *run = state_find_before_switch(facts->state, service);
     return execution_is_moving(execution) && execution_kind_moves(execution->kind) &&
-           s->active != execution->to &&
+           s->active != execution->to && (run == NULL || !run_waits_for_person(run)) &&
            (execution->kind == EXECUTION_FAILOVER || facts->waiting[service].for_ms < STEP_LATE_MS);
 }
 

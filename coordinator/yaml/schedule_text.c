@@ -8,11 +8,13 @@
 #include "base/text.h"
 
 static const char *const weekdays[] = {"sun", "mon", "tue", "wed", "thu", "fri", "sat"};
-static const char *const weeks[] = {"", "1st", "2nd", "3rd", "4th"};
+static const char *const weeks[] = {"", "1st", "2nd", "3rd", "4th", "last"};
+static const char *const months[] = {"jan", "feb", "mar", "apr", "may", "jun",
+                                     "jul", "aug", "sep", "oct", "nov", "dec"};
 
 /* The place of the word that the text begins with; *text is then behind it and its blanks. */
 static bool take_word(const char *const *words, uint32_t count, const char **text, uint32_t *ret) {
-    size_t length = strcspn(*text, " ");
+    size_t length = strcspn(*text, " ,");
     for (uint32_t i = 0; i < count; i++) {
         if (strlen(words[i]) == length && strncasecmp(words[i], *text, length) == 0) {
             *text += length + strspn(*text + length, " ");
@@ -37,31 +39,100 @@ static bool parse_clock(const char *text, uint32_t *ret_minute) {
     return true;
 }
 
-bool schedule_parse(const char *text, struct spec_schedule *ret) {
-    *ret = (struct spec_schedule){.kind = SCHEDULE_DAILY};
-    bool has_week = take_word(weeks, ARRAY_LENGTH(weeks), &text, &ret->week);
-    if (take_word(weekdays, ARRAY_LENGTH(weekdays), &text, &ret->weekday)) {
-        ret->kind = has_week ? SCHEDULE_MONTHLY : SCHEDULE_WEEKLY;
-    } else if (has_week) {
+static bool take_keyword(const char *word, const char **text) {
+    uint32_t place;
+    return take_word(&word, 1, text, &place);
+}
+
+/* "15 " */
+static bool take_day(const char **text, uint32_t *ret) {
+    char digits[3] = {0};
+    size_t length = strcspn(*text, " ");
+    uint64_t day;
+    if (length >= sizeof digits || !text_to_u64(memcpy(digits, *text, length), 1, 31, &day)) {
         return false;
     }
-    return parse_clock(text, &ret->minute);
+    *text += length + strspn(*text + length, " ");
+    *ret = (uint32_t)day;
+    return true;
+}
+
+/* "jan,apr, jul " */
+static bool take_months(const char **text, uint32_t *ret) {
+    uint32_t month;
+    while (take_word(months, ARRAY_LENGTH(months), text, &month)) {
+        *ret |= UINT32_C(1) << month;
+        if (**text != ',') {
+            return true;
+        }
+        *text += 1 + strspn(*text + 1, " ");
+    }
+    return false;
+}
+
+bool schedule_parse(const char *text, struct spec_schedule *ret) {
+    *ret = (struct spec_schedule){.kind = SCHEDULE_MONTHLY};
+    bool has_day;
+    if (take_word(weeks, ARRAY_LENGTH(weeks), &text, &ret->week)) {
+        has_day = take_word(weekdays, ARRAY_LENGTH(weekdays), &text, &ret->weekday);
+    } else if (take_keyword("day", &text)) {
+        has_day = take_day(&text, &ret->day);
+    } else {
+        bool is_weekly = take_word(weekdays, ARRAY_LENGTH(weekdays), &text, &ret->weekday);
+        ret->kind = is_weekly ? SCHEDULE_WEEKLY : SCHEDULE_DAILY;
+        return parse_clock(text, &ret->minute);
+    }
+    return has_day && (!take_keyword("of", &text) || take_months(&text, &ret->months)) &&
+           parse_clock(text, &ret->minute);
+}
+
+/* Every schedule fits. */
+static void append(char text[SCHEDULE_TEXT_SIZE], const char *first, const char *second) {
+    size_t used = strlen(text);
+    (void)snprintf(text + used, SCHEDULE_TEXT_SIZE - used, "%s%s", first, second);
+}
+
+static void append_days(const struct spec_schedule *schedule, char text[SCHEDULE_TEXT_SIZE]) {
+    if (schedule->day != 0) {
+        (void)snprintf(text, SCHEDULE_TEXT_SIZE, "day %" PRIu32 " ", schedule->day);
+    } else if (schedule->kind != SCHEDULE_DAILY) {
+        append(text, weeks[schedule->week % ARRAY_LENGTH(weeks)], schedule->week == 0 ? "" : " ");
+        append(text, weekdays[schedule->weekday % ARRAY_LENGTH(weekdays)], " ");
+    }
+    append(text, schedule->months == 0 ? "" : "of ", "");
+    for (uint32_t i = 0; i < ARRAY_LENGTH(months); i++) {
+        if ((schedule->months >> i & 1) != 0) {
+            append(text, months[i], schedule->months >> i == 1 ? " " : ",");
+        }
+    }
 }
 
 const char *schedule_format(const struct spec_schedule *schedule, char text[SCHEDULE_TEXT_SIZE]) {
-    char every[TEXT_DURATION_SIZE];
+    char time[TEXT_DURATION_SIZE];
     text[0] = '\0';
     if (schedule->kind == SCHEDULE_EVERY) {
-        (void)snprintf(text, SCHEDULE_TEXT_SIZE, "every %s",
-                       text_from_duration_ms(schedule->every_ms, every));
+        append(text, "every ", text_from_duration_ms(schedule->every_ms, time));
     } else if (schedule->kind != SCHEDULE_NONE) {
-        bool has_week = schedule->kind == SCHEDULE_MONTHLY;
-        bool has_day = schedule->kind != SCHEDULE_DAILY;
-        (void)snprintf(text, SCHEDULE_TEXT_SIZE, "%s%s%s%s%02" PRIu32 ":%02" PRIu32,
-                       has_week ? weeks[schedule->week % ARRAY_LENGTH(weeks)] : "",
-                       has_week ? " " : "",
-                       has_day ? weekdays[schedule->weekday % ARRAY_LENGTH(weekdays)] : "",
-                       has_day ? " " : "", schedule->minute / 60, schedule->minute % 60);
+        append_days(schedule, text);
+        (void)snprintf(time, sizeof time, "%02" PRIu32 ":%02" PRIu32, schedule->minute / 60 % 24,
+                       schedule->minute % 60);
+        append(text, time, schedule->zone.name[0] == '\0' ? "" : " ");
+        append(text, schedule->zone.name, "");
+    }
+    return text;
+}
+
+const char *schedule_format_starts(const struct spec_runbook *runbook,
+                                   char text[SCHEDULE_TEXT_SIZE]) {
+    (void)schedule_format(&runbook->schedule, text);
+    if (runbook->timeout_ms != 0) {
+        append(text, text[0] == '\0' ? "" : ", ", "before switch");
+    }
+    if (runbook->after_failover) {
+        append(text, text[0] == '\0' ? "" : ", ", "after failover");
+    }
+    if (runbook->after_switchover) {
+        append(text, text[0] == '\0' ? "" : ", ", "after switchover");
     }
     return text;
 }

@@ -83,6 +83,7 @@ fuzz_targets = {
   'route53': {},
   'routes': {'dependencies': endpoints_dep},
   'scaler': {},
+  'schedule': {},
   'source': {'dependencies': probe_dep},
   'spec': {},
   'state': {'message': 'snapshot'},

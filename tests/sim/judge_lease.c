@@ -1,4 +1,5 @@
 /* Leases, by what those who poll for them were told (invariant 2). */
+#include "base/text.h"
 #include "judge_private.h"
 
 /* A writer whose stopwatch is as slow as is assumed of any; it counts from before it asked. */
@@ -58,6 +59,18 @@ static bool was_let_go(const struct execution *execution) {
     return false;
 }
 
+/* By the run, whatever the move's step says of itself. */
+static bool has_begun_runbook(const struct state *state, uint32_t s) {
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        if (run->epoch == state->services[s].execution.epoch && run->epoch != 0 &&
+            text_equal(run->service, state->services[s].name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void open_promotion(struct sim *sim, const struct state *state, uint32_t s, uint32_t step) {
     const struct service *service = &state->services[s];
     struct promotion *promotion = &sim->judged->services[s].promotion;
@@ -88,7 +101,8 @@ void judge_promotion(struct sim *sim, const struct state *state, uint32_t s) {
     for (uint32_t i = 0; i < execution->step_count && !promotion->open; i++) {
         const struct step *step = &execution->steps[i];
         bool promotes = step->kind == STEP_PROMOTE || step->kind == STEP_FORCE;
-        if (promotes && step->attempts > 0 && step->phase != STEP_REFUSED &&
+        bool has_run = step->kind == STEP_BEFORE_SWITCH && has_begun_runbook(state, s);
+        if (((promotes && step->attempts > 0) || has_run) && step->phase != STEP_REFUSED &&
             execution->to != state->services[s].active) {
             open_promotion(sim, state, s, i);
         }

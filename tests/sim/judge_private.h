@@ -175,8 +175,9 @@ struct judged_run {
     uint64_t started_us;       /* that step; 0: a node that began has read of it */
     enum run_step_phase phase; /* likewise */
     char id[EID_SIZE];         /* likewise */
-    bool has_failed;           /* likewise: its leader has said so */
-    bool may_give_way;         /* it waits for a person, at feature level 3 */
+    char runbook[NAME_SIZE];
+    bool has_failed;   /* likewise: its leader has said so */
+    bool may_give_way; /* it waits for a person, at feature level 3 */
     bool ended;
 };
 
@@ -197,6 +198,7 @@ struct judged {
     struct eids raised, lowered;                       /* of capacity: steps that have an ATTEMPT */
     struct judged_run runs[RUN_MAX];                   /* by place in the state */
     uint64_t slots_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* dealt with last; 0: none */
+    uint64_t begun_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* the last that began a run, at level 3 */
     uint64_t slots_begun, slots_missed;
     struct eids run_steps;                  /* that have started, by the log */
     uint64_t served_us[WORLD_SERVICE_MAX];  /* users of that service, last */

@@ -76,6 +76,10 @@ static void judge_place_and_input(struct sim_node *node, const struct run *run,
         sim_broken(node->sim, "a program starts where the spec says (26)", "%s on %s", command,
                    node->name);
     }
+    if (run->epoch != 0 && text_equal(node->region, run->from)) {
+        sim_broken(node->sim, "before_switch runs outside the old region (27)", "%s on %s", command,
+                   node->name);
+    }
     (void)TEXT_COPY(text, command);
     if (strchr(step->text, '$') != NULL && (!shell_words_split(text, words, 2, &count) ||
                                             count != 2 || !text_equal(words[1], RUNBOOK_BACKUP))) {
@@ -115,8 +119,10 @@ void judge_program(struct sim_node *node, const char *id, const char *command) {
 
 /* --- one step, after each command --- */
 
+/* Where its steps are to work. */
 static const char *region_of(const struct state *state, const struct run *run) {
-    return world_regions[state->services[state_find_service(state, run->service)].active];
+    const struct service *service = &state->services[state_find_service(state, run->service)];
+    return world_regions[run->epoch != 0 ? service->execution.to : service->active];
 }
 
 static bool is_behind(const struct run_step *step) {
@@ -142,15 +148,15 @@ static void judge_order_of(struct sim *sim, const struct run *run) {
 static void judge_start(struct sim *sim, const struct state *state, const struct run *run,
                         const char *id) {
     uint32_t s = state_find_service(state, run->service);
-    const struct service *service = &state->services[s];
     const struct run_step *step = &run->steps[run->step];
     const struct judged_service *kept = &sim->judged->services[s];
-    bool may_pass = kept->open.only_dns && !run_step_moves(step->what.kind);
+    bool may_pass = (kept->open.only_dns || run->epoch == kept->opened_epoch) &&
+                    !run_step_moves(step->what.kind);
     if (kept->open_index != 0 && kept->open.yielding == YIELDS_TO_NONE && !may_pass) {
         sim_broken(sim, "no step starts while the service moves (27)", "%s in epoch %llu", id,
                    (unsigned long long)kept->opened_epoch);
     }
-    if (!text_equal(step->region, world_regions[service->active])) {
+    if (!text_equal(step->region, region_of(state, run))) {
         sim_broken(sim, "a run works where the service is (27)", "%s in %s", id, step->region);
     }
 }
@@ -236,6 +242,30 @@ static void judge_choice(struct sim *sim, const struct state *state, const struc
     }
 }
 
+/* An open run of `before_switch`, by the move's other steps and whatever its plan says. */
+static void judge_before_switch(struct sim *sim, const struct state *state, const struct run *run) {
+    const struct execution *execution =
+        &state->services[state_find_service(state, run->service)].execution;
+    bool is_failover = execution->kind == EXECUTION_FAILOVER;
+    if (execution->epoch != run->epoch || execution->phase != EXECUTION_RUNNING) {
+        sim_broken(sim, "before_switch ends with its move (27)", "run %llu",
+                   (unsigned long long)run->number);
+    }
+    if (is_failover && run_waits_for_person(run)) {
+        sim_broken(sim, "a failover asks nobody (24)", "run %llu", (unsigned long long)run->number);
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool comes_first = step->kind == STEP_LEASE || step->kind == STEP_WRITE ||
+                           (step->kind == STEP_CAPACITY && !is_failover);
+        if ((comes_first && step->phase != STEP_DONE && step->phase != STEP_RELEASED) ||
+            (step->kind == STEP_SWITCH && step->phase == STEP_DONE)) {
+            sim_broken(sim, "before_switch has its place (15)", "run %llu, and %s is %s",
+                       (unsigned long long)run->number, step->name, step_phase_text(step->phase));
+        }
+    }
+}
+
 static void judge_run(struct sim *sim, const struct state *state, const struct command *command,
                       uint32_t place) {
     const struct run *run = &state->runs[place];
@@ -245,13 +275,18 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
     if (kept->number == run->number) {
         judge_same_run(sim, run, kept);
     } else if (kept->number != 0 && !kept->ended && command != NULL &&
-               !(kept->may_give_way && state->run_count == RUN_MAX)) {
+               !((kept->may_give_way || run->epoch != 0) && state->run_count == RUN_MAX) &&
+               !(run->epoch != 0 && text_equal(kept->runbook, run->runbook))) {
         sim_broken(sim, "a run is never lost (25)", "%llu was open when %llu came",
                    (unsigned long long)kept->number, (unsigned long long)run->number);
     } else {
         *kept = (struct judged_run){.number = run->number, .steps_hash = hash_steps(run)};
     }
+    (void)TEXT_COPY(kept->runbook, run->runbook);
     judge_order_of(sim, run);
+    if (run->epoch != 0 && run_is_open(run)) {
+        judge_before_switch(sim, state, run);
+    }
     bool by_leader = command != NULL && command->kind == COMMAND_RUN_STEP &&
                      command->run_step.number == run->number;
     if (by_leader && kept->phase == RUN_STEP_STARTED && kept->step == command->run_step.step) {
@@ -282,10 +317,7 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
         kept->started_us = by_leader ? sim->now_us : 0;
     }
     if (run->phase == RUN_OPEN && step->phase == RUN_STEP_STARTED &&
-        !run_step_moves(step->what.kind) &&
-        !text_equal(
-            step->region,
-            world_regions[state->services[state_find_service(state, run->service)].active])) {
+        !run_step_moves(step->what.kind) && !text_equal(step->region, region_of(state, run))) {
         sim_broken(sim, "a run asks when its service has moved (27)", "%s", id);
     }
     kept->has_failed = kept->has_failed || (by_leader && step->phase == RUN_STEP_FAILED);
@@ -310,6 +342,9 @@ static bool is_in_time(const struct sim *sim, const struct run *run) {
     uint64_t since_ms = started ? step->started_wall_ms : run->ready_wall_ms;
     uint64_t within_ms = started ? step->what.timeout_ms + step->what.for_ms + SILENT_MS
                                  : BEGINS_MS + (step->what.on[0] == '\0' ? 0 : FINDS_NODE_MS);
+    if (run->epoch != 0 && now_ms > run->timed_wall_ms + run->timeout_ms + BEGINS_MS) {
+        return false;
+    }
     return since_ms <= now_ms && now_ms < since_ms + within_ms;
 }
 

@@ -66,11 +66,11 @@ static void judge_given_up(struct sim *sim, const struct state *state,
 /* All that went by since the last one that was dealt with. */
 static void judge_missed(struct sim *sim, const struct state *state,
                          const struct spec_schedule *schedule, const struct command_slot *c,
-                         uint64_t last_ms) {
+                         uint64_t last_ms, uint64_t begun_ms) {
     uint64_t step_ms = schedule->kind == SCHEDULE_EVERY ? schedule->every_ms : DAY_MS;
     uint64_t missed = c->choice == SLOT_SKIPPED;
     for (uint64_t at_ms = last_ms + step_ms; at_ms < c->slot_ms; at_ms += step_ms) {
-        missed += is_slot(schedule, at_ms);
+        missed += is_slot(schedule, at_ms) && at_ms != begun_ms;
     }
     const struct event *event = judged_find_event(state, EVENT_RUN_MISSED);
     uint64_t recorded = event == NULL ? 0 : event->value;
@@ -83,13 +83,17 @@ static void judge_missed(struct sim *sim, const struct state *state,
 
 /* It was accepted. */
 static void judge_slot(struct sim *sim, const struct state *state, const struct command_slot *c,
-                       uint64_t *slot_ms) {
+                       uint64_t *slot_ms, uint64_t *begun_ms) {
     const struct spec_service *service =
         &state->spec.services[state_find_service(state, c->service)];
     const struct spec_runbook *runbook = &service->runbooks[spec_find_runbook(service, c->runbook)];
     /* Clocks that were far ahead may have dealt with times to come: then it counts anew. */
     bool begins = *slot_ms == 0 || *slot_ms > c->slot_ms + DAY_MS;
-    if (c->slot_ms <= *slot_ms && !begins) {
+    if (state->feature_level >= 3) {
+        begins = *slot_ms == 0 || *slot_ms > c->slot_ms || c->slot_ms == *begun_ms;
+    }
+    if ((c->slot_ms <= *slot_ms && !begins) ||
+        (c->choice == SLOT_BEGUN && c->slot_ms == *begun_ms)) {
         sim_broken(sim, "each slot begins one run (29)", "%s of %llu came again", c->runbook,
                    (unsigned long long)c->slot_ms);
     }
@@ -101,7 +105,7 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
                    (unsigned long long)c->slot_ms);
     }
     if (c->choice != SLOT_NOTED) {
-        judge_missed(sim, state, &runbook->schedule, c, *slot_ms);
+        judge_missed(sim, state, &runbook->schedule, c, *slot_ms, *begun_ms);
     }
     if (c->choice == SLOT_BEGUN) {
         judge_begun(sim, state, c, runbook->counts_as == COUNTS_AS_BACKUP);
@@ -112,6 +116,7 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
                    (unsigned long long)c->slot_ms);
     }
     *slot_ms = c->slot_ms;
+    *begun_ms = c->choice == SLOT_BEGUN && state->feature_level >= 3 ? c->slot_ms : *begun_ms;
 }
 
 void judge_slots(struct sim *sim, const struct state *state, const struct command *command) {
@@ -122,13 +127,15 @@ void judge_slots(struct sim *sim, const struct state *state, const struct comman
             uint64_t *kept_ms = &sim->judged->slots_ms[s][i];
             uint64_t slot_ms = state->services[s].records[i].slot_ms;
             bool dealt = command != NULL && command->kind == COMMAND_SLOT &&
-                         command->slot.slot_ms == slot_ms && (*kept_ms != slot_ms || begun) &&
+                         !command->slot.after_move && command->slot.slot_ms == slot_ms &&
+                         (*kept_ms != slot_ms || begun) &&
                          text_equal(command->slot.service, service->name) &&
                          text_equal(command->slot.runbook, service->runbooks[i].name);
             if (dealt) {
-                judge_slot(sim, state, &command->slot, kept_ms);
+                judge_slot(sim, state, &command->slot, kept_ms, &sim->judged->begun_ms[s][i]);
             } else if (command == NULL) {
                 *kept_ms = slot_ms; /* nobody here has seen what came between */
+                sim->judged->begun_ms[s][i] = state->services[s].records[i].begun_ms;
             } else if (*kept_ms != slot_ms) {
                 sim_broken(sim, "each slot begins one run (29)", "%s: %llu after %llu",
                            service->runbooks[i].name, (unsigned long long)slot_ms,
@@ -156,8 +163,15 @@ bool judge_slots_are_dealt_with(const struct sim *sim, const struct state *state
         for (uint32_t i = 0; i < service->runbook_count; i++) {
             const struct spec_runbook *runbook = &service->runbooks[i];
             uint64_t due_ms = schedule_last_ms(&runbook->schedule, true_ms(sim) - DEALT_WITHIN_MS);
-            if (runbook->schedule.kind != SCHEDULE_NONE &&
-                state->services[s].records[i].slot_ms < due_ms &&
+            uint64_t slot_ms = state->services[s].records[i].slot_ms;
+            if (state->feature_level >= 3 && slot_ms > true_ms(sim) + DEALT_WITHIN_MS &&
+                service_is_managed(&state->services[s])) {
+                (void)error_set(why, ERROR_UNAVAILABLE,
+                                "clocks stop no schedule (29): %s waits until %llu", runbook->name,
+                                (unsigned long long)slot_ms);
+                return false;
+            }
+            if (runbook->schedule.kind != SCHEDULE_NONE && slot_ms < due_ms &&
                 !is_open(state, s, runbook->name)) {
                 (void)error_set(why, ERROR_UNAVAILABLE,
                                 "each slot begins one run (29): nobody has begun %s of %llu",

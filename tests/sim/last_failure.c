@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "core/pending.h"
 #include "parts.h"
+#include "runbooks.h"
 #include "set.h"
 #include "world.h"
 
@@ -232,7 +233,7 @@ static uint64_t switch_within_us(const struct sim *sim, uint32_t s, const struct
     uint64_t set_ms = s == 0 && sim->set != NULL ? SET_SLACK_MS : 0;
     uint64_t debts_ms = before->debt_count * (uint64_t)DEBT_MS;
     return (lease_ms + debts_ms + set_ms + SWITCH_SLACK_MS) * SIM_MS +
-           sim->last_failure.capacity_us;
+           sim->last_failure.capacity_us + runbooks_hold_switch_us(sim->runbooks);
 }
 
 /* What is still awaited of a service. */

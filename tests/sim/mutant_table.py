@@ -832,8 +832,16 @@ MUTANTS = {
     "slot-again": Mutant(
         "a slot whose run has ended begins another one",
         ["each slot begins one run (29)"],
-        [(CORE + "runs.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
+        [(CORE + "run_slots.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
          (CORE + "schedule.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
+        options=("--runbooks",),
+    ),
+    "runbook-before-lease": Mutant(
+        "`before_switch` begins while the old region holds its lease",
+        ["before_switch has its place (15)", "no lease beside a promotion (2)"],
+        [(CORE + "plan.c", "add_before_switch(kind, before | lease, ret)", "add_before_switch(kind, before, ret)"),
+         (CORE + "plan.c", "if (stage == STAGE_DATA && !needs_all(",
+          "if (stage == STAGE_DATA && plan->steps[i].kind != STEP_BEFORE_SWITCH && !needs_all(")],
         options=("--runbooks",),
     ),
     "errors-ignored": Mutant(

@@ -525,7 +525,8 @@ bool people_change_spec(struct sim *sim) {
 static bool has_failed_step(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         enum step_phase phase = execution->steps[i].phase;
-        bool records = execution->steps[i].kind != STEP_SCALE;
+        bool records = execution->steps[i].kind != STEP_SCALE &&
+                       execution->steps[i].kind != STEP_BEFORE_SWITCH;
         if (records && (phase == STEP_REFUSED || phase == STEP_UNKNOWN)) {
             return true;
         }
@@ -706,6 +707,7 @@ void people_look_after(struct sim *sim) {
         people_first_spec(sim);
         return;
     }
+    runbooks_answer_switchovers(sim->runbooks);
     if (sim->set != NULL) {
         lead_back(sim, &state->services[0]);
         perhaps_move(sim, &state->services[0]);

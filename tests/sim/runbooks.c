@@ -17,6 +17,7 @@
  * worlds. */
 #define RUNBOOK_SALT UINT64_C(0x0072756e7302e115)
 #define COPIES_WANTED 7 /* more than runs at first: clusters.c */
+#define BEFORE_SWITCH_MS UINT64_C(13000)
 #define HTTP_TIMEOUT_US (5 * SIM_SECOND)
 
 struct sim_runbooks {
@@ -24,6 +25,7 @@ struct sim_runbooks {
     struct chance chance;
     enum run_failure failures[RUN_STEP_MAX]; /* of the steps with that place */
     bool holds;                              /* nobody moves a service that is being restored */
+    bool of_moves;                           /* services have `before_switch` and `after` */
     uint64_t people_every_us, power_every_us;
     uint32_t per_million; /* answers to users that are wrong; and programs that something befalls */
     uint32_t backup_node, lacking_node; /* places among the world's nodes */
@@ -59,6 +61,7 @@ struct sim_runbooks *runbooks_create(struct sim *sim) {
         runbooks->per_million /= 4;
     }
     chance_seed(&runbooks->chance, chance_next(&chance) ^ sim->options.salt);
+    runbooks->of_moves = chance_below(&chance, 2) == 0 && !sim->options.month;
     return runbooks;
 }
 
@@ -109,6 +112,31 @@ static void add_places_and_inputs(const struct sim_runbooks *runbooks, struct sp
     (void)TEXT_COPY(backup->steps[0].on, runbooks->sim->nodes[runbooks->backup_node].name);
 }
 
+/* The steps may take longer than the whole run is given. */
+static void add_runbooks_of_moves(const struct sim_runbooks *runbooks,
+                                  struct spec_service *service) {
+    struct spec_runbook *before = add_runbook(service, "prepare-region");
+    (void)add_step(runbooks, before, RUN_PROGRAM, "promote-redis.sh", 6000);
+    if (service->capacity_count > 0) {
+        add_step(runbooks, before, RUN_SCALE, service->capacity[0].name, 4000)->copies = 1;
+    }
+    (void)add_step(runbooks, before, RUN_PROGRAM, "sync-uploads.sh", 10000);
+    for (uint32_t i = 0; i < before->step_count; i++) {
+        enum run_failure *on_failure = &before->steps[i].on_failure;
+        *on_failure = *on_failure == FAILURE_ASK ? FAILURE_STOP : *on_failure;
+    }
+    before->timeout_ms = BEFORE_SWITCH_MS;
+    (void)TEXT_COPY(service->before_switch, before->name);
+    struct spec_runbook *after = add_runbook(service, "verify");
+    add_http(runbooks, service, after, 0);
+    after->after_failover = true;
+    after->after_switchover = runbooks->holds;
+}
+
+uint64_t runbooks_hold_switch_us(const struct sim_runbooks *runbooks) {
+    return runbooks != NULL && runbooks->of_moves ? BEFORE_SWITCH_MS * SIM_MS : 0;
+}
+
 void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service,
                         uint32_t level) {
     if (runbooks->sim->options.month) {
@@ -146,6 +174,9 @@ void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service
         add_step(runbooks, failure, RUN_SCALE, name, 20000)->copies = COPIES_WANTED;
         (void)add_step(runbooks, failure, RUN_RESTART, name, 20000);
         add_http(runbooks, service, failure, 0);
+    }
+    if (level >= 3 && runbooks->of_moves) {
+        add_runbooks_of_moves(runbooks, service);
     }
 }
 
@@ -386,6 +417,28 @@ void runbooks_start_all(struct sim_runbooks *runbooks, uint32_t service) {
             !run_step_moves(spec->runbooks[i].steps[0].kind)) {
             act_as(runbooks, service, i);
         }
+    }
+}
+
+/* In the node that led when it was asked. */
+static void on_paged(void *context) {
+    struct act act = *(struct act *)context;
+    const struct state *state = node_state(act.node);
+    free(context);
+    for (uint32_t i = 0; state != NULL && i < state->run_count; i++) {
+        if (state->runs[i].epoch != 0 && run_waits_for_person(&state->runs[i])) {
+            decide(&act, state, &state->runs[i]);
+        }
+    }
+}
+
+void runbooks_answer_switchovers(struct sim_runbooks *runbooks) {
+    struct sim_node *leader =
+        runbooks_hold_switch_us(runbooks) == 0 ? NULL : people_leader(runbooks->sim);
+    struct act *act = leader == NULL ? NULL : malloc(sizeof *act);
+    if (act != NULL) {
+        *act = (struct act){.runbooks = runbooks, .node = leader};
+        sim_at_node(leader, runbooks->sim->now_us, on_paged, act, true);
     }
 }
 

@@ -42,4 +42,9 @@ bool runbooks_lacks_program(struct sim_runbooks *runbooks);
 bool runbooks_node_lacks(const struct sim_runbooks *runbooks, const struct sim_node *node,
                          const char *command);
 
+/* For how long `before_switch` may hold a failover's switch. NULL: a world without runbooks. */
+uint64_t runbooks_hold_switch_us(const struct sim_runbooks *runbooks);
+/* People answer each switchover whose `before_switch` asks them. NULL is fine. */
+void runbooks_answer_switchovers(struct sim_runbooks *runbooks);
+
 #endif

@@ -81,11 +81,13 @@ enum core_error apply_told(struct apply *a);
 uint32_t run_find_place(const struct state *state, const struct spec_runbook *runbook,
                         bool by_schedule);
 
+/* For a run of `before_switch`, which always gets a place: if need be, that of a run at work. */
+uint32_t run_find_place_for_move(const struct state *state, const struct spec_runbook *runbook);
+
 /* runs.c */
 enum core_error apply_run(struct apply *a);
 enum core_error apply_run_choice(struct apply *a);
 enum core_error apply_run_step(struct apply *a);
-enum core_error apply_slot(struct apply *a);
 /* Why the runbook can't be started now; a schedule waits for more than a person does. */
 enum core_error run_refusal(const struct state *state, uint32_t service, uint32_t runbook,
                             bool by_schedule);
@@ -96,6 +98,19 @@ void runs_note_move(struct apply *a, uint32_t service);
 void runs_note_end(struct apply *a, uint32_t service);
 /* Before a new spec is taken over: ends the runs whose targets it changes. */
 void runs_note_spec(struct apply *a, const struct spec *spec);
+
+/* run_slots.c */
+enum core_error apply_slot(struct apply *a);
+/* After a switch that has changed or released the service's region: notes which `after` is due. */
+void slots_note_move(struct apply *a, uint32_t service);
+
+/* before_switch.c */
+/* The step's INTENT is being applied: its run begins. */
+void before_switch_begin(struct apply *a, uint32_t service, struct step *step);
+/* Aborts the run if a person has ended its step. */
+void before_switch_note_step(struct apply *a, uint32_t service);
+/* Ends the step, since its run has ended. No-op when the step has ended first. */
+void before_switch_note_run(struct apply *a, const struct run *run);
 
 /* people.c */
 enum core_error apply_spec(struct apply *a);

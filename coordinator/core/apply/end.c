@@ -20,8 +20,8 @@ static bool can_never_start(const struct execution *execution, uint32_t step) {
 }
 
 bool step_may_promote(const struct step *step) {
-    bool promotes =
-        step->kind == STEP_PREFER || step->kind == STEP_PROMOTE || step->kind == STEP_FORCE;
+    bool promotes = step->kind == STEP_PREFER || step->kind == STEP_PROMOTE ||
+                    step->kind == STEP_FORCE || step->kind == STEP_BEFORE_SWITCH;
     return promotes && step->attempts > 0 && step->phase != STEP_REFUSED;
 }
 
@@ -175,9 +175,11 @@ void execution_settle(struct apply *a, uint32_t service) {
         bool unsent = step->phase == STEP_WAITING || step->phase == STEP_INTENDED;
         if (row != NULL && unsent) {
             step_end(a, step, row->to);
-            (void)TEXT_COPY(step->detail, cancelling ? WORDS_CANCELLED : WORDS_NEEDS);
+            const char *cancelled = step->attempts > 0 ? WORDS_CANCELLED_SENT : WORDS_CANCELLED;
+            (void)TEXT_COPY(step->detail, cancelling ? cancelled : WORDS_NEEDS);
         }
     }
+    before_switch_note_step(a, service);
     if (needs_no_capacity(execution)) {
         end_steps(a, execution, true, cancelling ? WORDS_CANCELLED_SENT : WORDS_NEEDS);
     }

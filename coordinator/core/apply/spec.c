@@ -105,9 +105,15 @@ static void move_records(struct service *service, const struct spec *from, const
             continue;
         }
         kept[i] = service->records[before];
-        _Static_assert(sizeof old->runbooks[0].schedule == 4 * 4 + 8, "no padding to compare");
-        if (memcmp(&old->runbooks[before].schedule, &new->runbooks[i].schedule,
-                   sizeof new->runbooks[i].schedule) != 0) {
+        if (!spec_runbook_follows_moves(&new->runbooks[i])) {
+            kept[i].moved_wall_ms = 0;
+        }
+        const size_t numbers_size = offsetof(struct spec_schedule, zone.name);
+        _Static_assert(offsetof(struct spec_schedule, zone.name) == 16 * 4 + 8,
+                       "no padding to compare");
+        if (memcmp(&old->runbooks[before].schedule, &new->runbooks[i].schedule, numbers_size) !=
+            0) {
+            kept[i].missed_ms = 0;
             kept[i].slot_ms = 0;
             kept[i].since_ms = 0;
         }

@@ -251,6 +251,10 @@ static enum core_error check_intent(const struct apply *a, const struct service 
     if (step_transition_find(step, ON_INTENT) == NULL) {
         return CORE_PHASE;
     }
+    if (step->kind == STEP_BEFORE_SWITCH &&
+        steady_holds_switch(a->state, (uint32_t)(service - a->state->services))) {
+        return CORE_GATE;
+    }
     if (!step_has_fence(step->kind)) {
         bool bare = c->fence[0] == '\0' && c->before.size_bytes == 0 && c->after.size_bytes == 0;
         return bare ? check_start(a, service, step) : CORE_MALFORMED;
@@ -306,6 +310,9 @@ enum core_error apply_intent(struct apply *a) {
     }
     memcpy(step->detail, c->detail, sizeof step->detail);
     step_event(a, EVENT_INTENT, step);
+    if (step->kind == STEP_BEFORE_SWITCH) {
+        before_switch_begin(a, c->service, step);
+    }
     return CORE_OK;
 }
 
@@ -480,6 +487,9 @@ enum core_error apply_outcome(struct apply *a) {
          service->execution.automatic)) {
         return CORE_PHASE;
     }
+    if (step->kind == STEP_BEFORE_SWITCH) {
+        return CORE_PHASE; /* its run ends it */
+    }
     if (!outcome_is_proved(a->state, c->service, c->step, c)) {
         return CORE_EVIDENCE;
     }
@@ -554,6 +564,7 @@ enum core_error apply_switch(struct apply *a) {
     service->released = service->execution.kind == EXECUTION_RELEASE;
     if (!stays || service->released) {
         runs_note_move(a, c->service);
+        slots_note_move(a, c->service);
     }
     execution_settle(a, c->service);
     return CORE_OK;

@@ -66,6 +66,7 @@ static const struct row rows[] = {
     ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now"),
     ROW("standby errors",      SERVICE,  SOON, NONE,              standby_errors,    "has a standby that fails many probes"),
     ROW("not prepared",        SERVICE,  SOON, NONE,              unprepared,        "would need Route 53's control plane for its next move"),
+    ROW("missed run",          SERVICE,  SOON, NONE,              run_missed,        "has missed a run of a runbook"),
 #undef ROW
 };
 /* clang-format on */

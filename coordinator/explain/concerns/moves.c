@@ -139,7 +139,9 @@ bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
     concern_say(concern->text, "%s %s down, so users stay in %s until %s has been up for %s", to,
                 steady_is_voted_down(state, service, execution->to) ? "is" : "was", from, to,
                 confirm);
-    if (execution_has_promoted(execution)) {
+    if (execution_has_promoted(execution) && !state->spec.services[service].mongo.used) {
+        concern_say(concern->text, ". `before_switch` may have made %s writable already", to);
+    } else if (execution_has_promoted(execution)) {
         concern_say(concern->text, ". The primary is moving to %s already, or is there", to);
     } else {
         concern_say(concern->text, ". The move ends if %s is up for %s first", from, confirm);
@@ -188,6 +190,12 @@ bool concern_moving(const struct api_facts *facts, uint32_t service, struct conc
     concern->since_wall_ms = execution->start_wall_ms;
     concern_say(concern->text, "%s -> %s, epoch %" PRIu64 ", by %.64s", from, to, execution->epoch,
                 execution->actor);
+    const struct run *run = state_find_before_switch(facts->state, service);
+    if (run != NULL) {
+        concern_say(concern->text,
+                    "; users wait for %s (run %" PRIu64 ", step %" PRIu32 " of %" PRIu32 ")",
+                    run->runbook, run->number, run->step + 1, run->step_count);
+    }
     concern_advise(concern, ADVICE(watch, s->name));
     if (execution->phase == EXECUTION_CANCELLING) {
         concern_say(concern->sentence, "The move of %s to %s is being cancelled.", s->name, to);

@@ -28,7 +28,8 @@ concern_test concern_records_elsewhere, concern_answers_elsewhere, concern_forei
     concern_immovable, concern_primary_elsewhere, concern_unwatched, concern_unprepared,
     concern_not_ready;
 /* runs.c */
-concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_backup_missing;
+concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_run_missed,
+    concern_backup_missing;
 /* backups.c; the alarm of the row says what is bad */
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */

@@ -9,6 +9,7 @@
 #include "core/run_nodes.h"
 #include "core/schedule.h"
 #include "explain/page.h"
+#include "explain/document_parts.h"
 
 /* Whoever has just started a run may be about to answer its question. */
 #define WAITS_PAGE_AFTER_MS 20000
@@ -27,6 +28,13 @@ static const struct run_step *say_step(const struct state *state, const struct r
                                        struct concern *concern) {
     uint32_t place = run->step < run->step_count ? run->step : run->step_count - 1;
     const struct node *node = run_step_node(state, &run->steps[place]);
+    if (run_is_before_switch(run)) {
+        concern_say(concern->text, "the %s to %s %s ", run->of_failover ? "failover" : "switchover",
+                    run->to,
+                    run_is_open(run)   ? "waits for"
+                    : run->of_failover ? "went on without"
+                                       : "stopped at");
+    }
     concern_say(concern->text, "%s, step %" PRIu32 " (%s%s%s): ", run->runbook, place + 1,
                 run_step_kind_text(run->steps[place].what.kind), node == NULL ? "" : " on ",
                 node == NULL ? "" : node->name);
@@ -148,4 +156,25 @@ bool concern_backup_missing(const struct api_facts *facts, uint32_t service,
         }
     }
     return false;
+}
+
+/* Until the runbook runs again, by its schedule or by a person's command. */
+bool concern_run_missed(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < spec->runbook_count && service_is_managed(s); i++) {
+        uint64_t missed_ms = s->records[i].missed_ms;
+        if (missed_ms == 0) {
+            continue;
+        }
+        json_t *at = document_time(missed_ms);
+        concern_say(concern->text, "%s%s didn't begin at %.16s UTC", count == 0 ? "" : "; ",
+                    spec->runbooks[i].name, at == NULL ? "its time," : json_string_value(at));
+        json_decref(at);
+        if (count++ == 0) {
+            concern_advise(concern, ADVICE(run, s->name, spec->runbooks[i].name));
+        }
+    }
+    return count > 0;
 }

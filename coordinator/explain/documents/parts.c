@@ -450,7 +450,7 @@ json_t *document_step_target(const struct state *state, uint32_t service, enum s
     }
     switch (step_kinds[kind].target) {
     case TARGET_NONE:
-        return document_text(spec->name);
+        return document_text(kind == STEP_BEFORE_SWITCH ? spec->before_switch : spec->name);
     case TARGET_DEBT:
         if (debt >= state->services[service].debt_count) {
             return json_null();

@@ -32,6 +32,11 @@ static json_t *warning_of(const struct api_facts *facts, const struct run *run, 
                            state->nodes[n].name);
         }
     }
+    if (heard == 0 && run_is_before_switch(run)) {
+        return document_format(
+            "%s, step %" PRIu32 ": no node outside %s can run it in a failover%s%s", run->runbook,
+            step + 1, run->from, what->on[0] == '\0' ? "" : ", since `on` names ", what->on);
+    }
     if (heard == 0) {
         return document_format(
             "%s, step %" PRIu32 ": `on: %s` names %s", run->runbook, step + 1, what->on,

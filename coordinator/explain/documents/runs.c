@@ -129,6 +129,9 @@ static json_t *run_row(const struct api_facts *facts, const struct run *run) {
     document_set(row, "ended_at", document_time(run->ended_wall_ms));
     document_set(row, "took_ms",
                  document_known(took_ms(facts, run->begun_wall_ms, run->ended_wall_ms)));
+    document_set(row, "from", document_text(run->from));
+    document_set(row, "to", document_text(run->to));
+    document_set(row, "epoch", run_is_before_switch(run) ? document_number(run->epoch) : NULL);
     document_set(row, "steps", steps);
     document_set(row, "inputs", inputs);
     document_set(row, "choices", choices(facts, run));
@@ -184,7 +187,6 @@ static json_t *report_row(const struct api_facts *facts, uint32_t service, uint3
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct spec_runbook *wanted = &spec->runbooks[runbook];
     const struct runbook_record *record = &facts->state->services[service].records[runbook];
-    bool counts = record->slot_ms != 0;
     char schedule[SCHEDULE_TEXT_SIZE];
     json_t *row = json_object();
     document_set(row, "service", document_text(spec->name));
@@ -192,14 +194,15 @@ static json_t *report_row(const struct api_facts *facts, uint32_t service, uint3
     document_set(row, "outline", outline(wanted));
     document_set(row, "counts_as", document_text(purposes[wanted->counts_as]));
     document_set(row, "schedule", document_text(schedule_format(&wanted->schedule, schedule)));
-    document_set(row, "next_at",
-                 counts ? document_time(schedule_next_ms(
-                              &wanted->schedule,
-                              facts->wall_ms > record->slot_ms ? facts->wall_ms : record->slot_ms))
-                        : NULL);
+    document_set(row, "starts", document_text(schedule_format_starts(wanted, schedule)));
+    document_set(
+        row, "next_at",
+        document_time(schedule_next_run_ms(facts->state, service, runbook, facts->wall_ms)));
     document_set(row, "good_at", document_time(record->good_wall_ms));
     document_set(row, "good", document_number(record->good));
     document_set(row, "bad", document_number(record->bad));
+    document_set(row, "missed", document_number(record->missed));
+    document_set(row, "missed_at", document_time(record->missed_ms));
     return row;
 }
 

@@ -115,7 +115,13 @@ static void add_programs(struct ready *ready) {
         struct run run = {.number = 0};
         (void)TEXT_COPY(run.service, spec->name);
         (void)TEXT_COPY(run.runbook, spec->runbooks[i].name);
-        (void)run_fill(&run, &spec->runbooks[i], NULL, 0); /* inputs choose no program */
+        (void)run_fill(&run, &spec->runbooks[i], NULL, 0);  /* inputs choose no program */
+        if (text_equal(run.runbook, spec->before_switch)) { /* as the next failover would run it */
+            const struct service *s = &ready->facts->state->services[ready->service];
+            run.epoch = s->epoch + 1;
+            run.of_failover = true;
+            (void)TEXT_COPY(run.from, document_region_name(ready->facts->state, s->active));
+        }
         document_append_program_warnings(ready->facts, &run, sentences);
     }
     for (size_t i = 0; i < json_array_size(sentences); i++) {

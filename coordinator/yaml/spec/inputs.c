@@ -13,7 +13,7 @@ static const struct value_row input_rows[] = {
     {"pattern", VALUE_TEXT, AT(pattern), .required = true,
      .doc = "the whole value must match this extended regular expression: `[0-9]{8}_[0-9]{6}`"},
     {"default", VALUE_TEXT, AT(standard),
-     .doc = "the value without `--set`; a runbook with a schedule needs one"},
+     .doc = "the value without `--set`; a runbook that begins by itself needs one"},
 };
 const struct value_table spec_run_input_keys = {input_rows, ARRAY_LENGTH(input_rows),
                                                 "a runbook's input"};
@@ -44,8 +44,9 @@ static void read_input(struct spec_findings *findings, const struct yaml_node *n
         find_error(findings, yaml_find(node, "pattern"), "pattern %s", mistake);
     } else if (has_default && !input_pattern_matches(input->pattern, input->standard)) {
         find_error(findings, yaml_find(node, "default"), "default doesn't match the pattern");
-    } else if (!has_default && runbook->schedule.kind != SCHEDULE_NONE) {
-        find_error_at_key(findings, node, "%s needs a `default`: a schedule sets no inputs", name);
+    } else if (!has_default && spec_runbook_begins_by_itself(runbook)) {
+        find_error_at_key(findings, node,
+                          "%s needs a `default`: a schedule or a move sets no inputs", name);
     }
 }
 

@@ -146,6 +146,17 @@ void read_latch(const struct service_reader *s);
 /* runbooks.c; after the capacity, which its steps name. */
 void read_runbooks(const struct service_reader *s, const struct yaml_node *node);
 
+/* runbook_starts.c */
+/* The service's `before_switch`; before its runbooks are read, which `runbooks` holds. */
+void read_before_switch(const struct service_reader *s, const struct yaml_node *node,
+                        const struct yaml_node *runbooks);
+/* `at`, `time_zone`, `after` and `timeout` of a runbook. */
+void read_starts(const struct service_reader *s, const struct yaml_node *node,
+                 struct spec_runbook *runbook);
+/* The runbook's last step. work: what stands behind its first word. */
+void check_step_of_moves(const struct service_reader *s, const struct yaml_node *node,
+                         const struct yaml_node *work, const struct spec_runbook *runbook);
+
 /* check.c: the accepted statuses; node NULL: 200-399. */
 void read_expect(const struct service_reader *s, const struct yaml_node *node,
                  struct status_range expect[STATUS_RANGE_MAX], uint32_t *count);

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/shell_words.h"
-#include "yaml/schedule_text.h"
 #include "core/schedule.h"
 
 #define TIMEOUT_MIN_MS 1000
+#define BEFORE_SWITCH_TIMEOUT_MS 600000
 
 #define AT(member) VALUE_AT(struct spec_run_step, member)
 
@@ -56,8 +56,8 @@ static const struct value_row step_rows[] = {
      .standard = "10m", .doc = "`http`, `scale`, `restart`, `run`: after that the step has failed"},
     {"on_failure", VALUE_WORD, AT(on_failure), .words = failure_words, .standard = "ask",
      .doc = "`ask`: a person decides whether to retry, skip or abort; `stop`: the run ends; "
-            "`continue`: the next step starts. A runbook with a schedule has `stop` as its "
-            "default"},
+            "`continue`: the next step starts. A runbook with a schedule, `after` or "
+            "`before_switch` has `stop` as its default"},
 };
 const struct value_table spec_run_step_keys = {step_rows, ARRAY_LENGTH(step_rows),
                                                "a runbook's step"};
@@ -77,8 +77,18 @@ static const struct value_row runbook_rows[] = {
     {"every", VALUE_DURATION, OF(schedule.every_ms), .low = 60000, .high = 31 * DAY_MS,
      .doc = "starts it so often: `1h` at each full hour UTC"},
     {"at", VALUE_OTHER,
-     .doc = "starts it at this time, UTC: `03:00` each day, `sun 04:00` each week, `2nd tue 03:00` "
-            "each month",
+     .doc = "starts it at this time: `03:00` each day, `sun 04:00` each week, `2nd tue 03:00`, "
+            "`last fri 03:00` or `day 15 03:00` each month, `2nd tue of jan,apr,jul,oct 03:00` in "
+            "these months",
+     .schema = "{\"type\": \"string\"}"},
+    {"time_zone", VALUE_OTHER, .doc = "of `at`: `America/New_York`; default: UTC",
+     .schema = "{\"type\": \"string\"}"},
+    {"after", VALUE_OTHER,
+     .doc = "starts it after each such move: `failover`, `switchover`, or a list of both",
+     .schema = "{\"type\": [\"string\", \"array\"]}"},
+    {"timeout", VALUE_OTHER,
+     .doc = "of the service's `before_switch` only: how long a move waits for the whole run, 1s to "
+            "24h; default: 10m",
      .schema = "{\"type\": \"string\"}"},
     {"expect", VALUE_DURATION, OF(expect_ms), .low = 1000, .high = 31 * DAY_MS,
      .doc = "how long a run may last: after that people are paged"},
@@ -254,29 +264,10 @@ static void read_step(const struct service_reader *s, const struct yaml_node *no
         find_error_at_key(findings, work, "%s: this runbook holds all moves, by `moves: hold`",
                           work->key->text);
     }
-    if (runbook->schedule.kind != SCHEDULE_NONE && yaml_find(node, "on_failure") == NULL) {
+    if (spec_runbook_begins_by_itself(runbook) && yaml_find(node, "on_failure") == NULL) {
         step->on_failure = FAILURE_STOP; /* nobody waits for it */
     }
-}
-
-static void read_schedule(const struct service_reader *s, const struct yaml_node *node,
-                          struct spec_runbook *runbook) {
-    struct spec_findings *findings = s->reader->findings;
-    const struct yaml_node *at = yaml_find(node, "at");
-    const char *text = at == NULL ? NULL : reader_text(s->reader, at, "at");
-    if (runbook->schedule.every_ms != 0) {
-        runbook->schedule.kind = SCHEDULE_EVERY;
-    }
-    if (text == NULL) {
-        return;
-    }
-    if (runbook->schedule.every_ms != 0) {
-        find_error_at_key(findings, at, "a runbook has either every or at");
-    } else if (!schedule_parse(text, &runbook->schedule)) {
-        find_error(findings, at,
-                   "at: '%.64s' is no time: write \"03:00\", sun 04:00 or 2nd tue 03:00 (UTC)",
-                   text);
-    }
+    check_step_of_moves(s, node, work, runbook);
 }
 
 /* A runbook that says more than its steps. */
@@ -287,7 +278,7 @@ static bool read_runbook_keys(const struct service_reader *s, const struct yaml_
     if (!value_table_read(&spec_runbook_keys, node, node, runbook, findings)) {
         return false;
     }
-    read_schedule(s, node, runbook);
+    read_starts(s, node, runbook);
     read_inputs(s, yaml_find(node, "inputs"), runbook);
     if (runbook->moves == MOVES_HOLD && runbook->expect_ms == 0) {
         find_error_at_key(findings, yaml_find(node, "moves"),
@@ -309,6 +300,9 @@ static void read_runbook(const struct service_reader *s, const struct yaml_node 
         find_error_at_key(findings, node,
                           "'%.64s' is not a runbook's name: a-z, 0-9 and inside - _ .",
                           node->key->text);
+    }
+    if (service->before_switch[0] != '\0' && text_equal(runbook->name, service->before_switch)) {
+        runbook->timeout_ms = BEFORE_SWITCH_TIMEOUT_MS;
     }
     const struct yaml_node *steps = node;
     if (node->kind == YAML_MAPPING) {

@@ -111,6 +111,9 @@ static const struct value_row service_rows[] = {
     {"runbooks", VALUE_OTHER,
      .doc = "lists of steps that people start with `noctuactl run`, or a schedule, by name",
      .table = &spec_runbook_keys, .items = &spec_run_step_keys, .by_name = true, .or_list = true},
+    {"before_switch", VALUE_OTHER,
+     .doc = "one of its `runbooks`, which each move runs for the new region before users follow",
+     .schema = SCHEMA_NAME},
     {"backups", VALUE_OTHER,
      .doc = "backups in S3, by name: people are paged when the newest is late or too small",
      .table = &spec_backup_keys, .by_name = true},
@@ -274,6 +277,7 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
     read_checks(&s, yaml_find(node, "checks"));
     read_dns(&s, yaml_find(node, "dns"));
     read_capacity(&s, yaml_find(node, "capacity"));
+    read_before_switch(&s, yaml_find(node, "before_switch"), yaml_find(node, "runbooks"));
     read_runbooks(&s, yaml_find(node, "runbooks"));
     read_backups(&s, yaml_find(node, "backups"));
     read_policy(&s, yaml_find(node, "policy"));

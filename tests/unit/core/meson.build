@@ -2,6 +2,8 @@ core_group = static_library('test_core_group', 'group.c', dependencies: core_dep
 
 foreach name : [
   'alike',
+  'before_switch',
+  'calendar',
   'capacity',
   'clocks',
   'cold',

@@ -321,6 +321,56 @@ static void test_clocks_that_were_ahead(void **state) {
     assert_non_null(open_run(group, "backup"));
 }
 
+/* By less than a day: the schedule doesn't wait until the clocks have caught up. */
+static void test_clocks_that_go_back_stop_nothing(void **state) {
+    struct group *group = *state;
+    group->state->feature_level = 3;
+    pass(group, 3 * HOUR_MS);
+    pass(group, HOUR_MS);
+    end(group, open_run(group, "backup"), RUN_STEP_DONE);
+    group->wall_ms -= 3 * HOUR_MS;
+    pass(group, 0);
+    assert_null(open_run(group, "backup"));
+    pass(group, 40 * MINUTE_MS);
+    assert_non_null(open_run(group, "backup"));
+    assert_non_null(open_run(group, "cleanup"));
+}
+
+static void test_clocks_that_jump_double_nothing(void **state) {
+    static const uint64_t jumps_ms[] = {MINUTE_MS, 50 * MINUTE_MS, 5 * HOUR_MS, 400 * DAY_MS};
+    struct group *group = *state;
+    group->state->feature_level = 3;
+    pass(group, 0);
+    pass(group, 40 * MINUTE_MS);
+    uint64_t slot_ms = record_of(group, 0)->begun_ms;
+    end(group, open_run(group, "backup"), RUN_STEP_DONE);
+    end(group, open_run(group, "cleanup"), RUN_STEP_DONE);
+    for (size_t i = 0; i < ARRAY_LENGTH(jumps_ms); i++) {
+        group->wall_ms -= jumps_ms[i];
+        pass(group, 0);
+        assert_int_not_equal(schedule_next_run_ms(group->state, 0, 0, group->wall_ms), slot_ms);
+        pass(group, jumps_ms[i]);
+        assert_int_equal(group->state->run_count, 2);
+        assert_int_equal(count_missed(group, "cleanup"), 0);
+    }
+    assert_int_equal(schedule_next_run_ms(group->state, 0, 0, group->wall_ms), slot_ms + HOUR_MS);
+    pass(group, HOUR_MS);
+    assert_int_equal(group->state->run_count, 4);
+}
+
+static void test_a_missed_time_is_kept_until_the_next_run(void **state) {
+    struct group *group = *state;
+    const struct runbook_record *record = record_of(group, 1);
+    group->state->feature_level = 3;
+    pass(group, 0);
+    pass(group, 2 * HOUR_MS);
+    assert_int_equal(record->missed, 2);
+    assert_int_equal(record->missed_ms, group->wall_ms / HOUR_MS * HOUR_MS);
+    pass(group, 40 * MINUTE_MS);
+    assert_int_equal(record->missed, 2);
+    assert_int_equal(record->missed_ms, 0);
+}
+
 static enum core_error change_schedule(struct group *group, const char *name, uint64_t every_ms) {
     struct spec *spec = malloc(sizeof *spec);
     assert_non_null(spec);
@@ -380,7 +430,8 @@ static void test_rules_of_runbooks(void **state) {
     BREAKS(runbook->schedule.week = 1);
     BREAKS(runbook->schedule.every_ms = 0);
     BREAKS(runbook->schedule.every_ms = TIME_MAX_MS + 1);
-    BREAKS(runbook->schedule = ((struct spec_schedule){.kind = SCHEDULE_MONTHLY, .week = 5}));
+    BREAKS(runbook->schedule =
+               ((struct spec_schedule){.kind = SCHEDULE_MONTHLY, .week = LAST_WEEK + 1}));
     BREAKS(runbook->counts_as = RUN_PURPOSE_COUNT);
     BREAKS(runbook->moves = RUN_MOVES_COUNT);
     BREAKS(runbook->expect_ms = TIME_MAX_MS);
@@ -431,6 +482,9 @@ int main(void) {
         SCHEDULES(test_people_end_their_vetoes_first),
         SCHEDULES(test_an_unknown_backup_holds_up_no_other),
         SCHEDULES(test_clocks_that_were_ahead),
+        SCHEDULES(test_clocks_that_go_back_stop_nothing),
+        SCHEDULES(test_clocks_that_jump_double_nothing),
+        SCHEDULES(test_a_missed_time_is_kept_until_the_next_run),
         SCHEDULES(test_a_new_schedule_counts_from_now),
         SCHEDULES(test_two_missing_backups_are_noticed),
         SCHEDULES(test_rules_of_runbooks),

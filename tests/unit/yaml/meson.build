@@ -17,6 +17,7 @@ foreach name : [
   'spec_mongo',
   'spec_notify',
   'spec_sources',
+  'spec_starts',
   'yaml',
 ]
   test(

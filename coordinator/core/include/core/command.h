@@ -149,7 +149,7 @@ struct command_run {
 };
 
 enum slot_choice {
-    SLOT_NOTED, /* the schedule is new: it counts from here */
+    SLOT_NOTED, /* the schedule counts from here: it is new, or the clocks have jumped */
     SLOT_BEGUN,
     SLOT_SKIPPED,
     SLOT_CHOICE_COUNT
@@ -162,6 +162,7 @@ struct command_slot {
     uint64_t spec_index;
     uint64_t slot_ms;
     enum slot_choice choice;
+    bool after_move;        /* `after` is due, and slot_ms is the time of the switch; level 3 */
     uint64_t hold_until_ms; /* as of a run by a person */
 };
 

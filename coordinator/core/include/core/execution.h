@@ -66,7 +66,7 @@ enum step_kind {
  * that one question can name several. */
 enum step_class {
     CLASS_ENTRY = 1,      /* nothing is sent: the log entry is the change */
-    CLASS_WAIT = 2,       /* nothing is sent: it takes its time */
+    CLASS_WAIT = 2,       /* the step sends nothing itself: it takes its time */
     CLASS_FENCED = 4,     /* the target does, by its fence: a read decides, a burn ends it */
     CLASS_REPEATABLE = 8, /* nothing does, and a request that comes late or twice does no harm */
     CLASS_ONCE = 16,      /* nothing does: sent once, ever; then it shows, or a person must look */

@@ -88,6 +88,10 @@ bool state_holds_runs(const struct state *state, uint32_t service, bool run_move
 /* Whether the run's current step is a move whose users the latch has moved, and that only waits for
  * DNS. The leader may then end the step, from feature level 3 on. */
 bool run_move_is_latched(const struct state *state, const struct run *run);
+/* The same for one run's step of that kind. A run of `before_switch` is part of the operation. */
+bool state_holds_run(const struct state *state, const struct run *run, enum run_step_kind kind);
+/* The open run of the service's step `before_switch`; NULL: there is none. */
+const struct run *state_find_before_switch(const struct state *state, uint32_t service);
 /* Name of the fence record, zone and role that a step works on, or the latch's bucket; NULL: on
  * none, or not any more. */
 const struct spec_zone *step_zone(const struct state *state, uint32_t service, uint32_t step);

@@ -1,6 +1,6 @@
-/* Runs of runbooks (docs/runbooks.md). A run is no move: it has no epoch and no fence, it holds
- * nothing back, and whoever leads may do a step again that an earlier leader has begun. Its steps
- * are those of the spec that it was started under. */
+/* Runs of runbooks (docs/runbooks.md). A run is no move: it has no fence, and whoever leads may do
+ * a step again that an earlier leader has begun. Only a run of `before_switch` holds a move back. A
+ * run's steps are those of the spec that it was started under. */
 #ifndef CORE_RUN_H
 #define CORE_RUN_H
 
@@ -69,16 +69,23 @@ struct run {
     uint64_t asked_wall_ms; /* since when it waits for a person; 0: it doesn't */
     uint64_t begun_wall_ms, ended_wall_ms;
     uint64_t ready_wall_ms; /* since when its current step may start */
-    char actor[ACTOR_SIZE]; /* a person, or "schedule" */
+    char actor[ACTOR_SIZE]; /* a person, "schedule", "before_switch" or "after" */
     char owner[NAME_SIZE];  /* its moves are of this owner's services only; "": of any */
     char reason[REASON_SIZE];
-    bool scheduled;
+    bool scheduled;   /* no person has started it */
+    bool of_failover; /* `epoch` is a failover, and no switchover */
     struct run_step steps[RUN_STEP_MAX];
     uint32_t step_count;
     uint32_t input_count; /* from feature level 3 on */
     struct run_input inputs[RUN_INPUT_MAX];
     uint32_t told_count;
     struct told told[RECEIVER_MAX];
+    /* From feature level 3 on. The old and the new region of the move that the runbook is written
+     * for; "": it is for no move. */
+    char from[NAME_SIZE], to[NAME_SIZE];
+    /* Of a run that is a move's step `before_switch`; else 0: */
+    uint64_t epoch;
+    uint64_t timeout_ms, timed_wall_ms; /* it may take so long, from then on */
 };
 
 /* What became of a runbook of the spec. */
@@ -87,6 +94,11 @@ struct runbook_record {
     uint64_t since_ms;     /* the slot from which its schedule counts */
     uint64_t good_wall_ms; /* when a run last ended well; 0: never */
     uint32_t good, bad;    /* runs that ended well; and others */
+    /* From feature level 3 on: */
+    uint64_t begun_ms;      /* the slot that last began a run; 0: none */
+    uint64_t moved_wall_ms; /* the switch that its `after` has yet to follow; 0: none */
+    uint64_t missed_ms;     /* the last time that was missed; 0: a run has begun since */
+    uint32_t missed;        /* all times that were missed */
 };
 
 /* Until when a run that begins now holds moves; 0: it doesn't. */
@@ -96,6 +108,10 @@ static inline uint64_t run_hold_end_ms(const struct spec_runbook *runbook, uint6
 
 static inline bool run_is_open(const struct run *run) {
     return run->phase == RUN_OPEN || run->phase == RUN_ASKS;
+}
+
+static inline bool run_is_before_switch(const struct run *run) {
+    return run->epoch != 0;
 }
 
 /* A person must approve something, or decide how it goes on. */

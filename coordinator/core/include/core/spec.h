@@ -216,13 +216,38 @@ enum schedule_kind {
     SCHEDULE_KIND_COUNT
 };
 
+#define LAST_WEEK 5 /* of a month: its last such weekday */
+#define ALL_MONTHS 0xfffu
+/* Minutes of time zones may be negative, so they are kept with a week added. */
+#define ZONE_MINUTES_ZERO 10080u
+#define ZONE_MINUTES_MAX (ZONE_MINUTES_ZERO + ZONE_MINUTES_ZERO)
+
+/* The moment of each year at which a time zone changes its clocks. */
+struct spec_clock_change {
+    uint32_t month;   /* 1 to 12; 0: the zone has no summer time */
+    uint32_t week;    /* 1 to LAST_WEEK */
+    uint32_t weekday; /* 0 is Sunday */
+    uint32_t minute;  /* of that day, by the clocks before the change */
+};
+
+/* The spec holds the zone's rule itself, so apply needs no node's time zone database. */
+struct spec_time_zone {
+    uint32_t standard_minutes, summer_minutes; /* ahead of UTC */
+    struct spec_clock_change to_summer, to_standard;
+    char name[NAME_SIZE]; /* "": UTC, and all else is 0 */
+};
+
 /* core/schedule.h */
 struct spec_schedule {
     enum schedule_kind kind;
-    uint32_t minute;   /* of the day, UTC; of all but EVERY */
+    uint32_t minute;   /* of the day; of all but EVERY */
     uint32_t weekday;  /* WEEKLY, MONTHLY: 0 is Sunday */
-    uint32_t week;     /* MONTHLY: 1 to 4, the first such weekday of the month and so on */
+    uint32_t week;     /* MONTHLY: the first such weekday of the month, and so on; 0: by `day` */
     uint64_t every_ms; /* EVERY */
+    /* From feature level 3 on, as LAST_WEEK is: */
+    uint32_t day;    /* MONTHLY: 1 to 31; a shorter month takes its last day */
+    uint32_t months; /* MONTHLY: bits, from January on; 0: every month */
+    struct spec_time_zone zone;
 };
 
 enum run_purpose { COUNTS_AS_RUN, COUNTS_AS_BACKUP, COUNTS_AS_DRILL, RUN_PURPOSE_COUNT };
@@ -246,7 +271,22 @@ struct spec_runbook {
     enum run_moves moves; /* HOLD: no move begins during a run, for 2 x expect at most */
     uint32_t input_count; /* from feature level 3 on */
     struct spec_run_input inputs[RUN_INPUT_MAX];
+    uint64_t timeout_ms; /* of a whole run before a switch; 0: it isn't `before_switch` */
+    bool after_failover, after_switchover;
 };
+
+static inline bool spec_runbook_follows_moves(const struct spec_runbook *runbook) {
+    return runbook->after_failover || runbook->after_switchover;
+}
+
+/* Whether the runbook is `before_switch`, or has `after`. */
+static inline bool spec_runbook_is_of_moves(const struct spec_runbook *runbook) {
+    return runbook->timeout_ms != 0 || spec_runbook_follows_moves(runbook);
+}
+
+static inline bool spec_runbook_begins_by_itself(const struct spec_runbook *runbook) {
+    return runbook->schedule.kind != SCHEDULE_NONE || spec_runbook_is_of_moves(runbook);
+}
 
 /* Backups in S3 whose age and size the leader watches (docs/backups.md). */
 struct spec_backup {
@@ -275,6 +315,7 @@ struct spec_service {
     uint32_t capacity_count;
     uint32_t runbook_count; /* in front: no padding between the arrays */
     struct spec_runbook runbooks[RUNBOOK_MAX];
+    char before_switch[NAME_SIZE]; /* a runbook; "": none. From feature level 3 on */
     struct spec_mongo mongo;
     struct spec_latch latch;
     struct spec_policy policy;

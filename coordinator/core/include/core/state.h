@@ -37,6 +37,8 @@
  *      runbooks: more open runs, `on`, `by`, `inputs`; a program that never began starts after a
  *      restart; a person declares a step's node dead; reports tell of missing programs
  *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
+ *      `before_switch`, `after`; schedules by dates and time zones; missed runs are counted; a
+ *      schedule counts anew as soon as the clocks go back
  *   4  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -162,7 +164,8 @@ struct service {
     uint64_t watched_wall_ms;    /* since when the ledger holds its outages; 0: not yet */
     /* By region: the time at which it came back after it was voted down. 0: it is steady. */
     uint64_t back_ms[REGION_MAX];
-    struct raise raise; /* before `execution`: read it with capacity_last_raise */
+    struct raise raise;   /* before `execution`: read it with capacity_last_raise */
+    char left[NAME_SIZE]; /* the region that its last move left; "": none since feature level 3 */
 };
 
 enum override_kind {

@@ -1,4 +1,5 @@
-/* A runbook's time as people write it: "03:00", "sun 04:00", "2nd tue 03:00"; in UTC. */
+/* A runbook's time as people write it: "03:00", "sun 04:00", "2nd tue 03:00",
+ * "day 15 of jan,jul 03:00". */
 #ifndef YAML_SCHEDULE_TEXT_H
 #define YAML_SCHEDULE_TEXT_H
 
@@ -6,11 +7,14 @@
 
 #include "core/spec.h"
 
-#define SCHEDULE_TEXT_SIZE 48
+#define SCHEDULE_TEXT_SIZE 192
 
 /* False: it is none; *ret is undefined then. */
 bool schedule_parse(const char *text, struct spec_schedule *ret);
 /* "every 1h" too; "": the runbook has no schedule. Returns `text`. */
 const char *schedule_format(const struct spec_schedule *schedule, char text[SCHEDULE_TEXT_SIZE]);
+/* The same, and the moves that start the runbook: "every 1h, after failover". */
+const char *schedule_format_starts(const struct spec_runbook *runbook,
+                                   char text[SCHEDULE_TEXT_SIZE]);
 
 #endif
