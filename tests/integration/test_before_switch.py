@@ -1,6 +1,7 @@
 """Runbooks that begin by themselves: before a move's switch, after a move, and by the calendar."""
 
 import datetime
+import json
 import zoneinfo
 
 import noctua
@@ -26,6 +27,7 @@ SPEC = """      lease: 1s
 PROGRAM = """#!/bin/sh
 echo "$1 $NOCTUA_FROM $NOCTUA_TO {node}" >> {directory}/began
 while [ -e {directory}/hold-$1 ]; do sleep 0.1; done
+echo password hunter2
 [ ! -e {directory}/fail-$1 ]
 """
 
@@ -78,6 +80,21 @@ def test_users_follow_the_runbook_though_the_leader_dies(group, world):
     noctua.wait_until(lambda: len(began(group)) >= 3, 30, "the runbook with `after` begins")
     assert [line[:3] for line in began(group)] == [[name, EAST, WEST] for name in ("promote", "sync", "verify")]
     assert "n1" not in [line[3] for line in began(group)[:2]], "n1 is in the failed region"
+
+
+def test_the_http_port_shows_no_output_of_the_runbook(group, world):
+    serve(group, extra=SPEC.format(timeout="10m"))
+    (group.directory / "fail-sync").touch()
+    world.region(EAST, "refuse")
+    group.wait_for_active(WEST, 60)
+    assert "hunter2" in wait_for_concern(group, "RUNBOOK FAILED")["text"]
+    for node in group.nodes.values():
+        for path in "/status", "/page/group", "/page/services/nocturnal":
+            text = noctua.wait_until(lambda: "ended with status 1" in (text := node.get(path)[1]) and text, 30,
+                                     f"{path} of {node.name} tells of the failure")
+            assert "hunter2" not in text, text
+    step = next(step for step in json.loads(text)["operation"]["steps"] if step["kind"] == "before_switch")
+    assert step["target"] == "prepare"
 
 
 def test_a_failover_goes_on_when_the_time_is_over(group, world):
