@@ -168,6 +168,41 @@ static void try_cells_of_capacity(struct bench *bench, bool *reached) {
     }
 }
 
+static void end_the_run(struct group *group, enum run_step_phase end) {
+    uint64_t number = state_find_before_switch(group->state, 0)->number;
+    for (unsigned i = 0; i < 2; i++) {
+        struct command *command = group_new(COMMAND_RUN_STEP);
+        command->run_step =
+            (struct command_run_step){.number = number, .phase = i == 0 ? RUN_STEP_STARTED : end};
+        assert_int_equal(group_do(group, command), CORE_OK);
+    }
+}
+
+/* In the place of `capacity`. Its run ends it, and no OUTCOME does. */
+static void try_cells_of_before_switch(struct bench *bench, bool *reached) {
+    struct spec_service *spec = &bench->group->state->spec.services[0];
+    uint32_t at = place_step(bench->at_start, STEP_CAPACITY, STEP_WAITING);
+    const struct step *step = &bench->service->execution.steps[at];
+    bench->at_start->execution.steps[at].kind = STEP_BEFORE_SWITCH;
+    spec->runbooks[spec->runbook_count++] = (struct spec_runbook){
+        .name = "a", .steps = {{.kind = RUN_WAIT, .on_failure = FAILURE_STOP}}, .step_count = 1};
+    (void)TEXT_COPY(spec->before_switch, "a");
+    for (unsigned event = 0; event < STEP_EVENT_COUNT; event++) {
+        bench->group->state->run_count = 0;
+        try_cell(bench, STEP_BEFORE_SWITCH, STEP_WAITING, ON_INTENT, reached);
+        const struct step_transition *row = step_transition_find(step, event);
+        enum core_error error = group_do(bench->group, command_of(bench, at, event));
+        assert_int_equal(error == CORE_OK, event == ON_CANCEL || event == ON_RELEASE);
+        if (event == ON_DONE || event == ON_UNKNOWN) {
+            end_the_run(bench->group, event == ON_DONE ? RUN_STEP_DONE : RUN_STEP_FAILED);
+        }
+        assert_int_equal(step->phase, row != NULL ? row->to : STEP_INTENDED);
+        if (row != NULL) {
+            reached[row - step_transitions] = true;
+        }
+    }
+}
+
 static void test_every_cell(void **state) {
     bool reached[64] = {false};
     assert_true(step_transition_count <= ARRAY_LENGTH(reached));
@@ -199,6 +234,7 @@ static void test_every_cell(void **state) {
         }
         if (kinds[k].leaves) {
             try_cells_of_capacity(&bench, reached);
+            try_cells_of_before_switch(&bench, reached);
         }
         free(bench.at_start);
         group_close(&group);
