@@ -323,17 +323,6 @@ def test_cli_is_refused_with_a_wrong_secret(world):
 # --- Route 53 by botocore -----------------------------------------------------------------------
 
 
-ORDER = [
-    "Name", "Type", "SetIdentifier", "Weight", "Region", "GeoLocation", "Failover",
-    "MultiValueAnswer", "TTL", "ResourceRecords", "AliasTarget", "HealthCheckId",
-]
-
-
-def ordered(record_set):
-    """botocore writes the elements in the order of the dict; Route 53 wants its own."""
-    return {name: record_set[name] for name in ORDER if name in record_set}
-
-
 CHECK = {"Type": "HTTPS", "FullyQualifiedDomainName": "latch.s3.us-west-2.amazonaws.com"}
 
 
@@ -357,7 +346,7 @@ def routing_sets(client):
         {"Name": "\\052.x.nocturnal.com.", "Type": "TXT", "TTL": 5,
          "ResourceRecords": [{"Value": '"a \\"quoted\\" <b> & c" "second"'}]},
     ]
-    return [ordered(one) for one in sets]
+    return sets
 
 
 def key_of(record_set):
@@ -395,7 +384,7 @@ def test_each_attribute_must_match_to_delete(world):
         {**sets[6], "ResourceRecords": [{"Value": "192.0.2.2"}]},
     ]
     for one in wrong:
-        batch = {"Changes": [{"Action": "DELETE", "ResourceRecordSet": ordered(one)}]}
+        batch = {"Changes": [{"Action": "DELETE", "ResourceRecordSet": one}]}
         code, _, status = refusal(
             client.change_resource_record_sets, HostedZoneId=ZONE, ChangeBatch=batch
         )
@@ -443,16 +432,13 @@ def test_what_is_not_there(world):
     )[::2] == ("NoSuchHostedZone", 404)
 
 
-def test_order_of_elements(world):
-    turned = {"Type": "A", "Name": "x.nocturnal.com", "TTL": 60,
-              "ResourceRecords": [{"Value": "192.0.2.1"}]}
-    code, message, status = refusal(
-        world.client().change_resource_record_sets,
-        HostedZoneId=ZONE,
-        ChangeBatch={"Changes": [{"Action": "CREATE", "ResourceRecordSet": turned}]},
-    )
-    assert (code, status) == ("InvalidInput", 400)
-    assert "Invalid content was found starting with element 'Type'" in message
+def test_elements_come_in_any_order(world):
+    """botocore writes the elements in the order of the dict."""
+    turned = {"Type": "A", "ResourceRecords": [{"Value": "192.0.2.1"}], "Name": "x.nocturnal.com.", "TTL": 60}
+    client = world.client()
+    client.change_resource_record_sets(
+        HostedZoneId=ZONE, ChangeBatch={"Changes": [{"ResourceRecordSet": turned, "Action": "CREATE"}]})
+    assert turned in client.list_resource_record_sets(HostedZoneId=ZONE)["ResourceRecordSets"]
 
 
 def test_both_forms_of_a_refused_batch(make_world):

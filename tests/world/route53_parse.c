@@ -50,7 +50,8 @@ struct parser {
     bool refused;
     struct {
         enum element element;
-        int last_row; /* of the schema, the newest child; -1: none yet */
+        int last_row;  /* of the schema, the newest child; -1: none yet */
+        uint64_t seen; /* bits of the rows of its children so far */
     } stack[ROUTE53_DEPTH_MAX];
     size_t depth;
     struct buffer text; /* of the leaf that is open */
@@ -79,7 +80,7 @@ static bool read_alias_name(struct parser *parser, const char *text);
 static bool read_alias_evaluate(struct parser *parser, const char *text);
 static bool read_health_check(struct parser *parser, const char *text);
 
-/* Rows of one parent stand together, in the order in which the elements must come. */
+/* Children may come in any order: the AWS SDK for Go, and so Terraform, sorts them by name. */
 static const struct schema_row {
     enum element parent;
     enum element element;
@@ -274,24 +275,27 @@ static bool read_alias_evaluate(struct parser *parser, const char *text) {
                      text);
 }
 
+_Static_assert(ARRAY_LENGTH(schema) <= 64, "a bit for each row");
+
+static bool parser_has_seen(const struct parser *parser, int row) {
+    return (parser->stack[parser->depth - 1].seen >> row & 1) != 0;
+}
+
+static bool parser_may_take(const struct parser *parser, int row) {
+    return schema[row].parent == parser->stack[parser->depth - 1].element &&
+           (schema[row].repeated || !parser_has_seen(parser, row));
+}
+
 /* "{"namespace":A, "namespace":B}": the children that may come next. */
 static void parser_list_expected(const struct parser *parser, char *to, size_t to_size) {
     size_t length = 0;
-    int last = parser->stack[parser->depth - 1].last_row;
+    to[0] = '\0';
     for (int row = 0; row < (int)ARRAY_LENGTH(schema) && length < to_size; row++) {
-        if (schema[row].parent != parser->stack[parser->depth - 1].element || row < last ||
-            (row == last && !schema[row].repeated)) {
-            continue;
+        if (parser_may_take(parser, row)) {
+            length += (size_t)snprintf(to + length, to_size - length,
+                                       "%s\"" AWS_NAMESPACE_ROUTE53 "\":%s", length > 0 ? ", " : "",
+                                       schema[row].name);
         }
-        length +=
-            (size_t)snprintf(to + length, to_size - length, "%s\"" AWS_NAMESPACE_ROUTE53 "\":%s",
-                             length > 0 ? ", " : "", schema[row].name);
-        if (schema[row].required && row != last) {
-            break; /* nothing behind it may come before it */
-        }
-    }
-    if (length == 0) {
-        to[0] = '\0';
     }
 }
 
@@ -313,11 +317,10 @@ static bool parser_refuse_element(struct parser *parser, const char *local) {
     return parser_refuse(parser, "InvalidInput", "Invalid XML ; %s", text);
 }
 
-/* Is a required child missing between the newest one and `row`? */
-static bool parser_skips_required(const struct parser *parser, int row) {
+static bool parser_lacks_required(const struct parser *parser) {
     const enum element parent = parser->stack[parser->depth - 1].element;
-    for (int i = parser->stack[parser->depth - 1].last_row + 1; i < row; i++) {
-        if (schema[i].parent == parent && schema[i].required) {
+    for (int row = 0; row < (int)ARRAY_LENGTH(schema); row++) {
+        if (schema[row].parent == parent && schema[row].required && !parser_has_seen(parser, row)) {
             return true;
         }
     }
@@ -353,16 +356,16 @@ static void XMLCALL parser_on_start(void *context, const XML_Char *name, const X
                             local);
         return;
     }
-    const int last = parser->stack[parser->depth - 1].last_row;
-    if (row < 0 || row < last || (row == last && !schema[row].repeated) ||
-        parser_skips_required(parser, row)) {
+    if (row < 0 || !parser_may_take(parser, row)) {
         (void)parser_refuse_element(parser, local);
         return;
     }
     parser->stack[parser->depth - 1].last_row = row;
+    parser->stack[parser->depth - 1].seen |= UINT64_C(1) << row;
     assert(parser->depth < ROUTE53_DEPTH_MAX); /* the schema is not that deep */
     parser->stack[parser->depth].element = schema[row].element;
     parser->stack[parser->depth].last_row = -1;
+    parser->stack[parser->depth].seen = 0;
     parser->depth++;
     buffer_clear(&parser->text);
     if (schema[row].element == ELEMENT_SET) {
@@ -380,7 +383,7 @@ static void XMLCALL parser_on_end(void *context, const XML_Char *name) {
     const int row = parser->stack[parser->depth - 2].last_row;
     if (schema[row].read != NULL) {
         (void)schema[row].read(parser, parser->text.size_bytes > 0 ? parser->text.data : "");
-    } else if (parser_skips_required(parser, (int)ARRAY_LENGTH(schema))) {
+    } else if (parser_lacks_required(parser)) {
         char expected[1200];
         char text[1600];
         parser_list_expected(parser, expected, sizeof(expected));

@@ -142,17 +142,20 @@ static void test_batch_is_parsed(void **state) {
     change_batch_finish(&batch);
 }
 
-static void test_order_of_elements_matters(void **state) {
-    static const char body[] =
-        REQUEST(CHANGE("<Name>a.com</Name><Type>A</Type>" RECORDS "<TTL>60</TTL>"));
+static void test_elements_come_in_any_order(void **state) {
+    static const char sorted[] =
+        REQUEST(CHANGE("<Name>a.com</Name>" RECORDS "<TTL>60</TTL><Type>A</Type>"));
+    static const char twice[] =
+        REQUEST(CHANGE("<TTL>60</TTL><Name>a.com</Name><Type>A</Type>" RECORDS "<TTL>60</TTL>"));
     struct aws_refusal refusal;
     (void)state;
-    assert_string_equal(refusal_of(body, &refusal), "InvalidInput");
+    assert_string_equal(refusal_of(sorted, &refusal), "OK");
+    assert_string_equal(refusal_of(twice, &refusal), "InvalidInput");
     assert_int_equal(refusal.status, 400);
     assert_non_null(strstr(refusal.message, "Invalid XML ; cvc-complex-type.2.4.a: Invalid content "
                                             "was found starting with element 'TTL'. One of "
                                             "'{\"https://route53.amazonaws.com/doc/2013-04-01/"
-                                            "\":AliasTarget"));
+                                            "\":SetIdentifier"));
 }
 
 static void test_bad_batches_are_refused(void **state) {
@@ -361,7 +364,7 @@ int main(void) {
         cmocka_unit_test(test_limits_of_names),
         cmocka_unit_test(test_names_are_sorted_by_reversed_labels),
         cmocka_unit_test(test_batch_is_parsed),
-        cmocka_unit_test(test_order_of_elements_matters),
+        cmocka_unit_test(test_elements_come_in_any_order),
         cmocka_unit_test(test_bad_batches_are_refused),
         cmocka_unit_test(test_every_cut_batch_is_refused),
         cmocka_unit_test(test_document_type_is_refused),
