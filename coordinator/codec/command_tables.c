@@ -309,6 +309,17 @@ static const struct bind_row roster_command_rows[] = {
 static const struct bind_table roster_command_table =
     BIND_TABLE(struct command_roster, noctua__roster_command__descriptor, roster_command_rows);
 
+static const struct bind_row repair_command_rows[] = {
+    ROW_INDEX(struct command_repair, spec_index),
+    ROW_INDEX(struct command_repair, epoch),
+    ROW_INDEX(struct command_repair, tick_index),
+    ROW_NUMBER(struct command_repair, service, SERVICE_MAX - 1),
+    ROW_NUMBER(struct command_repair, region, REGION_MAX - 1),
+    ROW_NUMBER(struct command_repair, zones, (1u << ZONE_MAX) - 1),
+};
+static const struct bind_table repair_command_table =
+    BIND_TABLE(struct command_repair, noctua__repair_command__descriptor, repair_command_rows);
+
 static const struct bind_table empty_table = {
     .descriptor = &noctua__empty_command__descriptor,
 };

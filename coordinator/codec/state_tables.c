@@ -181,6 +181,15 @@ static const struct bind_row run_day_rows[] = {
 const struct bind_table run_day_table =
     BIND_TABLE(struct run_day, noctua__run_day__descriptor, run_day_rows);
 
+static const struct bind_row repairs_rows[] = {
+    ROW_PLACES_NUMBERS(struct repairs, time_ms, TIME_MAX_MS),
+    ROW_INDEX(struct repairs, epoch),
+    ROW_TIME(struct repairs, wall_ms),
+    ROW_NAME_OR_NONE(struct repairs, region),
+};
+static const struct bind_table repairs_table =
+    BIND_TABLE(struct repairs, noctua__repairs__descriptor, repairs_rows);
+
 static const struct bind_row service_rows[] = {
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
@@ -214,6 +223,7 @@ static const struct bind_row service_rows[] = {
     ROW_TIME(struct service, watched_wall_ms),
     ROW_BOOL(struct service, set_is_new),
     ROW_BOOL(struct service, set_fence_restored),
+    ROW_MESSAGE(struct service, repairs, repairs_table),
 };
 const struct bind_table service_table =
     BIND_TABLE(struct service, noctua__service__descriptor, service_rows);

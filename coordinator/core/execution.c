@@ -152,7 +152,7 @@ const struct execution_transition execution_transitions[] = {
      "no new step starts; steps that were sent are closed"},
     {EXECUTION_RUNNING, ON_WITHDRAW, EXECUTION_CANCELLING,
      "an automatic move waits for a new region that was down, the active region has been up for "
-     "`confirm`, and nothing was promoted"},
+     "`confirm`, and nothing was promoted; or the conditions of an automatic repair have ended"},
     {EXECUTION_RUNNING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
     {EXECUTION_CANCELLING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
 };
@@ -196,7 +196,19 @@ bool execution_is_preparing(const struct execution *execution) {
     return waits && execution_is_open(execution) && execution->kind == EXECUTION_SWITCHOVER;
 }
 
+bool execution_is_repairing(const struct execution *execution) {
+    bool writes = false;
+    for (uint32_t i = 0; execution_is_own_repair(execution) && i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        writes = writes || (step->kind == STEP_DNS && !step_is_ended(step->phase));
+    }
+    return writes;
+}
+
 bool execution_is_moving(const struct execution *execution) {
+    if (execution_is_own_repair(execution)) {
+        return false;
+    }
     bool others = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];

@@ -26,6 +26,7 @@ core_sources = files(
   'apply/facts.c',
   'apply/ledger.c',
   'apply/people.c',
+  'apply/repair.c',
   'apply/spec.c',
   'apply/step.c',
   'mongo/count.c',

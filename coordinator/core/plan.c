@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/lease.h"
+#include "core/repair.h"
 #include "mongo/judge.h"
 #include "plan_rules.h"
 
@@ -131,12 +132,14 @@ static void latch_waits_for(struct plan *plan, uint64_t debts) {
 }
 
 /* A failover that the latch can carry out doesn't wait for debts at zones, since Route 53's API may
- * have died with the region. Only the records wait for those debts. */
+ * have died with the region. Only the records wait for those debts. The same holds for the debts
+ * of an automatic repair. */
 static bool passes_zone_debts(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
     const struct spec_service *spec = &state->spec.services[service];
-    return state->feature_level >= 3 && kind == EXECUTION_FAILOVER && spec_has_latch(spec) &&
-           (to == spec->latch.region || to == spec->home);
+    bool by_latch = spec_has_latch(spec) && (to == spec->latch.region || to == spec->home);
+    return state->feature_level >= 3 && kind == EXECUTION_FAILOVER &&
+           (by_latch || repair_owns_zone_debts(&state->services[service]));
 }
 
 static bool debt_is_of_zone(const struct debt *debt) {
@@ -157,7 +160,7 @@ struct settling {
 static struct settling add_debts(const struct service *service, bool prepares, bool passes_zones,
                                  uint64_t needs, struct plan *plan) {
     struct settling settling = {0};
-    for (uint32_t i = 0; i < service->debt_count; i++) {
+    for (uint32_t i = 0; i < repair_count_debts(service); i++) {
         uint32_t step = add_numbered(plan, STEP_SETTLE, i);
         plan->steps[step].debt = i;
         plan->steps[step].needs = needs;
@@ -380,7 +383,7 @@ static bool read_step(const struct plan *plan, uint32_t i, const struct spec_ser
         break;
     case TARGET_DEBT:
         place = plan->steps[i].debt;
-        right = place < service->debt_count;
+        right = place < repair_count_debts(service);
         of_latch = right && service->debts[place].of_latch;
         facts->zone_debts |= right && debt_is_of_zone(&service->debts[place]) ? bit_of(i) : 0;
         break;
@@ -548,7 +551,7 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
         (prepares && !may_prepare(state, service))) {
         return false;
     }
-    uint32_t debt_count = state->services[service].debt_count;
+    uint32_t debt_count = repair_count_debts(&state->services[service]);
     struct plan_facts facts;
     memset(&facts, 0, sizeof facts);
     for (uint32_t i = 0; i < plan->count; i++) {
@@ -590,8 +593,8 @@ uint32_t service_recent_moves(const struct state *state, uint32_t service) {
     }
     /* One that only waits for copies has moved it, and hasn't ended. */
     const struct execution *execution = &s->execution;
-    return count +
-           (execution_is_open(execution) && execution->automatic && execution->begun_index != 0);
+    return count + (execution_is_open(execution) && execution->automatic &&
+                    execution->begun_index != 0 && execution_kind_moves(execution->kind));
 }
 
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service) {

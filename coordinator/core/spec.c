@@ -157,6 +157,9 @@ const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
         if (spec->services[i].backup_count > 0) {
             return "`backups`";
         }
+        if (spec->services[i].policy.foreign_change == FOREIGN_REPAIR) {
+            return "`foreign_change: repair`";
+        }
         if (spec->services[i].policy.switchover_needs_dns) {
             return "`switchover_needs_dns`";
         }

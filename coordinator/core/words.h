@@ -31,6 +31,8 @@
 #define WORDS_DECLARED_DEAD "its node was declared dead"
 #define WORDS_LATE "it couldn't begin within ten minutes"
 #define WORDS_WITHDRAWN "the active region is well again, and the new one is not"
+#define WORDS_REPAIR "records pointed to a region that is down: "
+#define WORDS_REPAIR_WITHDRAWN "the conditions of an automatic repair no longer hold"
 #define WORDS_ERRORS "too many probes fail"
 #define WORDS_ERRORS_NOW "it answers, but too many probes fail: the window starts anew"
 #define WORDS_ERRORS_OVER "too few regions see its errors, or no region is clearly better"

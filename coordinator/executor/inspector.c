@@ -306,6 +306,8 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
         describe_elsewhere(inspector, records, now);
         now->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
         now->remedy = fenced ? "repair" : "adopt";
+        uint32_t only = route53_zone_points_only_to(state, s, place, &inspector->target, reading);
+        now->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
         return;
     }
     if (fenced) {
@@ -434,7 +436,7 @@ static void ask(struct inspector *inspector, const struct state *state) {
     memcpy(asked->service, service->name, sizeof asked->service);
     (void)TEXT_COPY(asked->zone, place_name(spec, inspector->place));
     asked->epoch = service->epoch;
-    asked->is_early = execution_is_preparing(&service->execution);
+    asked->is_early = inspection_is_early(service);
     if (kind == KIND_MONGO) {
         inspector->set_is_due[inspector->service] = false;
         target_of_set(state, inspector->service, service->active, &inspector->target);
@@ -574,6 +576,26 @@ void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERV
     bool current = inspector->spec_index == state_of(inspector)->spec_index;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         ret[s] = current ? inspector->fence_epochs[s] : 0;
+    }
+}
+
+_Static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");
+
+void inspector_stray_zones(const struct inspector *inspector,
+                           uint8_t ret[SERVICE_MAX][REGION_MAX]) {
+    const struct state *state = state_of(inspector);
+    for (uint32_t i = 0; inspector->spec_index == state->spec_index && i < inspector->found_count;
+         i++) {
+        const struct inspection *found = &inspector->found[i];
+        uint32_t s = found->stray_to == 0 ? NONE_INDEX : state_find_service(state, found->service);
+        if (s == NONE_INDEX || !inspection_is_current(found, &state->services[s])) {
+            continue;
+        }
+        const struct spec_service *spec = &state->spec.services[s];
+        for (uint32_t z = 0; z < spec->zone_count; z++) {
+            ret[s][__builtin_ctz(found->stray_to)] |=
+                (uint8_t)(text_equal(spec->zones[z].id, found->zone) << z);
+        }
     }
 }
 

@@ -100,6 +100,17 @@ static bool adoption_is_true(struct task *task, uint32_t service,
     return route53_zone_can_move(state, service, zone, target, reading, error);
 }
 
+/* Somebody may have changed the records again since the inspector read them. The request names the
+ * records as they are read here, so it can't undo a change that comes later still. */
+static bool repair_is_true(const struct state *state, uint32_t service, uint32_t zone,
+                           const struct driver_target *target,
+                           const struct driver_reading *reading) {
+    const struct service *s = &state->services[service];
+    return !execution_is_own_repair(&s->execution) ||
+           route53_zone_points_only_to(state, service, zone, target, reading) ==
+               spec_find_region(&state->spec, s->repairs.region);
+}
+
 /* What stands against an intent, given what was read; fills in the command's fields otherwise. */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
                                       const struct driver_target *target,
@@ -155,6 +166,9 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     char diff[REASON_SIZE];
     if (reading->against[0] != '\0') {
         return error_set(error, ERROR_CONFLICT, "%.200s", reading->against);
+    }
+    if (!repair_is_true(state, service, step->zone, target, reading)) {
+        return error_set(error, ERROR_CONFLICT, "somebody has changed the records again");
     }
     enum error_code code = execution->kind == EXECUTION_PREPARE
                                ? route53_zone_armed(state, service, step->zone, target, reading,

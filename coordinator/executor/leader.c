@@ -87,8 +87,8 @@ bool leader_input(const struct leader *leader, struct policy_input *ret) {
     }
     ret->term_start_ms = leader->term_start_ms;
     ret->tick_proposed_ms = leader->tick_proposed_ms;
-    if (leader->options.fence_epochs != NULL) {
-        leader->options.fence_epochs(leader->options.context, ret->fence_epochs);
+    if (leader->options.add_inspections != NULL) {
+        leader->options.add_inspections(leader->options.context, ret);
     }
     const struct state *state = state_of(leader);
     for (uint32_t n = 0; n < state->node_count; n++) {

@@ -238,9 +238,10 @@ static enum error_code start_replica(struct noctuad *node, struct error *error) 
     return replica_create(&options, &node->replica, error);
 }
 
-static void fence_epochs(void *context, uint64_t ret[SERVICE_MAX]) {
+static void add_inspections(void *context, struct policy_input *input) {
     const struct noctuad *node = context;
-    inspector_fence_epochs(node->inspector, ret);
+    inspector_fence_epochs(node->inspector, input->fence_epochs);
+    inspector_stray_zones(node->inspector, input->stray_zones);
 }
 
 static uint64_t own_boot(void *context) {
@@ -269,7 +270,7 @@ static enum error_code start_work(struct noctuad *node, struct error *error) {
         .clock = node->clock,
         .proposer = proposer,
         .self_id = replica_node_id(node->config.cluster, node->config.node),
-        .fence_epochs = fence_epochs,
+        .add_inspections = add_inspections,
         .context = node,
     };
     struct executor_options executor = {

@@ -109,6 +109,12 @@ def metric_names(text):
     return set(re.findall(r"\bnoctua_[a-z_]+", text))
 
 
+def test_the_manual_lists_no_key_that_has_one_value():
+    """Released specs have these keys, so the schema still takes them."""
+    manual = (noctua.ROOT / "docs" / "configuration.md").read_text()
+    assert not re.findall(r"^\| `(?:failback|plan)` .*|^\| `mode` .*\[records\].*", manual, re.M)
+
+
 def test_every_metric_has_its_row():
     rows = "".join(re.findall(r"^\| `noctua_.*\n", METRICS, re.M))
     sources = [*ROOT.glob("coordinator/endpoints/metrics/*.c"), ROOT / "coordinator/endpoints/endpoints.c"]

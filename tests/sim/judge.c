@@ -247,11 +247,15 @@ static void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
     }
 }
 
+static bool is_automatic_move(const struct execution *execution) {
+    return execution->automatic && execution->kind != EXECUTION_REPAIR;
+}
+
 static void judge_decision(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_service *kept = &sim->judged->services[s];
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
-    if (!execution->automatic || execution->decide_index != state->applied_index) {
+    if (!is_automatic_move(execution) || execution->decide_index != state->applied_index) {
         return;
     }
     kept->decide_leader_term = state->leader_term;
@@ -291,7 +295,7 @@ static void judge_begin(struct sim *sim, const struct state *state, uint32_t s) 
     struct judged_service *kept = &sim->judged->services[s];
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
-    if (!execution->automatic || execution->begun_index != state->applied_index) {
+    if (!is_automatic_move(execution) || execution->begun_index != state->applied_index) {
         return;
     }
     if (judged_is_forbidden(sim->judged, state, service)) {
@@ -340,7 +344,7 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     kept->open.moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
     kept->open.automatic = execution->automatic;
     kept->open.has_moved =
-        open && execution->automatic && state->services[s].active == execution->to;
+        open && is_automatic_move(execution) && state->services[s].active == execution->to;
     if (ended && execution_kind_moves(execution->kind) && execution->begun_index != 0 &&
         !execution->withdrawn) {
         /* By the clocks at DECIDE or since; a person's move may end long after the last TICK. */
@@ -517,6 +521,7 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
     kept->last_epoch = service->epoch;
     judge_window(sim, service, kept);
     judge_decision(sim, state, s);
+    judge_repair(sim, state, s);
     judge_begin(sim, state, s);
     judge_open(sim, state, s);
     judge_steps(sim, state, s);

@@ -47,7 +47,8 @@ enum yielding judged_yielding(const struct execution *execution) {
         bool of_latch = step->kind == STEP_DNS && step->zone == PLACE_OF_LATCH;
         others = others || (!is_of_capacity(step) && !of_latch && step->phase < STEP_DONE);
     }
-    return open && !others ? YIELDS_TO_ALL : YIELDS_TO_NONE;
+    bool is_repair = execution->automatic && execution->kind == EXECUTION_REPAIR;
+    return open && (!others || is_repair) ? YIELDS_TO_ALL : YIELDS_TO_NONE;
 }
 
 bool judge_is_prepared(struct sim *sim, uint32_t service) {

@@ -7,6 +7,7 @@
  *   judge_effects.c  what has happened at the target
  *   judge_set.c      what has happened at the replica set
  *   judge_capacity.c what runs in each region
+ *   judge_repairs.c  automatic repairs
  *   judge_runs.c, judge_slots.c  runs of runbooks, and their schedules
  *   judge_group.c    the log, leaders, answers to people
  *   judge_votes.c    what nodes answer who are asked for their vote
@@ -126,6 +127,7 @@ struct judged_copies {
 
 /* A service's history, as the log tells it. */
 struct judged_service {
+    uint64_t repairs_us[4]; /* when its last automatic repairs began, newest first; 0: fewer did */
     uint64_t suspect_index, suspect_us; /* the last suspicion, and when it was applied first */
     uint64_t decide_leader_term;
     uint64_t last_epoch;
@@ -305,5 +307,8 @@ void judge_lease(struct sim *sim, uint32_t service, uint32_t place, uint32_t reg
 void judge_entry(struct sim_node *node);
 /* That entry, as the node's disk has it; NULL: it hasn't. */
 const struct disk_entry *judged_applied_entry(const struct sim_node *node, uint64_t *ret_index);
+
+/* judge_repairs.c */
+void judge_repair(struct sim *sim, const struct state *state, uint32_t s);
 
 #endif

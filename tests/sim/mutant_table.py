@@ -875,6 +875,25 @@ MUTANTS = {
         [(CORE + "verdict/steady.c", "        *back_ms = STEADY_DOWN;", "        *back_ms = 0;")],
         options=("--story", "standby-blinks"),
     ),
+    "repair-fights": Mutant(
+        "records that point to a healthy region are repaired",
+        ["no repair against a person (33)"],
+        [(CORE + "apply/repair.c", "    if (!steady_is_voted_down(state, service, region)) {", "    if (false) {")],
+        options=("--staged", "old-records"),
+    ),
+    "repair-unread": Mutant(
+        "a repair overwrites what a person has written since the inspector read the records",
+        ["no repair against a person (33)"],
+        [("coordinator/executor/intents.c", "    return !execution_is_own_repair(&s->execution) ||",
+          "    return true ||")],
+        options=("--staged", "old-records"),
+    ),
+    "repair-unlimited": Mutant(
+        "records are repaired a fourth time within an hour",
+        ["three repairs an hour (33)"],
+        [(CORE + "apply/repair.c", "oldest_ms + REPAIR_WINDOW_MS;", "oldest_ms;")],
+        options=("--staged", "old-records"),
+    ),
     "false-alarms-stop": Mutant(
         "five false alarms keep a service in a region that dies afterwards",
         ["users are served"],

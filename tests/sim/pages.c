@@ -134,6 +134,15 @@ void pages_send(struct sim_pages *pages, struct sim_node *node, const struct sim
                 on_answer, answer, true);
 }
 
+uint64_t pages_last_us(const struct sim_pages *pages, const char *service, enum alarm alarm) {
+    for (uint32_t i = 0; i < pages->count; i++) {
+        if (pages->received[i].alarm == alarm && text_equal(pages->received[i].service, service)) {
+            return pages->received[i].begun_us;
+        }
+    }
+    return 0;
+}
+
 uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_t since_us) {
     uint64_t alarms = 0;
     for (uint32_t i = 0; i < pages->count; i++) {

@@ -17,6 +17,8 @@ void pages_send(struct sim_pages *pages, struct sim_node *node, const struct sim
 bool pages_are_reached(const struct sim_node *node);
 /* The alarms about the service whose incidents are open, or were begun since then, as bits. */
 uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_t since_us);
+/* When the last page of that alarm arrived; 0: none has. */
+uint64_t pages_last_us(const struct sim_pages *pages, const char *service, enum alarm alarm);
 /* What the first page of that alarm said; "": there was none. */
 const char *pages_text(const struct sim_pages *pages, enum alarm alarm);
 /* Once a second: without faults, an incident that no node holds any more must end. */

@@ -114,6 +114,9 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
                                                .max_moves = sim->max_moves,
                                                .max_moves_window_ms = 3600000,
                                                .lease_ms = sim->lease_ms};
+        if (sim->options.staging == STAGING_OLD_RECORDS && feature_level >= 3) {
+            service->policy.foreign_change = FOREIGN_REPAIR;
+        }
     }
     return spec;
 }

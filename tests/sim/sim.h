@@ -164,6 +164,7 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(TERM_SHARED, "term-shared")                                                                  \
     X(WRITE_INHERITED, "write-inherited")                                                          \
     X(RESTARTS_ALONE, "restarts-alone")                                                            \
+    X(OLD_RECORDS, "old-records")                                                                  \
     X(SNAPSHOTS, "snapshots")
 
 enum sim_staging {

@@ -22,7 +22,7 @@ const char *sim_staging_text(enum sim_staging staging) {
 bool staging_is_of_set(const struct sim *sim) {
     enum sim_staging staging = sim->options.staging;
     return staging != STAGING_NONE && staging != STAGING_SNAPSHOTS &&
-           staging != STAGING_RESTARTS_ALONE;
+           staging != STAGING_RESTARTS_ALONE && staging != STAGING_OLD_RECORDS;
 }
 
 static bool loses_majority(const struct sim *sim) {
@@ -107,6 +107,10 @@ uint64_t staging_away_us(const struct sim_node *node, uint64_t drawn_us) {
 
 void staging_draw(struct sim *sim) {
     if (sim->options.staging == STAGING_NONE) {
+        return;
+    }
+    if (sim->options.staging == STAGING_OLD_RECORDS) {
+        old_records_draw(sim);
         return;
     }
     memset(sim->every_us, 0, sizeof sim->every_us);

@@ -484,7 +484,8 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     bool is_story = options->story != STORY_NONE;
     bool is_plain = options->month || (is_story && !sim->options.of_capacity);
     sim->clusters = is_plain ? NULL : clusters_create(sim);
-    sim->runbooks = options->of_ready || is_story ? NULL : runbooks_create(sim);
+    bool is_scripted = options->of_ready || is_story || options->staging == STAGING_OLD_RECORDS;
+    sim->runbooks = is_scripted ? NULL : runbooks_create(sim);
     for (uint32_t i = 0; i < sim->node_count; i++) {
         char name[16];
         (void)snprintf(name, sizeof name, "n%u", i + 1);
@@ -536,6 +537,10 @@ void world_run(struct sim *sim) {
         pollers_begin(sim);
     }
     await_leader(sim, month_sets_pace(sim) ? 300 : 60); /* there, an election takes up to 40 s */
+    if (sim->options.staging == STAGING_OLD_RECORDS) {
+        old_records_run(sim);
+        return;
+    }
     if (sim->options.of_ready) {
         ready_run(sim);
         return;

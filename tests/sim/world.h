@@ -279,6 +279,16 @@ void staging_at_routes(struct sim_node *node);
 /* The node has died: for how long it stays away. */
 uint64_t staging_away_us(const struct sim_node *node, uint64_t drawn_us);
 
+/* old_records.c: worlds with `foreign_change: repair` */
+void old_records_draw(struct sim *sim);
+/* The whole world, from the moment at which it has a leader. */
+void old_records_run(struct sim *sim);
+/* An automatic repair has just been committed. */
+void old_records_at_repair(struct sim *sim);
+/* judge_repairs.c: the service's automatic repairs since then; when the last one began, 0: never */
+uint32_t judge_repairs_since(const struct sim *sim, uint32_t service, uint64_t since_us);
+uint64_t judge_last_repair_us(const struct sim *sim, uint32_t service);
+
 /* set_world.c: whether this world has a replica set, and what it is like */
 void set_draw(struct sim *sim);
 void set_begin(struct sim *sim);

@@ -223,6 +223,9 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     } else {
         error = dispatch(&a);
     }
+    if (error == CORE_OK) {
+        repairs_withdraw(&a);
+    }
     state->applied_index = index;
     if (error == CORE_OK && state_broken_invariant(state) != NULL) {
         /* Every rule above exists to make this impossible. Stop moving; never crash on data. */

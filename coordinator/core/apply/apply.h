@@ -34,6 +34,9 @@ enum core_error apply_move(struct apply *a);
 enum core_error move_open(struct apply *a, const struct command_move *c,
                           const struct command_origin *by);
 enum core_error apply_lapse(struct apply *a);
+/* Takes the place of the service's last execution. The caller has checked everything. */
+struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
+                                 enum execution_kind kind, uint64_t epoch, const struct plan *plan);
 /* Ends an execution that has not begun. */
 void lapse(struct apply *a, uint32_t service, const char *why);
 
@@ -57,6 +60,16 @@ void execution_settle(struct apply *a, uint32_t service);
 
 /* Ends an open execution that isn't moving, to make room for the next. No-op without one. */
 void execution_give_way(struct apply *a, uint32_t service);
+
+/* Cancels an automatic execution that has begun. */
+void execution_withdraw(struct apply *a, uint32_t service, const char *why);
+
+/* repair.c */
+enum core_error apply_repair(struct apply *a);
+/* After each entry: withdraws the automatic repairs whose conditions no longer hold. */
+void repairs_withdraw(struct apply *a);
+/* Whether the step becomes a debt when its execution gives way. */
+bool step_leaves_debt(const struct execution *execution, const struct step *step);
 
 /* capacity.c */
 enum core_error apply_peak(struct apply *a);
@@ -150,6 +163,11 @@ const char *region_name(const struct state *state, uint32_t region);
 /* last_move_end_ms of a move that ended since the last TICK and had none while it ran: the next
  * TICK puts its own time there. Until then the cooldown holds. */
 #define MOVE_END_UNTIMED_MS TIME_MAX_MS
+
+/* 0 says "never" where times are kept. */
+static inline uint64_t time_or_one(const struct state *state) {
+    return state->time_ms > 0 ? state->time_ms : 1;
+}
 
 static inline uint32_t majority(uint32_t count) {
     return count / 2 + 1;

@@ -1,4 +1,4 @@
-/* DECIDE and an operator's MOVE or ADOPT: the only two ways by which an epoch goes up. The leader's
+/* DECIDE and an operator's MOVE or ADOPT: besides REPAIR, only these raise an epoch. The leader's
  * judgement is checked here against committed facts; what it says of gates is kept as evidence. */
 #include <string.h>
 
@@ -205,10 +205,9 @@ static uint32_t copies_of(const struct state *state, uint32_t service, const str
                                     : capacity_wanted(state, service, capacity);
 }
 
-/* Fills in what both kinds of move have in common; the caller has checked everything. */
-static struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
-                                        enum execution_kind kind, uint64_t epoch,
-                                        const struct plan *plan) {
+struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
+                                 enum execution_kind kind, uint64_t epoch,
+                                 const struct plan *plan) {
     struct service *s = &a->state->services[service];
     execution_give_way(a, service);
     if (a->state->feature_level >= 3) {

@@ -48,12 +48,9 @@ static enum execution_result result_of(const struct execution *execution) {
     if (stands && execution_kind_moves(execution->kind)) {
         return RESULT_HALF_MOVED;
     }
-    return execution->cancelled ? RESULT_CANCELLED : RESULT_STOPPED;
-}
-
-/* 0 says "never" where ends of moves are kept. */
-static uint64_t time_or_one(const struct state *state) {
-    return state->time_ms > 0 ? state->time_ms : 1;
+    /* An automatic repair that fails leaves things as they were: nobody has to end it. */
+    return execution->cancelled || execution_is_own_repair(execution) ? RESULT_CANCELLED
+                                                                      : RESULT_STOPPED;
 }
 
 static bool lease_was_outlasted(const struct execution *execution) {
@@ -141,14 +138,25 @@ void execution_give_way(struct apply *a, uint32_t service) {
     if (execution_is_open(execution)) {
         for (uint32_t i = 0; i < execution->step_count; i++) {
             struct step *step = &execution->steps[i];
-            bool was_sent = !step_is_ended(step->phase) && step->attempts > 0;
-            if (step_is_latch(step) && was_sent && debt_add(a, service, i) == CORE_OK) {
+            if (step_leaves_debt(execution, step) && debt_add(a, service, i) == CORE_OK) {
                 step_end(a, step, STEP_RELEASED);
             }
         }
         end_steps(a, execution, false, WORDS_NEXT_MOVE);
         execution_end(a, service);
     }
+}
+
+void execution_withdraw(struct apply *a, uint32_t service, const char *why) {
+    struct execution *execution = &a->state->services[service].execution;
+    struct event *event = event_add_service(a, EVENT_CANCEL, service);
+    (void)TEXT_COPY(event->actor, WORDS_AUTO);
+    (void)TEXT_COPY(event->detail, why);
+    (void)TEXT_COPY(execution->reason, why);
+    execution->withdrawn = true;
+    execution->cancelled = true;
+    execution->phase = execution_transition_find(execution, ON_WITHDRAW)->to;
+    execution_settle(a, service);
 }
 
 /* Nobody will come to the region that was to take over: nothing is raised there any more. */

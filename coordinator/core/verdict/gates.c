@@ -149,7 +149,8 @@ uint64_t service_last_move_ms(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     bool moved = execution_is_open(execution) && execution->automatic &&
-                 !execution_is_moving(execution) && s->active == execution->to;
+                 execution_kind_moves(execution->kind) && !execution_is_moving(execution) &&
+                 s->active == execution->to;
     return moved && state->time_ms > 0 ? state->time_ms : s->last_move_end_ms;
 }
 

@@ -6,11 +6,12 @@
 #include "base/text.h"
 #include "core/clocks.h"
 #include "core/errors.h"
+#include "core/repair.h"
 #include "core/schedule.h"
 #include "plan_rules.h"
 #include "policy_private.h"
 
-#define TICK_FRESH_MS 2000 /* before SUSPECT */
+#define TICK_FRESH_MS 2000 /* before SUSPECT and REPAIR */
 #define TICK_IN_EXECUTION_MS 1000
 #define TICK_FOR_EXPIRY_MS 10000 /* while something will end */
 #define TICK_AT_END_MS 1000      /* when it does, until committed time has got there */
@@ -414,6 +415,44 @@ static void propose_suspect(struct round *r, uint32_t s) {
     }
 }
 
+/* The first region that records point to, and for which a repair may begin; or would after a TICK.
+ */
+static uint32_t find_repair(const struct round *r, uint32_t s) {
+    for (uint32_t g = 0; g < r->state->spec.region_count; g++) {
+        const char *why;
+        enum core_error error = r->input->stray_zones[s][g] == 0
+                                    ? CORE_NO_REGION
+                                    : repair_refusal(r->state, s, g, &why);
+        if (error == CORE_OK ||
+            (error == CORE_LIMIT && has_come(r, repair_limit_end_ms(&r->state->services[s])))) {
+            return g;
+        }
+    }
+    return NONE_INDEX;
+}
+
+static void propose_repair(struct round *r, uint32_t s) {
+    const struct state *state = r->state;
+    uint32_t region = find_repair(r, s);
+    if (region == NONE_INDEX || policy_lacks_history(state, r->input, s)) {
+        return;
+    }
+    if (tick_age_ms(r) > TICK_FRESH_MS) {
+        r->wants_tick = true;
+        return;
+    }
+    bool is_allowed = state->time_ms >= repair_limit_end_ms(&state->services[s]);
+    struct command *command = is_allowed ? propose(r, COMMAND_REPAIR) : NULL;
+    if (command != NULL) {
+        command->repair = (struct command_repair){.spec_index = state->spec_index,
+                                                  .epoch = state->services[s].epoch + 1,
+                                                  .tick_index = state->tick_index,
+                                                  .service = s,
+                                                  .region = region,
+                                                  .zones = r->input->stray_zones[s][region]};
+    }
+}
+
 static void propose_note(struct round *r, uint32_t s, enum suspect_note note, uint32_t to,
                          uint32_t failing, const struct gate_reading gates[GATE_COUNT]) {
     const struct suspect *suspect = &r->state->services[s].suspect;
@@ -530,6 +569,7 @@ void policy_next(const struct state *state, const struct policy_input *input,
             propose_in_window(&r, s);
         } else {
             propose_suspect(&r, s);
+            propose_repair(&r, s);
         }
     }
     if (r.wants_tick) {

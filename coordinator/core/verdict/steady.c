@@ -82,18 +82,6 @@ static bool may_withdraw(const struct state *state, uint32_t service) {
            steady_region_is(state, service, s->active);
 }
 
-static void withdraw(struct apply *a, uint32_t service) {
-    struct execution *execution = &a->state->services[service].execution;
-    struct event *event = event_add_service(a, EVENT_CANCEL, service);
-    (void)TEXT_COPY(event->actor, WORDS_AUTO);
-    (void)TEXT_COPY(event->detail, WORDS_WITHDRAWN);
-    (void)TEXT_COPY(execution->reason, WORDS_WITHDRAWN);
-    execution->withdrawn = true;
-    execution->cancelled = true;
-    execution->phase = execution_transition_find(execution, ON_WITHDRAW)->to;
-    execution_settle(a, service);
-}
-
 /* Not by committed time: after clocks were ahead it stands still, perhaps for hours. */
 void steady_note_time(struct apply *a, uint64_t clocks_ms) {
     struct state *state = a->state;
@@ -108,7 +96,7 @@ void steady_note_time(struct apply *a, uint64_t clocks_ms) {
             *back_ms = steady_from_ms(state, s, r) <= clocks_ms ? 0 : *back_ms;
         }
         if (may_withdraw(state, s)) {
-            withdraw(a, s);
+            execution_withdraw(a, s, WORDS_WITHDRAWN);
         }
     }
 }

@@ -293,3 +293,36 @@ void route53_zone_describe_sets(const struct state *state, uint32_t service, uin
                        key->name, key->type);
     }
 }
+
+/* Bits of the record sets that differ from what `region` wants; all bits if that can't be told. */
+static uint32_t sets_unlike(const struct state *state, uint32_t service, uint32_t zone,
+                            uint32_t region, const struct driver_target *target,
+                            const struct driver_reading *reading) {
+    struct route53_value values[DRIVER_RECORD_MAX];
+    uint32_t differing = 0;
+    uint32_t count = values_of_zone(state, service, zone, region, 0, values);
+    return route53_differing(target, &reading->state, values, count, &differing, NULL) == ERROR_OK
+               ? differing
+               : UINT32_MAX;
+}
+
+uint32_t route53_zone_points_only_to(const struct state *state, uint32_t service, uint32_t zone,
+                                     const struct driver_target *target,
+                                     const struct driver_reading *reading) {
+    uint32_t active = state->services[service].active;
+    uint32_t wrong = sets_unlike(state, service, zone, active, target, reading);
+    uint32_t found = NONE_INDEX, found_count = 0;
+    /* A weighted or failover set with another value doesn't lead to the region that it names. */
+    if (wrong == 0 ||
+        find_other_set(state, service, zone, target, reading) < target->record_count) {
+        return NONE_INDEX;
+    }
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (spec_may_serve(&state->spec, service, r) &&
+            (wrong & sets_unlike(state, service, zone, r, target, reading)) == 0) {
+            found = r;
+            found_count++;
+        }
+    }
+    return found_count == 1 ? found : NONE_INDEX;
+}

@@ -43,6 +43,7 @@ static const struct row rows[] = {
     ROW("RECORDS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, records_elsewhere, "has DNS records that send users to another region"),
     ROW("ANSWERS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, answers_elsewhere, "has name servers that send users to another region"),
     ROW("FOREIGN CHANGE",      SERVICE,  NOW,  FOREIGN_CHANGE,    foreign_change,    "has a record or a fence that somebody else changed"),
+    ROW("RECORDS REPAIRED",    SERVICE,  NOW,  RECORDS_REPAIRED,  records_repaired,  "had DNS records that somebody pointed to a region that is down"),
     ROW("RUNBOOK WAITS",       RUN,      NOW,  RUN_WAITS,         run_waits,         "has a runbook that waits for a person"),
     ROW("RUNBOOK FAILED",      RUN,      NOW,  RUN_FAILED,        run_failed,        "has a runbook that failed"),
     ROW("RUNBOOK LATE",        RUN,      NOW,  RUN_LATE,          run_late,          "has a runbook that takes longer than expected"),

@@ -26,7 +26,8 @@ static uint32_t region_left(const struct execution *execution) {
  * do. Of an ended move the first step that failed: the others needed it. */
 static const struct step *find_failed_step(const struct execution *execution) {
     bool open = execution_is_open(execution);
-    for (uint32_t i = 0; i < execution->step_count; i++) {
+    /* The inspector tells what an automatic repair has left wrong. */
+    for (uint32_t i = 0; !execution_is_own_repair(execution) && i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool refused =
             step->phase == STEP_REFUSED && (!open || execution->phase != EXECUTION_CANCELLING);

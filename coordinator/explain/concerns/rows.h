@@ -24,9 +24,9 @@ concern_test concern_no_quorum, concern_halted, concern_clocks_differ, concern_c
 concern_test concern_half_moved, concern_stopped, concern_switch_waits, concern_step_waits,
     concern_moving, concern_capacity;
 /* targets.c */
-concern_test concern_records_elsewhere, concern_answers_elsewhere, concern_foreign_change,
-    concern_immovable, concern_primary_elsewhere, concern_unwatched, concern_unprepared,
-    concern_not_ready;
+concern_test concern_records_elsewhere, concern_records_repaired, concern_answers_elsewhere,
+    concern_foreign_change, concern_immovable, concern_primary_elsewhere, concern_unwatched,
+    concern_unprepared, concern_not_ready;
 /* runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_run_missed,
     concern_backup_missing;

@@ -2,13 +2,16 @@
  * outage would be noticed and handled. */
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/repair.h"
 #include "rows.h"
 #include "cure.h"
 #include "dns.h"
 #include "documents/checks.h"
 #include "explain/document_parts.h"
+#include "recent.h"
 
 #define ANSWERS_PAGE_AFTER_MS 30000 /* Route 53's checkers may need so long to turn */
+#define REPAIR_TOLD_MS 300000
 #define UNWATCHED_PAGE_AFTER_MS 45000
 
 /* A service's zones, then its replica set if that has a fence. */
@@ -38,6 +41,19 @@ bool concern_targets_are_read(const struct api_facts *facts, uint32_t service) {
     return all;
 }
 
+/* Whoever wrote `foreign_change: repair` doesn't expect this page. */
+static void say_why_not_repaired(const struct state *state, uint32_t service,
+                                 const struct target_facts *target, struct concern *concern) {
+    const char *why;
+    if (state->spec.services[service].policy.foreign_change == FOREIGN_REPAIR &&
+        target_points_elsewhere(target) &&
+        !execution_is_repairing(&state->services[service].execution) &&
+        repair_refusal(state, service, spec_find_region(&state->spec, target->points_to), &why) !=
+            CORE_OK) {
+        concern_say(concern->text, ". No automatic repair: %s", why);
+    }
+}
+
 bool concern_records_elsewhere(const struct api_facts *facts, uint32_t service,
                                struct concern *concern) {
     struct target_facts target;
@@ -45,6 +61,31 @@ bool concern_records_elsewhere(const struct api_facts *facts, uint32_t service,
         return false;
     }
     cure_target(facts, service, &target, concern);
+    say_why_not_repaired(facts->state, service, &target, concern);
+    return true;
+}
+
+/* Whatever changed the records will do so again, so each repair is news. */
+bool concern_records_repaired(const struct api_facts *facts, uint32_t service,
+                              struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct repairs *repairs = &s->repairs;
+    uint32_t count = 0;
+    if (repairs->epoch == 0 || !service_is_managed(s) ||
+        !is_recent(facts, repairs->wall_ms, REPAIR_TOLD_MS)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < REPAIR_MAX; i++) {
+        count += repairs->time_ms[i] != 0 &&
+                 repairs->time_ms[i] + REPAIR_WINDOW_MS > repairs->time_ms[0];
+    }
+    concern->news = repairs->epoch;
+    concern->since_wall_ms = repairs->wall_ms;
+    concern_say(concern->text,
+                "somebody pointed the records to %s, which was down. Noctua began repair %u of at "
+                "most %d an hour. Stop what writes the records, Terraform for example",
+                repairs->region, count, REPAIR_MAX);
+    concern_advise(concern, ADVICE(status, s->name));
     return true;
 }
 

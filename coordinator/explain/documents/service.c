@@ -181,7 +181,8 @@ static json_t *service_sentence(const struct api_facts *facts, uint32_t service,
                                document_region_name(state, execution->to), execution->epoch,
                                ADVICE(watch, s->name));
     }
-    if (execution_is_moving(execution) && !execution_kind_moves(execution->kind)) {
+    if ((execution_is_moving(execution) && !execution_kind_moves(execution->kind)) ||
+        (execution_is_repairing(execution) && document_is_moving(s))) {
         return document_format("Epoch %" PRIu64 " (%s) is %s, and moves nothing. %s",
                                execution->epoch, execution_kind_text(execution->kind),
                                execution_phase_text(execution->phase), ADVICE(watch, s->name));

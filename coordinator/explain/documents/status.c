@@ -192,7 +192,8 @@ static json_t *move_of_service(const struct api_facts *facts, uint32_t service) 
     document_set(move, "phase",
                  document_text(execution_is_preparing(execution)              ? "preparing"
                                : open && execution->kind == EXECUTION_STANDBY ? "lowering"
-                               : open && !execution_is_moving(execution)
+                               : open && !execution_is_moving(execution) &&
+                                       !execution_is_repairing(execution)
                                    ? "raising"
                                    : execution_phase_text(execution->phase)));
     document_set(move, "result", document_text(execution_result_text(execution->result)));

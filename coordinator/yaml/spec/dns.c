@@ -31,7 +31,7 @@ static const struct value_row zone_rows[] = {
          "as {REGION: BUCKET}: moves traffic to that region also while Route 53 takes no changes "
          "(docs/latch.md)",
      .schema = SCHEMA_BY_REGION("{\"type\": \"string\"}")},
-    {"mode", VALUE_OTHER, .doc = "[records]",
+    {"mode", VALUE_OTHER, .unlisted = true, .doc = "leave it out: it can only be [records]",
      .schema = "{\"type\": \"array\", \"items\": {\"const\": \"records\"}}"},
     {"records", VALUE_OTHER, .required = true, .doc = "as NAME: {alias: {REGION: target}}",
      .table = &spec_record_keys, .by_name = true},

@@ -11,7 +11,6 @@
 #define CONFIRM_WARNING_MS 10000
 #define LEASE_MIN_MS 1000
 
-static const char *const failback_words[] = {"manual", "auto", NULL};
 static const char *const foreign_words[] = {"page", "repair", NULL};
 
 #define AT(member) VALUE_AT(struct spec_policy, member)
@@ -24,10 +23,12 @@ static const struct value_row policy_rows[] = {
     {"max_moves", VALUE_OTHER,
      .doc = "most automatic moves allowed in a time window; default: 2/24h",
      .schema = "{\"type\": \"string\", \"pattern\": \"^[0-9]+/" TEXT_DURATION_PATTERN "$\"}"},
-    {"failback", VALUE_WORD, AT(failback), .words = failback_words, .standard = "manual",
-     .doc = "who moves the service back home: only `manual` works in this version"},
+    {"failback", VALUE_OTHER, .unlisted = true,
+     .doc = "leave it out: a person moves the service back home",
+     .schema = "{\"enum\": [\"manual\", null]}"},
     {"foreign_change", VALUE_WORD, AT(foreign_change), .words = foreign_words, .standard = "page",
-     .doc = "what happens when somebody else changes a record: only `page` works in this version"},
+     .doc = "`repair`: when somebody points records to a region that is down, Noctua writes them "
+            "again, and pages (docs/neighbours.md)"},
     {"lease", VALUE_OTHER, .standard = "none",
      .doc = "how long a region may write after its last answer from /lease: 1s to 10m, or none",
      .schema = "{\"type\": \"string\", \"pattern\": \"^(none|" TEXT_DURATION_PATTERN ")$\"}"},
@@ -93,13 +94,13 @@ static void read_lease(const struct service_reader *s, const struct yaml_node *n
     }
 }
 
-/* The format has these values, but nothing acts on them yet, so a spec must not promise them. */
-static void refuse_later(const struct service_reader *s, const struct yaml_node *policy,
-                         const char *key, const char *word, const char *instead) {
-    const struct yaml_node *node = yaml_find(policy, key);
-    if (node != NULL && node->kind == YAML_SCALAR && text_equal(node->text, word)) {
-        find_error(s->reader->findings, node, "%s: %s is not in this version of Noctua; %s", key,
-                   word, instead);
+static void read_failback(const struct service_reader *s, const struct yaml_node *node) {
+    if (node != NULL && !yaml_says_null(node) &&
+        (node->kind != YAML_SCALAR || !text_equal(node->text, "manual"))) {
+        find_error(s->reader->findings, node,
+                   "failback: no service moves back by itself; leave `failback` out, and return "
+                   "with: %s",
+                   ADVICE(switchover, "", "HOME"));
     }
 }
 
@@ -113,14 +114,7 @@ void read_policy(const struct service_reader *s, const struct yaml_node *node) {
     read_max_moves(s, given ? yaml_find(node, "max_moves") : NULL);
     s->places->confirm = given ? yaml_find(node, "confirm") : NULL;
     read_lease(s, given ? yaml_find(node, "lease") : NULL);
-    if (given) {
-        char manual[ADVICE_SIZE + 48];
-        (void)snprintf(manual, sizeof manual, "write manual, and return with: %s",
-                       ADVICE(switchover, "", "HOME"));
-        refuse_later(s, node, "failback", "auto", manual);
-        refuse_later(s, node, "foreign_change", "repair",
-                     "write page; a move stops at a foreign change and says so");
-    }
+    read_failback(s, given ? yaml_find(node, "failback") : NULL);
     char text[TEXT_DURATION_SIZE];
     if (findings->error_count == errors_before && s->places->confirm != NULL &&
         s->service->policy.confirm_ms < CONFIRM_WARNING_MS) {

@@ -122,7 +122,8 @@ static const struct value_row service_rows[] = {
      .table = &spec_objective_keys},
     {"notify", VALUE_OTHER, .doc = "what people are told of its moves",
      .table = &notify_service_keys},
-    {"plan", VALUE_OTHER, .doc = "the steps of a move; leave it out, Noctua derives them",
+    {"plan", VALUE_OTHER, .unlisted = true,
+     .doc = "the steps of a move; leave it out, Noctua derives them",
      .schema = "{\"type\": [\"object\", \"null\"]}"},
 };
 const struct value_table spec_service_keys = {service_rows, ARRAY_LENGTH(service_rows),

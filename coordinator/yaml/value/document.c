@@ -42,7 +42,7 @@ void value_table_print(const struct value_table *table, bool reload, struct buff
                          reload ? " reload |" : "", reload ? "---|" : "");
     for (uint32_t i = 0; i < table->count; i++) {
         const struct value_row *row = &table->rows[i];
-        if (row->type == VALUE_LATER) {
+        if (row->type == VALUE_LATER || row->unlisted) {
             continue;
         }
         buffer_append_format(out, "| `%s` | ", row->key);
@@ -63,7 +63,7 @@ void value_table_print_manual(const struct value_table *table, struct buffer *ou
         buffer_init(&form, 0);
         append_form(row, &form);
         const char *values = form.data == NULL ? "" : form.data;
-        if (row->type == VALUE_LATER) {
+        if (row->type == VALUE_LATER || row->unlisted) {
             buffer_finish(&form);
             continue;
         }
@@ -175,6 +175,7 @@ static void append_property(const struct value_row *row, const char *key, struct
     append_json_text(key, out);
     buffer_append_text(out, ": {\"description\": ");
     append_json_text(row->doc, out);
+    buffer_append_text(out, row->unlisted ? ", \"deprecated\": true" : "");
     if (row->standard != NULL) {
         buffer_append_text(out, ", \"$comment\": ");
         char standard[VALUE_MESSAGE_SIZE];

@@ -80,7 +80,7 @@ static uint32_t list_siblings(const struct value_table *table, const char *prefi
                               const char *ret_names[SIBLING_MAX]) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < table->count && count < SIBLING_MAX; i++) {
-        if (!text_starts_with(table->rows[i].key, prefix)) {
+        if (!text_starts_with(table->rows[i].key, prefix) || table->rows[i].unlisted) {
             continue;
         }
         const char *name = table->rows[i].key + strlen(prefix);

@@ -32,6 +32,7 @@ struct value_row {
     const char *key; /* "listen.peer": inside the mapping `listen` */
     enum value_type type;
     bool required, reloadable;
+    bool unlisted;    /* has one value: released specs may say it, and the manual leaves it out */
     bool may_be_null; /* of a required key: it has to be written, but may hold nothing */
     /* OTHER with a table: of names to such mappings; or a list of them, or none. Both: of names to
      * lists. */

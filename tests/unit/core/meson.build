@@ -29,6 +29,7 @@ foreach name : [
   'policy',
   'random',
   'read',
+  'repair',
   'restored',
   'roster',
   'run_programs',

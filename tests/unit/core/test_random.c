@@ -112,6 +112,14 @@ static void any_fact(struct world *w, struct command *c) {
         c->roster = (struct command_roster){
             near32(w, 0), near(w, s->spec_index), {.set_name = "rs0", .hosts = {"east:27017"}}};
         break;
+    case COMMAND_REPAIR:
+        c->repair = (struct command_repair){.spec_index = near(w, s->spec_index),
+                                            .epoch = near(w, s->services[0].epoch + 1),
+                                            .tick_index = near(w, s->tick_index),
+                                            .service = near32(w, 0),
+                                            .region = near32(w, (uint32_t)below(w, 2)),
+                                            .zones = near32(w, 1)};
+        break;
     case COMMAND_TOLD:
         (void)TEXT_COPY(c->told.service, s->services[below(w, SERVICES)].name);
         (void)TEXT_COPY(c->told.told.receiver, chance(w, 2) ? "chat" : "mail");
@@ -459,7 +467,8 @@ static struct spec *two_services(void) {
     spec->services[0].policy = (struct spec_policy){.confirm_ms = 3000,
                                                     .cooldown_ms = 2000,
                                                     .max_moves = RECENT_MOVE_MAX,
-                                                    .max_moves_window_ms = 60000};
+                                                    .max_moves_window_ms = 60000,
+                                                    .foreign_change = FOREIGN_REPAIR};
     (void)spec_add_service(spec, "reports");
     struct spec_capacity *capacity = spec_add_capacity(spec, "app");
     capacity->has_standby = true;
@@ -515,7 +524,7 @@ static void test_random_commands(void **state) {
     /* A test that only ever sees refusals proves little. */
     for (unsigned kind = COMMAND_OPINION; kind < COMMAND_KIND_END; kind++) {
         bool rare = kind == COMMAND_DECIDE || kind == COMMAND_LAPSE || kind == COMMAND_REJECT ||
-                    kind == COMMAND_SUSPECT || kind == COMMAND_NOTE;
+                    kind == COMMAND_SUSPECT || kind == COMMAND_NOTE || kind == COMMAND_REPAIR;
         if (!rare && count >= COMMANDS && w.accepted_by_kind[kind] == 0) {
             fail_msg("never accepted: %s", command_kind_text((enum command_kind)kind));
         }

@@ -70,6 +70,29 @@ static void test_what_somebody_else_changed(void **state) {
     end(&looking);
 }
 
+static uint8_t stray_zones(const struct looking *looking, uint32_t region) {
+    uint8_t zones[SERVICE_MAX][REGION_MAX] = {{0}};
+    inspector_stray_zones(looking->inspector, zones);
+    return zones[0][region];
+}
+
+static void test_only_records_of_a_region_may_be_repaired(void **state) {
+    struct scene *scene = *state;
+    static const char *const addresses[] = {"192.0.2.1", "198.51.100.7", "192.0.2.2"};
+    for (size_t i = 0; i < ARRAY_LENGTH(addresses); i++) {
+        struct looking looking;
+        scene_set_address(the_target(scene), addresses[i]);
+        begin(&looking, scene);
+        scene_answer(scene, scene_read(scene));
+        assert_int_equal(stray_zones(&looking, EAST), 0);
+        assert_int_equal(stray_zones(&looking, WEST), i == 2);
+        group_service(&scene->group)->epoch++; /* an operation has come between */
+        assert_int_equal(stray_zones(&looking, WEST), 0);
+        group_service(&scene->group)->epoch--;
+        end(&looking);
+    }
+}
+
 static void test_records_of_another_region(void **state) {
     struct scene *scene = *state;
     struct looking looking;
@@ -380,6 +403,7 @@ int main(void) {
         PLAYED(test_all_is_right),
         PLAYED(test_what_somebody_else_changed),
         PLAYED(test_records_of_another_region),
+        PLAYED(test_only_records_of_a_region_may_be_repaired),
         PLAYED(test_a_released_step_excuses_nothing),
         PLAYED(test_a_released_step_of_a_zone_that_cannot_be_read),
         PLAYED(test_elsewhere_without_a_fence),

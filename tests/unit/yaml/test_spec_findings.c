@@ -353,13 +353,11 @@ static void each_mistake_is_told_once(void **state) {
         {"max_moves: 2/24h", "max_moves: 17/24h", 30, 18, "max_moves: 1 to 16 moves"},
         {"max_moves: 2/24h", "max_moves: 2 / 24h", 30, 18, "as in 2/24h"},
         {"max_moves: 2/24h", "max_moves: 2/24", 30, 18, "max_moves: a window of 1m to 30d"},
-        {"failback: manual", "failback: never", 31, 17, "failback: 'never' is not manual or auto"},
+        {"failback: manual", "failback: [manual]", 31, 17, "leave `failback` out"},
         {"failback: manual", "failback: auto", 31, 17,
-         "failback: auto is not in this version of Noctua; write manual, and return with: "
+         "failback: no service moves back by itself; leave `failback` out, and return with: "
          "noctuactl switchover"},
         {"foreign_change: page", "foreign_change: x", 32, 23, "'x' is not page or repair"},
-        {"foreign_change: page", "foreign_change: repair", 32, 23,
-         "foreign_change: repair is not in this version of Noctua; write page"},
         {"lease: none", "lease: 900ms", 33, 14, "lease: 1s to 10m, or none"},
         {"lease: none", "lease: 11m", 33, 14, "lease: 1s to 10m, or none"},
         {"lease: none", "lease: [15s]", 33, 14, "lease: 1s to 10m, or none"},

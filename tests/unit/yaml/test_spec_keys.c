@@ -112,7 +112,7 @@ static const char all_keys[] =
     "          - switchover: us-west-2\n"
     "      held: {every: 2h, expect: 9m, moves: hold, steps: [wait: 1s]}\n"
     "    policy: {confirm: 21s, cooldown: 22m, max_moves: 5/6h, failback: manual, "
-    "foreign_change: page, lease: 23s, "
+    "foreign_change: repair, lease: 23s, "
     "switchover_needs_dns: true}\n"
     "    objectives: {api: {rto: 31m}, database: {rto: 32m, rpo: 33m}}\n"
     "    notify: {severity: P2, every: 34m, initial: i, progress: p, resolution: r, stopped: s}\n"
@@ -156,7 +156,7 @@ static void keys_of_regions_and_services(void **state) {
     assert_int_equal(shop->policy.max_moves, 5);
     assert_int_equal(shop->policy.max_moves_window_ms, 360 * MINUTE);
     assert_int_equal(shop->policy.failback, FAILBACK_MANUAL);
-    assert_int_equal(shop->policy.foreign_change, FOREIGN_PAGE);
+    assert_int_equal(shop->policy.foreign_change, FOREIGN_REPAIR);
     assert_int_equal(shop->policy.lease_ms, 23000);
     assert_true(shop->policy.switchover_needs_dns);
     assert_int_equal(shop->rto_ms, 31 * MINUTE);

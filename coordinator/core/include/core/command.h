@@ -98,6 +98,13 @@ struct command_decide {
     struct plan plan;
 };
 
+/* The leader has read records that point to a region which is voted down (core/repair.h). */
+struct command_repair {
+    uint64_t spec_index, epoch, tick_index;
+    uint32_t service, region;
+    uint32_t zones; /* bits of places: where it read them */
+};
+
 struct command_step { /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LAPSE */
     uint32_t service;
     uint64_t epoch;
@@ -242,6 +249,7 @@ struct command {
         struct command_run_step run_step;
         struct command_slot slot;
         struct command_roster roster;
+        struct command_repair repair;
     };
 };
 

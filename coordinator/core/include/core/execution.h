@@ -286,6 +286,12 @@ bool step_can_start(const struct execution *execution, uint32_t step);
 /* A switchover whose capacity isn't ready yet: users are served, leases are given and failures are
  * noticed as if nothing had been asked for. */
 bool execution_is_preparing(const struct execution *execution);
+/* An automatic repair (core/repair.h), open or ended. */
+static inline bool execution_is_own_repair(const struct execution *execution) {
+    return execution->automatic && execution->kind == EXECUTION_REPAIR;
+}
+/* An automatic repair that still works on records. It gives way to every other operation. */
+bool execution_is_repairing(const struct execution *execution);
 /* An open one that holds up others. One that is preparing gives way to the next move; so does one
  * that only raises capacity behind its switch, or tells the latch: the latch's region may be dead.
  */

@@ -45,6 +45,7 @@
 #define STATUS_RANGE_MAX 4
 #define STEP_MAX 64         /* a plan */
 #define DEBT_MAX 8          /* a service */
+#define REPAIR_MAX 3        /* automatic repairs of a service in an hour */
 #define RECENT_MOVE_MAX 16  /* ends of moves a service, for max_moves */
 #define BLOB_LEVEL_1_MAX 64 /* of BLOB_MAX; at feature level 1 no more are used */
 #define BLOB_SIZE 16384

@@ -130,6 +130,9 @@ struct policy_input {
     /* By service: the newest epoch that a fence at its targets names, as this leader has read them.
      * 0: none was read. */
     uint64_t fence_epochs[SERVICE_MAX];
+    /* By service and region: bits of the zones whose wrong records all point to that region, as
+     * this leader has read them since the service's last operation. */
+    uint8_t stray_zones[SERVICE_MAX][REGION_MAX];
     /* Bits of places. Only a rehearsal has any: the gates count the committed opinions of these
      * nodes as expired. */
     uint32_t absent_nodes;

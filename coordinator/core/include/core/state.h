@@ -34,6 +34,7 @@
  *      `errors` of a check; opinions tell of errors
  *      a failover by the latch passes debts at zones; runs don't wait for DNS
  *      `switchover_needs_dns`
+ *      REPAIR: `foreign_change: repair`
  *      runbooks: more open runs, `on`, `by`, `inputs`; a program that never began starts after a
  *      restart; a person declares a step's node dead; reports tell of missing programs
  *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
@@ -121,6 +122,13 @@ struct raise {
     uint32_t unmet[CAPACITY_MAX]; /* the same number, if the step never saw that many ready */
 };
 
+/* A service's automatic repairs (core/repair.h). */
+struct repairs {
+    uint64_t time_ms[REPAIR_MAX]; /* when the last ones began, newest first; 0: there were fewer */
+    uint64_t epoch, wall_ms;      /* of the newest */
+    char region[NAME_SIZE];       /* to which the records pointed then */
+};
+
 struct service {
     char name[NAME_SIZE];
     bool adopted;
@@ -162,6 +170,7 @@ struct service {
     struct roster roster;
     struct outage_record outage; /* the open one */
     uint64_t watched_wall_ms;    /* since when the ledger holds its outages; 0: not yet */
+    struct repairs repairs;
     /* By region: the time at which it came back after it was voted down. 0: it is steady. */
     uint64_t back_ms[REGION_MAX];
     struct raise raise;   /* before `execution`: read it with capacity_last_raise */

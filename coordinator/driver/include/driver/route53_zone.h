@@ -61,4 +61,10 @@ uint32_t route53_zone_points_to(const struct state *state, uint32_t service, uin
                                 const struct driver_target *target,
                                 const struct driver_blob *as_read, uint32_t *ret_records);
 
+/* The one region to which all of a zone's wrong records point. NONE_INDEX: no record is wrong, or
+ * one has a value that is another region's or no region's. */
+uint32_t route53_zone_points_only_to(const struct state *state, uint32_t service, uint32_t zone,
+                                     const struct driver_target *target,
+                                     const struct driver_reading *reading);
+
 #endif

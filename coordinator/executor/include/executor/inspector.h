@@ -2,7 +2,7 @@
  * at an easy pace and while nothing moves (a move that doesn't end holds it up for a minute): so
  * that records that point to another region than the active one, what somebody else changed, and
  * what can't be read, is known before it is needed. It only reads; what it finds is told (log,
- * page, `status`, `ready`), and never acted on. */
+ * page, `status`, `ready`), and the policy may repair it (core/repair.h). */
 #ifndef EXECUTOR_INSPECTOR_H
 #define EXECUTOR_INSPECTOR_H
 
@@ -28,7 +28,7 @@ enum inspection_result {
 struct inspection {
     char service[NAME_SIZE], zone[NAME_SIZE];
     uint64_t epoch;   /* of the service when it was read */
-    bool is_early;    /* read while that epoch's switchover was still preparing */
+    bool is_early;    /* read while that epoch's operation had yet to change it */
     uint64_t read_ms; /* CLOCK_BOOTTIME */
     enum inspection_result result;
     char words[REASON_SIZE]; /* "" when it is right */
@@ -38,8 +38,9 @@ struct inspection {
     const char *remedy;
     char points_to[NAME_SIZE]; /* the region, besides the active one, to which its records, or some
                                   of them, point; "": none is known */
-    bool is_newer;             /* the fence is of an epoch that the group doesn't know */
-    bool of_old_side;          /* the set's config is from before the last forced one */
+    uint16_t stray_to; /* elsewhere: the bit of the region to which all wrong records point */
+    bool is_newer;     /* the fence is of an epoch that the group doesn't know */
+    bool of_old_side;  /* the set's config is from before the last forced one */
     enum mongo_concern write_concern; /* of a replica set */
     /* For people; "": none is known. */
     char ttl[REASON_SIZE];  /* a TTL that isn't the spec's */
@@ -50,11 +51,16 @@ struct inspection {
     char check_id[NAME_SIZE]; /* the health check that alone decides; "": none does */
 };
 
+/* An open operation that doesn't keep the inspector from reading, and may still change targets. */
+static inline bool inspection_is_early(const struct service *service) {
+    return execution_is_preparing(&service->execution) ||
+           execution_is_repairing(&service->execution);
+}
+
 /* Whether no operation has changed the target since it was read. */
 static inline bool inspection_is_current(const struct inspection *found,
                                          const struct service *service) {
-    return found->epoch == service->epoch &&
-           (!found->is_early || execution_is_preparing(&service->execution));
+    return found->epoch == service->epoch && (!found->is_early || inspection_is_early(service));
 }
 
 struct inspector_options {
@@ -83,6 +89,8 @@ const struct inspection *inspector_find(const struct inspector *inspector, const
 /* The newest epoch that the fences of each service name, of this incarnation; 0: none was read. One
  * above the service's own: the group lost what it knew of the epochs between (core/policy.h). */
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]);
+/* Adds to ret what policy_input calls stray_zones. */
+void inspector_stray_zones(const struct inspector *inspector, uint8_t ret[SERVICE_MAX][REGION_MAX]);
 /* on_closed fires when the read under way has come back; then it is freed. */
 void inspector_close(struct inspector *inspector, void (*on_closed)(void *context), void *context);
 

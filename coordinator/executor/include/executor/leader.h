@@ -16,8 +16,8 @@ struct leader_options {
     const struct clock *clock;
     struct proposer proposer;
     uint64_t self_id;
-    /* inspector_fence_epochs() of this node; NULL: nobody reads them */
-    void (*fence_epochs)(void *context, uint64_t ret[SERVICE_MAX]);
+    /* Adds what this node's inspector has read; NULL: nobody reads the targets. */
+    void (*add_inspections)(void *context, struct policy_input *input);
     void *context;
 };
 

@@ -1,0 +1,220 @@
+/* REPAIR. Apply takes the leader's word for what the records say, and checks all else. */
+#include "core/repair.h"
+
+#include <string.h>
+
+#include "apply.h"
+#include "base/text.h"
+#include "core/steady.h"
+#include "words.h"
+
+_Static_assert(ZONE_MAX <= DEBT_MAX, "a repair begins without debts, so its own have room");
+_Static_assert(ZONE_MAX <= 8, "a byte has a bit for each zone");
+_Static_assert(sizeof WORDS_REPAIR + NAME_SIZE <= REASON_SIZE, "the reason has room for a region");
+_Static_assert(REPAIR_MAX == 3, "the refusal names the number");
+
+/* --- when --- */
+
+static enum core_error refuse(enum core_error error, const char *why, const char **ret_why) {
+    *ret_why = why;
+    return error;
+}
+
+/* What must hold at the beginning of a repair, and for as long as it sends requests. */
+static enum core_error check_reasons(const struct state *state, uint32_t service, uint32_t region,
+                                     const char **ret_why) {
+    const struct service *s = &state->services[service];
+    if (!steady_is_voted_down(state, service, region)) {
+        return refuse(CORE_VOTES, "that region isn't voted down", ret_why);
+    }
+    if (s->suspect.open || !votes_say_alive(state, service, s->active)) {
+        return refuse(CORE_GATE, "the active region isn't up", ret_why);
+    }
+    if (state->halted) {
+        return refuse(CORE_GATE, "automation is stopped", ret_why);
+    }
+    enum core_error error = check_overrides(state, service, s->active, 0);
+    if (error == CORE_OK) {
+        error = check_overrides(state, service, region, 0);
+    }
+    return error == CORE_OK ? CORE_OK : refuse(error, core_error_text(error), ret_why);
+}
+
+static bool is_open_raise(const struct step *step) {
+    return step->kind == STEP_SCALE && !step_is_ended(step->phase);
+}
+
+/* A repair takes over the raise of the last move, and waits for all other steps. */
+static bool has_other_work(const struct execution *execution) {
+    bool has = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        has = has || (step->kind != STEP_SCALE && !step_is_ended(step->phase));
+    }
+    return has;
+}
+
+uint64_t repair_limit_end_ms(const struct service *service) {
+    uint64_t oldest_ms = service->repairs.time_ms[REPAIR_MAX - 1];
+    return oldest_ms == 0 ? 0 : oldest_ms + REPAIR_WINDOW_MS;
+}
+
+enum core_error repair_refusal(const struct state *state, uint32_t service, uint32_t region,
+                               const char **ret_why) {
+    const struct service *s = &state->services[service];
+    const struct spec_service *spec = &state->spec.services[service];
+    if (spec->policy.foreign_change != FOREIGN_REPAIR) {
+        return refuse(CORE_GATE, "the spec says `foreign_change: page`", ret_why);
+    }
+    if (!service_is_managed(s)) {
+        return refuse(CORE_NOT_ADOPTED, "the service isn't adopted", ret_why);
+    }
+    if (!spec_may_serve(&state->spec, service, region) || region == s->active) {
+        return refuse(CORE_NO_REGION, "the records point to no other region", ret_why);
+    }
+    if (spec->mode != MODE_AUTO) {
+        return refuse(CORE_GATE, "the mode isn't auto", ret_why);
+    }
+    if (s->half_moved) {
+        return refuse(CORE_GATE, "the service is between two regions", ret_why);
+    }
+    if (has_other_work(&s->execution)) {
+        return refuse(CORE_IN_PROGRESS, "an operation is open", ret_why);
+    }
+    if (s->debt_count > 0) {
+        return refuse(CORE_GATE, "a released step has left a debt", ret_why);
+    }
+    enum core_error error = check_reasons(state, service, region, ret_why);
+    if (error == CORE_OK && state->time_ms < repair_limit_end_ms(s)) {
+        return refuse(CORE_LIMIT, "there were three repairs within an hour", ret_why);
+    }
+    return error;
+}
+
+/* --- the beginning --- */
+
+static enum core_error check_repair(const struct state *state, const struct command_repair *c) {
+    const char *why;
+    if (state->feature_level < 3) {
+        return CORE_NOT_SUPPORTED;
+    }
+    if (c->service >= state->spec.service_count) {
+        return CORE_NO_SERVICE;
+    }
+    if (c->spec_index != state->spec_index || c->epoch != state->services[c->service].epoch + 1) {
+        return CORE_CHANGED;
+    }
+    if (c->zones == 0 || c->zones >> state->spec.services[c->service].zone_count != 0) {
+        return CORE_MALFORMED;
+    }
+    /* The limit counts by committed time, which stands still between TICKs. */
+    if (state->tick_index < state->leader_index || c->tick_index != state->tick_index) {
+        return CORE_NO_TICK;
+    }
+    return repair_refusal(state, c->service, c->region, &why);
+}
+
+static void add_step(struct plan *plan, const char *name, enum step_kind kind, uint32_t place) {
+    uint32_t i = plan->count++;
+    (void)TEXT_COPY(plan->steps[i].name, name);
+    plan->steps[i].kind = kind;
+    plan->steps[i].zone = place;
+    plan->steps[i].debt = NONE_INDEX;
+    plan->steps[i].continue_on_failure = kind == STEP_SCALE;
+}
+
+/* Other zones, and the latch, stay as they are. */
+static void plan_repair(const struct execution *last, uint32_t zones, struct plan *ret) {
+    memset(ret, 0, sizeof *ret);
+    for (uint32_t z = 0; z < ZONE_MAX; z++) {
+        const char numbered[] = {'d', 'n', 's', '-', (char)('1' + z), '\0'};
+        if ((zones >> z & 1) != 0) {
+            add_step(ret, z == 0 ? "dns" : numbered, STEP_DNS, z);
+        }
+    }
+    for (uint32_t i = 0; i < last->step_count; i++) {
+        if (is_open_raise(&last->steps[i])) {
+            add_step(ret, last->steps[i].name, STEP_SCALE, last->steps[i].zone);
+        }
+    }
+}
+
+enum core_error apply_repair(struct apply *a) {
+    const struct command_repair *c = &a->command->repair;
+    enum core_error error = check_repair(a->state, c);
+    if (error != CORE_OK) {
+        return error;
+    }
+    struct service *s = &a->state->services[c->service];
+    struct plan plan;
+    plan_repair(&s->execution, c->zones, &plan);
+    struct execution *execution =
+        open_execution(a, c->service, s->active, EXECUTION_REPAIR, c->epoch, &plan);
+    /* A repair has no window that could lapse: repairs_withdraw judges it after every entry. */
+    execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
+    execution->begun_index = a->index;
+    execution->tick_index = c->tick_index;
+    execution->automatic = true;
+    (void)TEXT_COPY(execution->actor, WORDS_AUTO);
+    (void)TEXT_COPY(execution->reason, WORDS_REPAIR);
+    (void)text_copy(execution->reason + strlen(WORDS_REPAIR), NAME_SIZE,
+                    region_name(a->state, c->region));
+    struct repairs *repairs = &s->repairs;
+    memmove(repairs->time_ms + 1, repairs->time_ms, (REPAIR_MAX - 1) * sizeof repairs->time_ms[0]);
+    repairs->time_ms[0] = time_or_one(a->state);
+    repairs->epoch = c->epoch;
+    repairs->wall_ms = a->command->wall_ms;
+    memset(repairs->region, 0, sizeof repairs->region);
+    (void)TEXT_COPY(repairs->region, region_name(a->state, c->region));
+    return CORE_OK;
+}
+
+/* --- the end --- */
+
+/* A change that Route 53 has accepted can only be waited for. */
+static bool may_still_send(const struct execution *execution) {
+    bool may = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        may = may || (step->kind == STEP_DNS && step->phase < STEP_ACCEPTED);
+    }
+    return may;
+}
+
+void repairs_withdraw(struct apply *a) {
+    const struct state *state = a->state;
+    for (uint32_t i = 0; i < state->spec.service_count; i++) {
+        const struct service *s = &state->services[i];
+        const char *why;
+        if (execution_is_own_repair(&s->execution) && s->execution.phase == EXECUTION_RUNNING &&
+            may_still_send(&s->execution) &&
+            check_reasons(state, i, spec_find_region(&state->spec, s->repairs.region), &why) !=
+                CORE_OK) {
+            execution_withdraw(a, i, WORDS_REPAIR_WITHDRAWN);
+        }
+    }
+}
+
+bool step_leaves_debt(const struct execution *execution, const struct step *step) {
+    bool counts =
+        step_is_latch(step) || (step->kind == STEP_DNS && execution_is_own_repair(execution));
+    return counts && !step_is_ended(step->phase) && step->attempts > 0;
+}
+
+uint32_t repair_count_debts(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    uint32_t count = service->debt_count;
+    for (uint32_t i = 0; execution_is_own_repair(execution) && i < execution->step_count; i++) {
+        count += step_leaves_debt(execution, &execution->steps[i]);
+    }
+    return count;
+}
+
+bool repair_owns_zone_debts(const struct service *service) {
+    bool owns = service->repairs.epoch != 0;
+    for (uint32_t i = 0; i < service->debt_count; i++) {
+        const struct debt *debt = &service->debts[i];
+        owns = owns && (debt->of_latch || debt->of_set || debt->epoch == service->repairs.epoch);
+    }
+    return owns;
+}
