@@ -78,8 +78,8 @@ test: ## every part of the product, in some minutes: format, unit, simulator, in
 test-all: ## what `make test` leaves out, half an hour: linters, coverage, models, sanitizers, long simulations, a fresh Debian
 	@tests/run --rest
 
-test-real: ## a selection of tests on real MongoDB, Kubernetes and moto, some minutes; installs them from conda-forge
-	@tests/run real
+test-real: ## a selection of tests on real MongoDB, Kubernetes and moto, some minutes; installs them from conda-forge; LONG=1 adds OpenTofu and the AWS provider (1.3 GB)
+	@tests/run real $(if $(filter 1,$(LONG)),real-long)
 
 test-mongo: ## all tests with replica sets, the test world's and real ones; MONGO="7.0 8.0 8.3" chooses versions (8.0)
 	@deploy/bootstrap/install test
