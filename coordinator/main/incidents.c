@@ -92,6 +92,10 @@ static bool was_told(struct incidents *incidents, const struct incident_cause *c
     if (outage->since_ms == now_ms && now_ms - incidents->began_ms < JUST_STARTED_MS) {
         outage->phase = WATCH_ALONE; /* the outage and the decision are older than this process */
     }
+    const struct watch *errors = find_watch(incidents, ALARM_ERRORS, cause->service);
+    if (errors != NULL && errors->phase != WATCH_WAITS) {
+        outage->phase = WATCH_ALONE; /* `errors` pages in place of `suspect` */
+    }
     const struct watch *own = find_watch(incidents, cause->alarm, cause->service);
     return outage->phase == WATCH_ALONE && (own == NULL || !own->is_only_page);
 }

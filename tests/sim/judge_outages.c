@@ -128,7 +128,7 @@ static bool was_paged(const struct sim *sim, const struct state *state, uint32_t
     const struct sim_outage *outage = &sim->outages[s];
     uint64_t enough = CALLS_FOR_HELP;
     if (is_declined(outage, state, s)) {
-        enough |= ALARM_BIT(ALARM_SUSPECT);
+        enough |= ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
     }
     if (waits_for_capacity(&state->services[s].execution)) {
         enough |= ALARM_BIT(ALARM_MOVING);

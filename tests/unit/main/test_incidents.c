@@ -212,6 +212,40 @@ static void a_vetoed_outage_that_was_not_paged_pages_once(void **state) {
     assert_got("+down/shop ");
 }
 
+/* The node saw errors when the window opened, so it never paged `suspect`. */
+static void a_vetoed_outage_that_paged_errors_pages_no_more(void **state) {
+    (void)state;
+    pass(60000);
+    struct incident_cause *down = add(ALARM_DOWN, "shop");
+    down->told_once = true;
+    down->page_after_ms = 30000;
+    struct incident_cause *errors = add(ALARM_ERRORS, "shop");
+    errors->region = "";
+    errors->page_after_ms = 3000;
+    pass(10000);
+    scene.cause_count = 1;
+    pass(600000);
+    assert_got("+errors/shop -errors/shop ");
+    down->told_once = false; /* the veto has run out */
+    pass(31000);
+    assert_got("+down/shop ");
+}
+
+static void errors_that_were_not_paged_silence_nothing(void **state) {
+    (void)state;
+    pass(60000);
+    struct incident_cause *down = add(ALARM_DOWN, "shop");
+    down->told_once = true;
+    down->page_after_ms = 30000;
+    struct incident_cause *errors = add(ALARM_ERRORS, "shop");
+    errors->region = "";
+    errors->page_after_ms = 3000;
+    pass(2000);
+    scene.cause_count = 1;
+    pass(600000);
+    assert_got("+down/shop ");
+}
+
 static void a_restart_does_not_page_a_vetoed_outage_again(void **state) {
     (void)state;
     add(ALARM_DOWN, "shop")->told_once = true;
@@ -391,6 +425,8 @@ int main(void) {
         TEST(a_cause_pages_after_its_time_without_a_break),
         TEST(a_vetoed_outage_that_was_paged_pages_no_more),
         TEST(a_vetoed_outage_that_was_not_paged_pages_once),
+        TEST(a_vetoed_outage_that_paged_errors_pages_no_more),
+        TEST(errors_that_were_not_paged_silence_nothing),
         TEST(a_restart_does_not_page_a_vetoed_outage_again),
         TEST(five_services_have_five_incidents),
         TEST(six_services_one_after_the_other_have_one),
