@@ -41,7 +41,7 @@ struct operation {
     struct kubernetes_place place;
     struct kubernetes_want want;
     char eid[EID_SIZE];
-    /* The kubeconfig's namespace, if the spec names none and `default` differs; else "". */
+    /* The kubeconfig's namespace, if it differs and Noctua uses `default`; else "". */
     char other_namespace[KUBERNETES_NAMESPACE_SIZE];
     enum step step;
     unsigned turn;            /* of the part that is changed next */
@@ -68,9 +68,9 @@ static void free_operation(struct operation *op) {
     free(op);
 }
 
-/* kubectl would work in the kubeconfig's namespace, so the spec's author may expect that of us. */
-#define OTHER_NAMESPACE                                                                            \
-    "the spec names no `namespace`, so Noctua uses default, but the kubeconfig means %s"
+/* kubectl would work in the kubeconfig's namespace, so the spec's author may expect that of us.
+ * The settings don't tell whether the spec names `default` or names no namespace. */
+#define OTHER_NAMESPACE "Noctua uses the namespace default, but the kubeconfig means %s"
 
 static void end_look(struct operation *op, const struct error *error) {
     struct error explained;
@@ -229,7 +229,7 @@ static void on_connection(void *context, const struct error *error,
     } else if (error != NULL) {
         http_client_fail(op->driver->http, error, on_response, op);
     } else {
-        if (!op->place.names_namespace && connection->namespace != NULL &&
+        if (text_equal(op->place.namespace, "default") && connection->namespace != NULL &&
             !text_equal(connection->namespace, op->place.namespace)) {
             driver_copy_words(op->other_namespace, sizeof op->other_namespace,
                               connection->namespace);

@@ -1,7 +1,6 @@
 /* `kubernetes: {...}` of a capacity. */
 #include <string.h>
 
-#include "settings.h"
 #include "spec/settings.h"
 
 #define SCHEMA_STRING "{\"type\": \"string\"}"
@@ -82,17 +81,6 @@ static void check_keys(const struct service_reader *s, const struct yaml_node *n
     check_role(s, node);
 }
 
-/* Without room for the line, `ready` may warn of a namespace that is meant. */
-static void mark_named_default(const struct yaml_node *node,
-                               char settings[CAPACITY_SETTINGS_SIZE]) {
-    const struct yaml_node *namespace = yaml_find(node, "namespace");
-    size_t used = strlen(settings);
-    if (namespace != NULL && text_equal(namespace->text, "default") &&
-        used + sizeof KUBERNETES_DEFAULT_LINE <= CAPACITY_SETTINGS_SIZE) {
-        memcpy(settings + used, KUBERNETES_DEFAULT_LINE, sizeof KUBERNETES_DEFAULT_LINE);
-    }
-}
-
 static void read(const struct service_reader *s, const struct yaml_node *node,
                  char settings[CAPACITY_SETTINGS_SIZE]) {
     uint32_t errors_before = s->reader->findings->error_count;
@@ -101,7 +89,6 @@ static void read(const struct service_reader *s, const struct yaml_node *node,
     }
     if (s->reader->findings->error_count == errors_before) {
         check_regions(s, node, settings);
-        mark_named_default(node, settings);
     }
 }
 

@@ -115,8 +115,6 @@ enum error_code kubernetes_settings_read(const char *settings, const char *regio
     /* It is never the first line. */
     bool is_stateful = strstr(settings, "\nstatefulset ") != NULL;
     (void)TEXT_COPY(place.resource, is_stateful ? "statefulsets" : "deployments");
-    const char *line = strstr(settings, "\n" KUBERNETES_DEFAULT_LINE);
-    place.names_namespace = line == NULL || strstr(line + 1, "\n" KUBERNETES_DEFAULT_LINE) != NULL;
     *ret = place;
     return ERROR_OK;
 }

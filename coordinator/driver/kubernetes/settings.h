@@ -9,10 +9,6 @@
 #define KUBERNETES_NAMESPACE_SIZE 64
 #define KUBERNETES_NAME_SIZE 254
 
-/* The settings have this line if the spec names no namespace. If the spec itself names `default`,
- * they have it twice: nodes of older versions take a repeated key, but no new one. */
-#define KUBERNETES_DEFAULT_LINE "namespace default\n"
-
 /* For one region: settings with $region expanded. */
 struct kubernetes_place {
     char cluster[URL_SIZE];    /* "eks/NAME", an EKS cluster's ARN, "in-cluster"; "": kubeconfig */
@@ -25,7 +21,6 @@ struct kubernetes_place {
     char
         role[ARN_SIZE]; /* of an EKS cluster: the IAM role to assume; "": the node's own identity */
     char external_id[128];
-    bool names_namespace; /* the spec does; else `namespace` is the default */
 };
 
 /* Whether the value, in which no variable stands any more, may belong to the key; else INVALID, and

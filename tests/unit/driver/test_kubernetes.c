@@ -270,7 +270,6 @@ static void another_namespace_in_the_kubeconfig_is_told(void **state) {
         {IN_DEFAULT, "shop", true},
         {IN_DEFAULT, "default", false},
         {IN_DEFAULT, NULL, false},
-        {IN_DEFAULT "namespace default\n", "shop", false},
         {"kubeconfig file:kube\nnamespace nocturnal\ndeployment nocturnal-app\n", "shop", false},
     };
     (void)state;

@@ -30,7 +30,7 @@ static void each_form_has_one_text(void **state) {
          "cluster eks/a\nnamespace default\nstatefulset b\nrole arn:aws:iam::1:role/a\n"
          "external_id xy\n"},
         {"{cluster: eks/a, namespace: default, deployment: b}",
-         "cluster eks/a\nnamespace default\ndeployment b\nnamespace default\n"},
+         "cluster eks/a\nnamespace default\ndeployment b\n"},
         {"{statefulset: a.b-$region, cluster: in-cluster}",
          "cluster in-cluster\nnamespace default\nstatefulset a.b-$region\n"},
         {"{kubeconfig: file:kube-$region, context: 'Admin of $region @ $service', deployment: a}",
