@@ -320,8 +320,8 @@ static void check_name_server(const struct yaml_node *root, const struct node_co
                                                 inet_pton(AF_INET6, address.host, &bytes) == 1);
     if (!is_address && !is_none(text) && !text_equal(text, "zone")) {
         find_error(findings, find_in(root, "inspect", "name_server"),
-                   "name_server: write zone, none, or an IP address with its port, as in "
-                   "10.0.0.2:53");
+                   "name_server: write zone, none, or the IP address and port of a server "
+                   "that holds the zone, as in 192.0.2.53:53");
     }
 }
 

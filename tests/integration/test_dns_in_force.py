@@ -46,9 +46,9 @@ def serve_sets(group, world, routing, sets):
             "Type": "HTTPS", "FullyQualifiedDomainName": latch.HOST, "ResourcePath": f"/noctua/{region}",
             "RequestInterval": 10, "FailureThreshold": 3})["HealthCheck"]["Id"]
         latch.wait_for_health(world, check, region == HOME)
-        world.edit({"set": {"Name": f"{SHOP}.", "Type": "A", "TTL": 60, "SetIdentifier": region,
+        world.edit({"set": {"Name": f"{SHOP}.", "Type": "A", "TTL": 1, "SetIdentifier": region,
                             "Values": [noctua.ADDRESSES[region]], "HealthCheckId": check, **role}})
-    describe_shop(group, routing=routing)
+    describe_shop(group, routing=routing, ttl="1s")
     group.adopt()
     group.wait_for_health()
 
@@ -63,11 +63,14 @@ def test_the_standbys_health_check_fails(group, world, receiver, routing, sets):
     serve_sets(group, world, routing, sets)
     wait_for_row(group, "record health", "warning", OTHER, "fails (0 of 16")
     wait_for_row(group, "dns answers", "pass", HOME)
+    # Only the leader reads health checks, and a new leader begins without them.
+    preview = ("switchover", "nocturnal", "--to", OTHER, "--dry-run")
+    noctua.wait_until(lambda: f"Route 53 sends no users to {OTHER}" in group.ctl(*preview, check=False).stdout, 30,
+                      "the preview warns")
     said = switch_over(group, OTHER)
-    assert f"Route 53 sends no users to {OTHER}" in said
     assert f"WARNING: DNS: {SHOP} A leads to {HOME} ({noctua.ADDRESSES[HOME]}), but {OTHER} is active" in said
     assert world.dig(SHOP) == [noctua.ADDRESSES[HOME]]
-    if routing == "failover":  # the page takes 30 s
+    if routing == "failover":  # the page takes 30 s and the TTL
         wait_for_page(receiver, "records_elsewhere", f"leads to {HOME}", "health check", seconds=90)
     put_page(world, OTHER)
     wait_for_row(group, "dns answers", "pass", OTHER)

@@ -58,7 +58,8 @@ bool route53_can_ask(struct driver *driver, const struct driver_target *zone,
 }
 
 static void end(struct route53_asking *asking, enum answers_result result, const char *what) {
-    struct dns_answers answers = {.result = result};
+    struct dns_answers answers = {.result = result,
+                                  .may_be_cached = asking->servers.address[0] != '\0'};
     route53_answered_cb on_answered = asking->on_answered;
     void *context = asking->context;
     (void)snprintf(answers.words, sizeof answers.words, "%.80s %s %.160s", asking->record.name,

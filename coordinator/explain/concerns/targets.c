@@ -100,7 +100,9 @@ bool concern_answers_elsewhere(const struct api_facts *facts, uint32_t service,
         return false;
     }
     const struct set_check *check = dns_find_failing_check(facts, service, s->active);
-    concern->page_after_ms = ANSWERS_PAGE_AFTER_MS;
+    uint64_t cached_ms =
+        answers.may_be_cached ? spec_longest_ttl_ms(&facts->state->spec.services[service]) : 0;
+    concern->page_after_ms = ANSWERS_PAGE_AFTER_MS + (uint32_t)cached_ms;
     concern_say(concern->text, "%s, but %s is active. %s", answers.words,
                 document_region_name(facts->state, s->active),
                 check != NULL ? check->words

@@ -185,6 +185,7 @@ static void test_values(void **state) {
     describe(RECORD_VALUES, "192.0.2.1\n192.0.2.3", "192.0.2.2\n192.0.2.3");
     expect_answers(EAST, ANSWERS_RIGHT, "nocturnal.com A leads to east");
     expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
+    assert_true(test.answers.may_be_cached);
     describe(RECORD_VALUES, "192.0.2.1", "192.0.2.1");
     expect_answers(WEST, ANSWERS_RIGHT, "leads to west");
     describe(RECORD_VALUES, "192.0.2.8", "192.0.2.9");

@@ -205,6 +205,25 @@ static void test_only_an_answer_for_another_region_pages(void **state) {
     assert_int_equal(count_pages(), 0);
 }
 
+static void note_delay(void *context, const struct concern *concern) {
+    *(uint32_t *)context = concern->page_after_ms;
+}
+
+static void test_a_cached_answer_pages_only_after_its_ttl(void **state) {
+    uint32_t delay_ms = 0;
+    (void)state;
+    begin();
+    group.state->spec.services[0].records[0].kind = RECORD_VALUES;
+    group.state->spec.services[0].records[0].ttl_s = 300;
+    answers.result = ANSWERS_ELSEWHERE;
+    answers.may_be_cached = true;
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), note_delay, &delay_ms);
+    assert_int_equal(delay_ms, 330000);
+    answers.may_be_cached = false;
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), note_delay, &delay_ms);
+    assert_int_equal(delay_ms, 30000);
+}
+
 static void test_the_latch_has_moved_users_only_if_dns_says_so(void **state) {
     struct execution *execution = &group.state->services[0].execution;
     (void)state;
@@ -240,6 +259,7 @@ int main(void) {
         SHOWN(test_one_url_for_two_regions),
         SHOWN(test_health_checks_of_record_sets),
         SHOWN(test_only_an_answer_for_another_region_pages),
+        SHOWN(test_a_cached_answer_pages_only_after_its_ttl),
         SHOWN(test_the_latch_has_moved_users_only_if_dns_says_so),
         SHOWN(test_a_page_outlasts_an_election),
     };

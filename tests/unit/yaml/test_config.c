@@ -124,6 +124,9 @@ static void the_name_server_is_a_word_or_an_address(void **state) {
         assert_int_equal(parse(text, &config), i < 4 ? ERROR_OK : ERROR_INVALID);
         if (i < 4) {
             assert_string_equal(config.inspect.name_server, texts[i]);
+        } else {
+            const char *last = findings.items[findings.count - 1].message;
+            assert_non_null(strstr(last, "a server that holds the zone"));
         }
     }
 }

@@ -3,6 +3,7 @@
 #ifndef CORE_DNS_H
 #define CORE_DNS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"
@@ -21,6 +22,7 @@ enum answers_result {
 struct dns_answers {
     uint64_t asked_ms; /* CLOCK_BOOTTIME */
     enum answers_result result;
+    bool may_be_cached; /* the configuration names the server, which may be a resolver */
     char words[REASON_SIZE];
 };
 
