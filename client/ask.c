@@ -337,14 +337,24 @@ static int result_of_epoch(const struct options *options, struct connection *con
     return status;
 }
 
+/* A repair that continues a move's raise stays open when its own steps are done. */
+static void tell_of_raise(const struct options *options, const json_t *document,
+                          const char *service, uint64_t epoch) {
+    const json_t *execution = json_object_get(document, "execution");
+    if (options->output == OUTPUT_TABLE && field_u64(execution, "epoch") == epoch &&
+        field_true(execution, "only_raises")) {
+        (void)printf("Noctua continues to raise the copies: %s\n", ADVICE(capacity, service));
+    }
+}
+
 #define ANSWERS_WITHIN_MS 10000
 #define ANSWERS_EVERY_MS 250
 
 /* The leader asks the name servers as soon as a move has ended. Their answer changes no exit
  * status.
  */
-static void tell_dns_answers(const struct options *options, struct connection *connection,
-                             const char *service, uint64_t epoch) {
+static void tell_what_follows(const struct options *options, struct connection *connection,
+                              const char *service, uint64_t epoch) {
     uint64_t end_ms = clock_boottime_ms(&clock_system) + ANSWERS_WITHIN_MS;
     for (bool waits = true; waits;) {
         int status;
@@ -361,23 +371,11 @@ static void tell_dns_answers(const struct options *options, struct connection *c
                           text_equal(result, "elsewhere") ? "WARNING: " : "",
                           field_text(answers, "text"));
         }
+        if (!waits) {
+            tell_of_raise(options, document, service, epoch);
+        }
         json_decref(document);
     }
-}
-
-/* A repair that continues a move's raise stays open when its own steps are done. */
-static bool only_raises(const struct options *options, struct connection *connection,
-                        const char *service, uint64_t epoch) {
-    int status = EXIT_INTERNAL;
-    json_t *document = ask_on(connection, "service", service, 0, &status);
-    const json_t *execution = json_object_get(document, "execution");
-    bool raises = field_u64(execution, "epoch") == epoch && field_true(execution, "only_raises");
-    if (raises && options->output == OUTPUT_TABLE) {
-        (void)printf("epoch %" PRIu64 " done; it continues to raise the copies: %s\n", epoch,
-                     ADVICE(capacity, service));
-    }
-    json_decref(document);
-    return raises;
 }
 
 static int wait_for_move(const struct options *options, struct connection *connection,
@@ -394,14 +392,8 @@ static int wait_for_move(const struct options *options, struct connection *conne
         return complain(&error);
     }
     int status = result_of_epoch(options, connection, service, epoch);
-    if (status == EXIT_STILL_RUNNING) {
-        /* The raise may end between the two questions. */
-        status = only_raises(options, connection, service, epoch)
-                     ? EXIT_DONE
-                     : result_of_epoch(options, connection, service, epoch);
-    }
     if (status == EXIT_DONE) {
-        tell_dns_answers(options, connection, service, epoch);
+        tell_what_follows(options, connection, service, epoch);
     }
     return status;
 }

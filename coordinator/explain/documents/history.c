@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "explain/document_mongo.h"
 
 const struct event *document_find_event(const struct state *state, uint64_t number) {
@@ -211,9 +212,44 @@ static bool service_matches(const struct history_query *query, const char *servi
            text_equal(query->service, service);
 }
 
+/* `--wait` takes its exit status from the row of its epoch. A repair that only continues a move's
+ * raise is still open, but its own work is done. */
+static void append_done_but_raising(const struct state *state, const struct history_query *query,
+                                    json_t *rows) {
+    uint32_t service =
+        query->service == NULL ? NONE_INDEX : state_find_service(state, query->service);
+    if (service == NONE_INDEX) {
+        return;
+    }
+    const struct execution *execution = &state->services[service].execution;
+    if (execution->epoch != query->epoch || !execution_is_open(execution) ||
+        !capacity_only_continues(execution)) {
+        return;
+    }
+    struct move move = {.epoch = execution->epoch,
+                        .index = state->applied_index,
+                        .wall_ms = execution->start_wall_ms,
+                        .kind = execution->kind,
+                        .result = RESULT_DONE};
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        uint64_t ended_ms = execution->steps[i].ended_wall_ms;
+        if (ended_ms > move.wall_ms + move.took_ms) {
+            move.took_ms = ended_ms - move.wall_ms;
+        }
+    }
+    (void)TEXT_COPY(move.service, query->service);
+    (void)TEXT_COPY(move.from, document_region_name(state, execution->from));
+    (void)TEXT_COPY(move.to, document_region_name(state, execution->to));
+    (void)TEXT_COPY(move.actor, execution->actor);
+    (void)TEXT_COPY(move.reason, execution->reason);
+    memcpy(move.gates, execution->gates, sizeof move.gates);
+    document_append(rows, move_row(&move));
+}
+
 /* Newest first. */
 static json_t *history_moves(const struct state *state, const struct history_query *query) {
     json_t *rows = json_array();
+    append_done_but_raising(state, query, rows);
     uint64_t kept = state->move_count < MOVE_MAX ? state->move_count : MOVE_MAX;
     for (uint64_t i = 0; i < kept; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];

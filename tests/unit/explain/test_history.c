@@ -129,6 +129,42 @@ static void test_a_move(void **state) {
     assert_string_equal(json_string_value(field("case")), "handover");
 }
 
+static const char *result_of_epoch(uint64_t epoch) {
+    struct api_facts facts;
+    const struct history_query query = {.service = "nocturnal", .epoch = epoch};
+    scene_facts(&group, LEADER_PLACE, &facts);
+    json_decref(document);
+    document = document_history(&facts, &query);
+    const json_t *moves = json_object_get(document, "moves");
+    assert_in_range(json_array_size(moves), 0, 1);
+    return json_string_value(json_object_get(json_array_get(moves, 0), "result"));
+}
+
+/* Every version of noctuactl takes the exit status of `repair --wait` from this row. */
+static void test_a_repair_is_done_while_the_raise_continues(void **state) {
+    (void)state;
+    (void)spec_add_capacity(&group.state->spec, "app");
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    group_carry_out(&group);
+    struct execution *execution = &group_service(&group)->execution;
+    execution->phase = EXECUTION_RUNNING;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (execution->steps[i].kind == STEP_SCALE) {
+            execution->steps[i].phase = STEP_ATTEMPTED;
+        }
+    }
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
+    assert_null(result_of_epoch(execution->epoch));
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (execution->steps[i].kind != STEP_SCALE) {
+            execution->steps[i].phase = STEP_DONE;
+        }
+    }
+    assert_true(execution_is_open(execution));
+    assert_string_equal(result_of_epoch(execution->epoch), "done");
+    assert_null(result_of_epoch(execution->epoch + 1));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void) {
@@ -136,6 +172,7 @@ int main(void) {
         CASE(test_words),
         CASE(test_figures),
         CASE(test_a_move),
+        CASE(test_a_repair_is_done_while_the_raise_continues),
     };
     return cmocka_run_group_tests_name("history", tests, NULL, NULL);
 }
