@@ -129,6 +129,9 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
     if (execution->to != s->active) {
         return raise; /* the execution hasn't switched, or lowers a standby */
     }
+    if (raise.epoch == execution->epoch) {
+        return raise; /* capacity_forget_old_raises has taken the execution in */
+    }
     if (execution->from != execution->to || s->released) {
         raise = (struct raise){.epoch = 0};
     }
@@ -144,6 +147,16 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
         }
     }
     return raise;
+}
+
+void capacity_forget_old_raises(struct state *state) {
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        struct service *service = &state->services[s];
+        if (!execution_is_open(&service->execution)) {
+            service->raise = capacity_last_raise(state, s);
+            memset(service->raise.asked, 0, sizeof service->raise.asked);
+        }
+    }
 }
 
 enum core_error apply_peak(struct apply *a) {

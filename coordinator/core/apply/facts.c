@@ -4,6 +4,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/capacity.h"
 #include "core/errors.h"
 #include "plan_rules.h"
 #include "words.h"
@@ -179,6 +180,9 @@ enum core_error apply_feature(struct apply *a) {
     }
     if (a->state->feature_level < 2 && level >= 2) {
         forget_moves_by_people(a->state);
+    }
+    if (a->state->feature_level < 3 && level >= 3) {
+        capacity_forget_old_raises(a->state);
     }
     a->state->feature_level = level;
     event_add(a, EVENT_FEATURE)->value = level;

@@ -188,7 +188,8 @@ static bool is_set_back(const struct api_facts *facts, uint32_t service, uint32_
     uint32_t spare = spec->replicas == 0 && copies.asked >= spec->minimum ? copies.asked / 10 : 0;
     bool follows_load =
         copies.scales_to >= wanted && facts->wall_ms >= raise->wall_ms + FLOOR_WATCHED_MS;
-    if (copies.epoch < raise->epoch || copies.asked + spare >= wanted || follows_load) {
+    if (state->feature_level < 3 || copies.epoch < raise->epoch || copies.asked + spare >= wanted ||
+        follows_load) {
         return false;
     }
     (void)snprintf(why, REASON_SIZE,

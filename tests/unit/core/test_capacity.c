@@ -222,6 +222,30 @@ static void test_older_nodes_neither_continue_nor_remember(void **state) {
     assert_int_equal(group_service(group)->raise.epoch, 0);
 }
 
+static void reach_level(struct group *group, uint32_t level) {
+    struct command *command = group_new(COMMAND_FEATURE);
+    command->feature.level = level;
+    assert_int_equal(group_apply(group, command), CORE_OK);
+}
+
+static void test_an_upgrade_forgets_what_ended_moves_asked_for(void **state) {
+    struct group *group = *state;
+    group->state->feature_level = 1;
+    reach_level(group, 2);
+    fail_over_short(group);
+    reach_level(group, 3);
+    expect_raise(group, 12, 12); /* the move is open */
+    group->state->feature_level = 2;
+    struct execution *execution = &group_service(group)->execution;
+    execution->steps[place_of(group, "scale-app")].phase = STEP_UNKNOWN;
+    assert_int_equal(group_move(group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
+    group_carry_out(group);
+    assert_int_not_equal(capacity_last_raise(group->state, 0).asked[0], 0);
+    execution->steps[place_of(group, "scale-app")].phase = STEP_UNKNOWN;
+    reach_level(group, 3);
+    expect_raise(group, 0, find_step(group, "scale-app")->number);
+}
+
 static void test_a_raise_is_remembered_while_the_service_stays(void **state) {
     struct group *group = *state;
     fail_over_short(group);
@@ -493,6 +517,7 @@ int main(void) {
         SCALED(test_missing_copies_give_way),
         SCALED(test_a_repair_continues_the_raise),
         SCALED(test_older_nodes_neither_continue_nor_remember),
+        SCALED(test_an_upgrade_forgets_what_ended_moves_asked_for),
         SCALED(test_a_raise_is_remembered_while_the_service_stays),
         SCALED(test_a_rising_move_counts_for_the_cooldown),
         SCALED(test_a_switchover_prepares_first),

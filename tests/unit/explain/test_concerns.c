@@ -360,6 +360,33 @@ static void test_a_number_that_is_set_back(void **state) {
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
 }
 
+static void test_an_upgrade_does_not_page_for_an_old_move(void **state) {
+    (void)state;
+    struct copies_facts copies = {
+        .known = true, .asked = 2, .read_ms = 1, .words = "", .epoch = UINT64_MAX};
+    struct api_facts facts;
+    char text[512];
+    (void)spec_add_capacity(&group.state->spec, "app");
+    group.state->spec.services[0].capacity[0].replicas = 6;
+    group.state->feature_level = 2;
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    group_carry_out(&group);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.copies = tell_copies;
+    facts.trouble_context = &copies;
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    struct command *command = group_new(COMMAND_FEATURE);
+    command->feature.level = 3;
+    assert_int_equal(group_apply(&group, command), CORE_OK);
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
+    group_carry_out(&group);
+    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
+    assert_int_equal(group_move(&group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
+    group_carry_out(&group);
+    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text));
+}
+
 static struct run *add_run(uint64_t number, enum run_phase phase) {
     struct run *run = &group.state->runs[group.state->run_count++];
     *run = (struct run){.number = number, .service = "nocturnal", .runbook = "restore"};
@@ -437,6 +464,7 @@ int main(void) {
         SHOWN(test_a_step_that_waits),
         SHOWN(test_too_little_capacity),
         SHOWN(test_a_number_that_is_set_back),
+        SHOWN(test_an_upgrade_does_not_page_for_an_old_move),
         SHOWN(test_a_record_that_only_a_person_can_correct),
         SHOWN(test_a_zone_that_is_gone),
         SHOWN(test_a_cure_skips_what_would_refuse_it),

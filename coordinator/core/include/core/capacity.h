@@ -45,4 +45,8 @@ bool capacity_only_continues(const struct execution *execution);
 /* The raise in the active region, including the open or last execution. */
 struct raise capacity_last_raise(const struct state *state, uint32_t service);
 
+/* When the group reaches feature level 3: forgets what ended moves asked for. People were free to
+ * lower those numbers. Copies that never came are still missed. */
+void capacity_forget_old_raises(struct state *state);
+
 #endif
