@@ -21,6 +21,7 @@ install_data(
   'prometheus/alerts.yml',
   install_dir: get_option('datadir') / 'doc' / 'noctua' / 'examples',
 )
+install_subdir('nocturnal', install_dir: get_option('datadir') / 'doc' / 'noctua' / 'examples')
 
 # Messages name pages of the manual, as in "docs/alarms.md".
 manual_dir = get_option('datadir') / 'doc' / 'noctua'

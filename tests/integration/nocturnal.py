@@ -1,0 +1,178 @@
+"""The platform of deploy/nocturnal on loopback: its spec and its programs, with the test world's addresses."""
+
+import contextlib
+import http.server
+import os
+import re
+import shutil
+import threading
+
+import latch
+import mongod
+import noctua
+from conftest import running_group, running_world
+from test_capacity import APP, capacity
+from test_mongo_move import FIVE, knows_all
+
+SHIPPED = noctua.ROOT / "deploy" / "nocturnal"
+EAST, WEST = noctua.REGIONS[:2]
+
+
+def region_of_users(world):
+    answer = world.dig()
+    return next((region for region, address in noctua.ADDRESSES.items() if answer == [address]), None)
+
+
+@contextlib.contextmanager
+def front_door(world):
+    """https://nocturnal.com as users have it: the answer of the region that DNS names. Yields the URL."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            status = 502
+            with contextlib.suppress(OSError, KeyError):
+                address = world.addresses["regions"][region_of_users(world)]["http"]
+                status = noctua.http_request(address, "GET", "/health")[0]
+            self.send_response(status)
+            self.send_header("Content-Length", "0")
+            self.end_headers()
+
+        def log_message(self, *arguments):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_address[1]}/"
+        finally:
+            server.shutdown()
+
+
+def spec_on_loopback(world, replica_set, front_url, receiver, confirm):
+    """Only addresses, the login and times differ from the shipped spec. No schedule starts a run in a test."""
+    text = (SHIPPED / "spec.yaml").read_text()
+    for pattern, replacement in [
+        (r"https://\$region\S+", f"{{{EAST}: '{world.service_url(EAST)}', {WEST}: '{world.service_url(WEST)}'}}"),
+        (r"https://nocturnal.com\S+", front_url),
+        (r"mongodb://\S+\n +credentials: \S+", replica_set.uri),
+        (r"(\w+): \{(slack|webhook|statuspage): file:[\w-]+", rf"\1: {{webhook: '{receiver.url}/\1'"),
+        (r"page: \w+, components: \S+", "severity: P2,"),
+        (r"(?m)^ {8}(every|at|time_zone): .*\n", ""),
+        (r"\b(for|wait): \w+", r"\1: 1s"),
+        (r"( +)(expect: 200|write_check: .*)\n", r"\g<0>\1interval: 1s\n\1timeout: 900ms\n"),
+        (r"confirm: \w+", f"confirm: {confirm}"),
+    ]:
+        text, count = re.subn(pattern, replacement, text)
+        assert count, f"the spec has no {pattern}"
+    assert set(re.findall(r"://([\w.$-]+)", text)) == {"127.0.0.1"}
+    return text
+
+
+class Platform:
+    """The programs call tests/support/stand_in.sh in place of aws, kubectl, redis-cli and terraform."""
+
+    def __init__(self, directory, world, replica_set, receiver):
+        self.world = world
+        self.replica_set = replica_set
+        self.receiver = receiver
+        self.group = None
+        self.outside = directory / "outside"
+        (self.outside / "bin").mkdir(parents=True)
+        (self.outside / "calls").touch()
+        for tool in ("aws", "kubectl", "redis-cli", "terraform"):
+            (self.outside / "bin" / tool).symlink_to(noctua.ROOT / "tests" / "support" / "stand_in.sh")
+
+    def install(self, group):
+        self.group = group
+        group.environment["PATH"] = f"{self.outside}/bin:{os.environ['PATH']}"
+        group.pki("issue", "user", "bob", "--role", "operator", "--out", str(group.user("bob")))
+        for node in group.nodes.values():
+            programs = shutil.copytree(SHIPPED / "programs", node.directory / "programs")
+            for path in [programs, *programs.iterdir()]:
+                path.chmod(path.stat().st_mode & 0o755)
+            settings = (SHIPPED / "nocturnal.conf").read_text()
+            (node.directory / "nocturnal.conf").write_text(f"{settings}WORK={node.directory}\n")
+            node.write_config(inspect="500ms", more=f"programs: {programs}")
+        self.put_secret("redis", "password\n")
+
+    def put_secret(self, name, text):
+        for node in self.group.nodes.values():
+            (node.directory / "secrets" / name).write_text(text)
+
+    def calls(self, start):
+        return [line for line in (self.outside / "calls").read_text().splitlines() if line.startswith(start)]
+
+    def fail_calls(self, *parts):
+        (self.outside / "fail").write_text("".join(f"{part}\n" for part in parts))
+
+    @contextlib.contextmanager
+    def leader_killed_at(self, call):
+        """What the body starts is held at its next call that begins so, until the leader has been replaced."""
+        before = len(self.calls(call))
+        (self.outside / "hold").write_text(f"{call}\n")
+        try:
+            yield
+            noctua.wait_until(lambda: len(self.calls(call)) > before, 90, f"a program calls {call}")
+            self.replace_leader()
+        finally:
+            (self.outside / "hold").unlink()
+
+    def replace_leader(self):
+        leader = self.group.wait_for_leader()
+        leader.kill()
+        self.group.wait_for_leader(besides=[leader.name])
+        leader.start()
+        noctua.wait_until(leader.is_ready, 30, f"{leader.name} is back")
+
+    def start(self, runbook, **inputs):
+        sets = [word for name, value in inputs.items() for word in ("--set", f"{name}={value}")]
+        self.group.ctl("run", "nocturnal", runbook, "--yes", "--reason", "test", *sets)
+
+    def last_run(self, runbook):
+        runs = [run for run in self.group.ask("runs")["runs"] if run["runbook"] == runbook]
+        return max(runs, key=lambda run: run["number"], default=None)
+
+    def wait_for(self, runbook, phase):
+        """The runbook's last run, once it has ended or waits for a person. `asks` stands for an approval too."""
+        def rests():
+            run = self.last_run(runbook)
+            return run if run and (run["waits"] or run["ended_at"]) else None
+
+        run = noctua.wait_until(rests, 90, f"{runbook} ends or asks")
+        assert ("asks" if run["waits"] else run["phase"]) == phase, run
+        return run
+
+    def approve(self, runbook):
+        self.group.ctl("runs", "approve", self.wait_for(runbook, "asks")["number"], user="bob")
+
+    def wait_until_told(self, receiver, *kinds):
+        """A message may come twice when the leader changes."""
+        def told():
+            return list(dict.fromkeys(body["kind"] for body in self.receiver.bodies(f"/{receiver}")))
+
+        noctua.wait_until(lambda: told() == list(kinds), 30, f"{receiver} is told {kinds}")
+
+    def wait_for_users(self, region):
+        noctua.wait_until(lambda: region_of_users(self.world) == region, 60, f"DNS sends users to {region}")
+
+
+@contextlib.contextmanager
+def running(directory, receiver, confirm="1h"):
+    """Adopted and well, with the latch armed. With the default `confirm`, no test races with a failover."""
+    with contextlib.ExitStack() as stack:
+        world = stack.enter_context(running_world(directory / "world", "--kubernetes", *latch.FAST))
+        for region, replicas in {EAST: 4, WEST: 2}.items():
+            world.kubernetes(region, object=APP, create={"replicas": replicas})
+        latch.make_bucket(world)
+        replica_set = stack.enter_context(
+            mongod.running(directory / "set", "world-4.4", FIVE, priorities=[3, 2, 1, 1, 1]))
+        front_url = stack.enter_context(front_door(world))
+        platform = Platform(directory, world, replica_set, receiver)
+        group = stack.enter_context(running_group(directory / "group", world, platform.install))
+        group.wait_for_level()
+        group.apply_spec(spec_on_loopback(world, replica_set, front_url, receiver, confirm))
+        noctua.wait_until(lambda: knows_all(group), 40, "the set is known")
+        group.adopt()
+        group.wait_for_health()
+        latch.arm(world, latch.make_check(world))
+        noctua.wait_until(lambda: capacity(group)["wanted"] == 4, 20, "the peak is committed")
+        yield platform
