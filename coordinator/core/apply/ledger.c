@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "core/schedule.h"
 #include "core/steady.h"
+#include "words.h"
 
 #define LATCH_FOLLOWS_MS                                                                           \
     40000 /* until Route 53's checkers have read the object (docs/latch.md)                        \
@@ -152,6 +153,16 @@ static enum run_purpose purpose_of(const struct spec *spec, const struct event *
                                  : spec->services[service].runbooks[runbook].counts_as;
 }
 
+/* A run that lost its place in the table is gone, and only its event says why. */
+static bool has_given_way(const struct state *state, const struct event *ended) {
+    const struct run *run = state_find_run(state, ended->value);
+    if (run == NULL) {
+        return text_equal(ended->detail, WORDS_DISPLACED) ||
+               text_equal(ended->detail, WORDS_MOVE_NEEDS_PLACE);
+    }
+    return run->phase == RUN_STOPPED && run_gave_way(run);
+}
+
 static void count_run(struct apply *a, const struct event *event) {
     enum run_purpose purpose = purpose_of(&a->state->spec, event);
     if (purpose == COUNTS_AS_RUN) {
@@ -163,6 +174,8 @@ static void count_run(struct apply *a, const struct event *event) {
         tally->missed += (uint32_t)event->value;
     } else if (text_equal(event->detail, run_phase_text(RUN_DONE))) {
         tally->good++;
+    } else if (has_given_way(a->state, event)) {
+        tally->missed++;
     } else {
         tally->bad++;
     }

@@ -195,15 +195,19 @@ static void add_runbooks(struct spec *spec) {
     }
 }
 
-static void run(struct group *group, const char *runbook, enum run_step_phase end) {
+static void begin_run(struct group *group, const char *runbook) {
     struct command *command = group_new(COMMAND_RUN);
     (void)TEXT_COPY(command->run.service, "nocturnal");
     (void)TEXT_COPY(command->run.runbook, runbook);
     command->run.spec_index = group->state->spec_index;
     assert_int_equal(group_do(group, command), CORE_OK);
+}
+
+static void run(struct group *group, const char *runbook, enum run_step_phase end) {
+    begin_run(group, runbook);
     uint64_t number = group->index;
     for (int i = 0; i < 2; i++) {
-        command = group_new(COMMAND_RUN_STEP);
+        struct command *command = group_new(COMMAND_RUN_STEP);
         command->run_step =
             (struct command_run_step){.number = number, .phase = i == 0 ? RUN_STEP_STARTED : end};
         assert_int_equal(group_do(group, command), CORE_OK);
@@ -247,6 +251,61 @@ static void test_missed_backups_are_counted(void **state) {
     pass(group, 4 * HOUR);
     see_all_up(group);
     assert_int_equal(group->state->run_days[0].backups.missed, 3);
+}
+
+static void expect_backups(const struct group *group, struct run_tally expected) {
+    assert_memory_equal(&group->state->run_days[0].backups, &expected, sizeof expected);
+}
+
+static void test_a_backup_that_a_move_stops_is_missed(void **state) {
+    struct group *group = *state;
+    change_spec(group, add_runbooks);
+    begin_run(group, "backup");
+    group->state->runs[0].scheduled = true;
+    switch_to_west(group);
+    assert_int_equal(group->state->runs[0].phase, RUN_STOPPED);
+    expect_backups(group, (struct run_tally){.missed = 1});
+}
+
+static void add_backup_that_scales(struct spec *spec) {
+    add_runbooks(spec);
+    (void)spec_add_capacity(spec, "web");
+    spec->services[0].runbooks[COUNTS_AS_BACKUP].steps[0] =
+        (struct spec_run_step){.kind = RUN_RESTART, .text = "web"};
+}
+
+static void test_a_backup_that_a_new_spec_stops_is_missed(void **state) {
+    struct group *group = *state;
+    change_spec(group, add_backup_that_scales);
+    begin_run(group, "backup");
+    change_spec(group, add_runbooks);
+    expect_backups(group, (struct run_tally){.missed = 1});
+}
+
+static void test_a_backup_that_loses_its_place_is_missed(void **state) {
+    struct group *group = *state;
+    struct run *runs = group->state->runs;
+    change_spec(group, add_runbooks);
+    begin_run(group, "backup");
+    for (uint32_t i = 1; i < RUN_MAX; i++) {
+        runs[i] = runs[0];
+        runs[i].number += 1000 + i;
+    }
+    group->state->run_count = RUN_MAX;
+    runs[0].asked_wall_ms = group->wall_ms;
+    begin_run(group, "other");
+    expect_backups(group, (struct run_tally){.missed = 1});
+}
+
+static void test_an_aborted_backup_is_bad(void **state) {
+    struct group *group = *state;
+    change_spec(group, add_runbooks);
+    begin_run(group, "backup");
+    struct command *command = group_new(COMMAND_RUN_CHOICE);
+    command->run_choice =
+        (struct command_run_choice){.number = group->index, .choice = CHOICE_ABORT};
+    assert_int_equal(group_do(group, command), CORE_OK);
+    expect_backups(group, (struct run_tally){.bad = 1});
 }
 
 static void test_all_of_it_waits_for_feature_level_3(void **state) {
@@ -303,6 +362,10 @@ int main(void) {
         ADOPTED(test_a_release_ends_the_record),
         ADOPTED(test_backups_and_drills_are_counted_by_day),
         ADOPTED(test_missed_backups_are_counted),
+        ADOPTED(test_a_backup_that_a_move_stops_is_missed),
+        ADOPTED(test_a_backup_that_a_new_spec_stops_is_missed),
+        ADOPTED(test_a_backup_that_loses_its_place_is_missed),
+        ADOPTED(test_an_aborted_backup_is_bad),
         ADOPTED(test_all_of_it_waits_for_feature_level_3),
         ADOPTED(test_rules_of_watched_backups),
     };
