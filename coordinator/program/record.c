@@ -15,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "core/limits.h"
 
@@ -206,21 +207,26 @@ bool record_sync(int fd, const char *data) {
     return fsync(fd) == 0 && path_of(folder, data, "") && sync_folder(folder) && sync_folder(data);
 }
 
-/* A symbolic link holds the number: it is made whole or not at all. If a power cut loses it, the
- * next boot proves less. */
+/* The file isn't synced: if a power cut loses the number, the next boot proves less. */
 uint64_t program_records_since(const char *data, uint64_t boot) {
     char folder[PATH_MAX], path[PATH_MAX], number[24];
+    char *stored = NULL;
+    size_t size = 0;
+    struct error error;
     uint64_t since = UINT64_MAX;
     if (!path_of(folder, data, "") || !path_of(path, data, SINCE_NAME)) {
         return since;
     }
+    if (file_read(path, sizeof number, &stored, &size, &error) == ERROR_OK) {
+        (void)text_to_u64(stored, 0, UINT64_MAX, &since);
+        file_forget(stored, size);
+    }
+    if (since != UINT64_MAX) {
+        return since;
+    }
     (void)snprintf(number, sizeof number, "%" PRIu64, boot);
     (void)mkdir(folder, 0700);
-    (void)!symlink(number, path); /* an earlier one stays */
-    ssize_t length = readlink(path, number, sizeof number - 1);
-    number[length < 0 ? 0 : length] = '\0';
-    (void)text_to_u64(number, 0, UINT64_MAX, &since);
-    return since;
+    return file_replace(path, number, strlen(number), &error) == ERROR_OK ? boot : UINT64_MAX;
 }
 
 /* --- old ones --- */
