@@ -123,8 +123,9 @@ def row_of(group, execution):
 
 
 def region_of_primary(replica_set, besides=()):
-    primary = replica_set.primary(besides)
-    return None if primary is None else replica_set.regions[replica_set.members.index(primary)]
+    """Waits through an election: after a move, the priorities may pass the primary on inside its region."""
+    primary = noctua.wait_until(lambda: replica_set.primary(besides), 60, "the set has a primary")
+    return replica_set.regions[replica_set.members.index(primary)]
 
 
 def step_up_by_hand(member):
@@ -353,7 +354,8 @@ def test_nobody_takes_it_back(bare_group, tmp_path, world, version, by_itself):
 
         def long_enough():
             """The set takes a primary back within ten seconds, where nothing keeps it."""
-            seen.add(region_of_primary(replica_set, hung))
+            primary = replica_set.primary(hung)
+            seen.add(primary and replica_set.regions[replica_set.members.index(primary)])
             return time.monotonic() > begun + 20
 
         noctua.wait_until(long_enough, 40, "twenty seconds")
