@@ -282,19 +282,49 @@ static void test_a_backup_that_a_new_spec_stops_is_missed(void **state) {
     expect_backups(group, (struct run_tally){.missed = 1});
 }
 
-static void test_a_backup_that_loses_its_place_is_missed(void **state) {
-    struct group *group = *state;
+static void fill_all_places_with_backups(struct group *group) {
     struct run *runs = group->state->runs;
-    change_spec(group, add_runbooks);
     begin_run(group, "backup");
     for (uint32_t i = 1; i < RUN_MAX; i++) {
         runs[i] = runs[0];
         runs[i].number += 1000 + i;
     }
     group->state->run_count = RUN_MAX;
-    runs[0].asked_wall_ms = group->wall_ms;
+}
+
+static void test_a_backup_that_loses_its_place_is_missed(void **state) {
+    struct group *group = *state;
+    change_spec(group, add_runbooks);
+    fill_all_places_with_backups(group);
+    group->state->runs[0].asked_wall_ms = group->wall_ms;
     begin_run(group, "other");
     expect_backups(group, (struct run_tally){.missed = 1});
+}
+
+static void add_before_switch(struct spec *spec) {
+    add_runbooks(spec);
+    (void)TEXT_COPY(spec->services[0].before_switch, "other");
+    spec->services[0].runbooks[COUNTS_AS_RUN].timeout_ms = HOUR;
+}
+
+static void test_a_backup_whose_place_a_move_takes_is_missed(void **state) {
+    struct group *group = *state;
+    change_spec(group, add_before_switch);
+    fill_all_places_with_backups(group);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    while (state_find_before_switch(group->state, 0) == NULL) {
+        take_next_step(group);
+    }
+    expect_backups(group, (struct run_tally){.missed = 1});
+}
+
+static void test_a_backup_has_no_next_time_until_its_schedule_counts(void **state) {
+    struct group *group = *state;
+    change_spec(group, add_hourly_backup);
+    assert_int_equal(schedule_next_run_ms(group->state, 0, COUNTS_AS_BACKUP, group->wall_ms), 0);
+    see_all_up(group);
+    assert_int_equal(schedule_next_run_ms(group->state, 0, COUNTS_AS_BACKUP, group->wall_ms),
+                     (group->wall_ms / HOUR + 1) * HOUR);
 }
 
 static void test_an_aborted_backup_is_bad(void **state) {
@@ -365,6 +395,8 @@ int main(void) {
         ADOPTED(test_a_backup_that_a_move_stops_is_missed),
         ADOPTED(test_a_backup_that_a_new_spec_stops_is_missed),
         ADOPTED(test_a_backup_that_loses_its_place_is_missed),
+        ADOPTED(test_a_backup_whose_place_a_move_takes_is_missed),
+        ADOPTED(test_a_backup_has_no_next_time_until_its_schedule_counts),
         ADOPTED(test_an_aborted_backup_is_bad),
         ADOPTED(test_all_of_it_waits_for_feature_level_3),
         ADOPTED(test_rules_of_watched_backups),

@@ -200,6 +200,53 @@ static void test_a_run_keeps_its_steps_and_targets(void **state) {
     assert_string_equal(run->steps[SCALE].detail, "the spec changed");
 }
 
+static void test_a_choice_about_an_earlier_step_is_refused(void **state) {
+    struct group *group = *state;
+    const struct run *run = start_scaling(group);
+    struct command *command = group_new(COMMAND_RUN_CHOICE);
+    command->run_choice =
+        (struct command_run_choice){.number = run->number, .step = ASK, .choice = CHOICE_ABORT};
+    assert_int_equal(group_do(group, command), CORE_CHANGED);
+    assert_int_equal(run->phase, RUN_OPEN);
+}
+
+static void add_reports(struct group *group) {
+    struct spec *spec = spec_example();
+    *spec = group->state->spec;
+    spec->services[spec_add_service(spec, "reports")].runbook_count = 0;
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    free(spec);
+}
+
+static void test_a_move_leaves_the_runs_of_other_services_alone(void **state) {
+    struct group *group = *state;
+    add_reports(group);
+    struct run *run = start_scaling(group);
+    (void)TEXT_COPY(run->service, "reports");
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    group_carry_out(group);
+    assert_int_equal(group_service(group)->active, WEST);
+    assert_int_equal(run->phase, RUN_OPEN);
+    assert_int_equal(run->steps[SCALE].phase, RUN_STEP_STARTED);
+}
+
+/* Two services may each have a runbook of that name. */
+static void test_the_last_run_of_another_service_is_kept(void **state) {
+    struct group *group = *state;
+    uint64_t numbers[RUN_KEPT_MAX + 1];
+    add_reports(group);
+    for (uint32_t i = 0; i < ARRAY_LENGTH(numbers); i++) {
+        assert_int_equal(start(group), CORE_OK);
+        assert_int_equal(choose(group, CHOICE_ABORT), CORE_OK);
+        numbers[i] = find_last(group)->number;
+        if (i == 0) {
+            (void)TEXT_COPY(find_last(group)->service, "reports");
+        }
+    }
+    assert_non_null(state_find_run(group->state, numbers[0]));
+    assert_null(state_find_run(group->state, numbers[1]));
+}
+
 static void test_what_is_refused(void **state) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_RUN);
@@ -474,6 +521,9 @@ int main(void) {
         RUNS(test_a_question_lapses),
         RUNS(test_a_move_comes_first),
         RUNS(test_a_run_keeps_its_steps_and_targets),
+        RUNS(test_a_choice_about_an_earlier_step_is_refused),
+        RUNS(test_a_move_leaves_the_runs_of_other_services_alone),
+        RUNS(test_the_last_run_of_another_service_is_kept),
         RUNS(test_what_is_refused),
         RUNS(test_a_released_service_is_left_alone),
         RUNS(test_a_move_leaves_a_program_unknown),
