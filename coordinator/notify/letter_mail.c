@@ -42,10 +42,18 @@ uint32_t letter_free_addresses(const struct letter *letter) {
     return bits;
 }
 
-static void append_words(char words[REASON_SIZE], const char *more) {
+/* Appends as much of the text as fits. */
+static void append_cut(char words[REASON_SIZE], const char *text) {
     size_t used = strlen(words);
+    size_t length = strnlen(text, REASON_SIZE - 1 - used);
+    memcpy(words + used, text, length);
+    words[used + length] = '\0';
+}
+
+static void append_words(char words[REASON_SIZE], const char *more) {
     if (more[0] != '\0') {
-        (void)snprintf(words + used, REASON_SIZE - used, "%s%s", used == 0 ? "" : "; ", more);
+        append_cut(words, words[0] == '\0' ? "" : "; ");
+        append_cut(words, more);
     }
 }
 

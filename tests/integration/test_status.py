@@ -33,7 +33,8 @@ def wait_for_summary(group, *parts):
 
 
 def test_the_docs_name_each_concern_with_its_level():
-    rows = re.findall(r'ROW\("(.+?)", +\w+, +(\w+),', (noctua.ROOT / "coordinator/explain/concerns/concerns.c").read_text())
+    table = (noctua.ROOT / "coordinator/explain/concerns/concerns.c").read_text()
+    rows = re.findall(r'ROW\("(.+?)", +\w+, +(\w+),', table)
     lines = re.findall(r"^\| (`.+?) \| (now|soon|know) \|", (noctua.ROOT / "docs/status.md").read_text(), re.M)
     documented = {(word, level.upper()) for words, level in lines for word in re.findall("`(.+?)`", words)}
     assert rows and set(rows) == documented
