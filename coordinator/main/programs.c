@@ -140,7 +140,8 @@ static bool lacks_program(const struct noctuad *node, const char *command,
     bool lacks = program_check(node->config.programs, command, NULL) != ERROR_OK;
     if (checked->count < CHECKED_MAX) {
         checked->lacks[checked->count] = lacks;
-        (void)TEXT_COPY(checked->names[checked->count++], words[0]);
+        (void)TEXT_COPY(checked->names[checked->count], words[0]);
+        checked->count++;
     }
     return lacks;
 }

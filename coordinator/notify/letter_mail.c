@@ -69,14 +69,14 @@ static bool take_answers(struct letter *letter, bool is_taken, const struct mail
             continue;
         }
         long class = answer->code / 100;
-        char words[REASON_SIZE];
-        (void)snprintf(words, sizeof words, "%.100s is refused: %s", addresses.items[i],
+        char refusal[REASON_SIZE];
+        (void)snprintf(refusal, sizeof refusal, "%.100s is refused: %s", addresses.items[i],
                        answer->line);
         if (class == 5) {
             letter->mail.refused |= 1u << i;
-            append_words(letter->mail.refusals, words);
+            append_words(letter->mail.refusals, refusal);
         } else if (class == 4) {
-            append_words(deferrals, words);
+            append_words(deferrals, refusal);
         } else {
             letter->mail.reached |= is_taken ? 1u << i : 0;
             are_all_refused = false;

@@ -58,7 +58,8 @@ static uint64_t list_files(DIR *folder, struct kept_file files[FILE_MAX], size_t
             total += bytes;
             if (!is_written && count < FILE_MAX) {
                 files[count] = (struct kept_file){.written = status.st_mtim, .bytes = bytes};
-                (void)TEXT_COPY(files[count++].name, entry->d_name);
+                (void)TEXT_COPY(files[count].name, entry->d_name);
+                count++;
             }
         }
         (void)close(fd);

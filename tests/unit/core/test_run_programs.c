@@ -43,7 +43,8 @@ static enum core_error start_with(struct group *group, const char *name, const c
     command->run.spec_index = group->state->spec_index;
     if (name != NULL) {
         (void)TEXT_COPY(command->run.inputs[0].name, name);
-        (void)TEXT_COPY(command->run.inputs[command->run.input_count++].value, value);
+        (void)TEXT_COPY(command->run.inputs[command->run.input_count].value, value);
+        command->run.input_count++;
     }
     return group_do(group, command);
 }
