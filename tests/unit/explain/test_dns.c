@@ -191,9 +191,10 @@ static void test_only_an_answer_for_another_region_pages(void **state) {
     };
     (void)state;
     begin();
-    for (answers.result = ANSWERS_RIGHT; answers.result < ARRAY_LENGTH(rows); answers.result++) {
-        expect_row("dns answers", rows[answers.result].result, rows[answers.result].words);
-        assert_int_equal(count_pages(), answers.result == ANSWERS_ELSEWHERE);
+    for (enum answers_result result = ANSWERS_RIGHT; result < ARRAY_LENGTH(rows); result++) {
+        answers.result = result;
+        expect_row("dns answers", rows[result].result, rows[result].words);
+        assert_int_equal(count_pages(), result == ANSWERS_ELSEWHERE);
     }
     answers.result = ANSWERS_OFF;
     assert_null(ready_row("dns answers"));
