@@ -125,16 +125,21 @@ static const char *region_of(const struct state *state, const struct run *run) {
     return world_regions[run->epoch != 0 ? service->execution.to : service->active];
 }
 
-static bool is_behind(const struct run_step *step) {
+/* An unknown step counts as failed in a run that waits for nobody: one that began by itself, unless
+ * it stands before the switch of a switchover. */
+static bool is_behind(const struct run *run, const struct run_step *step) {
+    bool waits_for_nobody = run->scheduled && (run->epoch == 0 || run->of_failover);
+    bool has_failed =
+        step->phase == RUN_STEP_FAILED || (step->phase == RUN_STEP_UNKNOWN && waits_for_nobody);
     return step->phase == RUN_STEP_DONE || step->phase == RUN_STEP_SKIPPED ||
-           (step->phase == RUN_STEP_FAILED && step->what.on_failure == FAILURE_CONTINUE);
+           (has_failed && step->what.on_failure == FAILURE_CONTINUE);
 }
 
 static void judge_order_of(struct sim *sim, const struct run *run) {
     for (uint32_t i = 0; i < run->step_count; i++) {
         const struct run_step *step = &run->steps[i];
-        bool fits =
-            i < run->step ? is_behind(step) : i == run->step || step->phase == RUN_STEP_WAITING;
+        bool fits = i < run->step ? is_behind(run, step)
+                                  : i == run->step || step->phase == RUN_STEP_WAITING;
         if (!fits) {
             sim_broken(sim, "a run's steps in their order (25)",
                        "%s %llu is at step %u, and %u is %s", run->runbook,
