@@ -302,6 +302,9 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
         return CORE_NO_REGION;
     }
     ret->count = 0;
+    if ((unsigned)kind >= EXECUTION_KIND_COUNT) {
+        return CORE_PLAN;
+    }
     const struct spec_service *spec = &state->spec.services[service];
     enum promotion promotion = promotion_of(spec, kind, to, view);
     bool readmits = kind == EXECUTION_READMIT;

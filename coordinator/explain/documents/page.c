@@ -176,7 +176,8 @@ static bool is_in_timeline(const struct event *event, const char *service) {
     case EVENT_RUN:
         return of_service;
     case EVENT_DECIDED:
-        return of_service || (service[0] == '\0' && execution_kind_moves(event->value));
+        return of_service || (service[0] == '\0' && event->value < EXECUTION_KIND_COUNT &&
+                              execution_kind_moves(event->value));
     default:
         return of_service || service[0] == '\0' || event->service[0] == '\0';
     }

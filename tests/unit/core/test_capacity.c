@@ -225,7 +225,7 @@ static void test_older_nodes_neither_continue_nor_remember(void **state) {
 static void reach_level(struct group *group, uint32_t level) {
     struct command *command = group_new(COMMAND_FEATURE);
     command->feature.level = level;
-    assert_int_equal(group_apply(group, command), CORE_OK);
+    assert_int_equal(group_do(group, command), CORE_OK);
 }
 
 static void test_an_upgrade_forgets_what_ended_moves_asked_for(void **state) {

@@ -606,7 +606,7 @@ static void fill(struct spec *spec) {
         }
     }
     END(service->name), END(service->owner);
-    service->mongo.used = true;
+    service->policy.switchover_needs_dns = service->mongo.used = true;
     END(service->mongo.uri), END(service->mongo.credentials);
     END(service->mongo.region_tag), END(service->mongo.write_check);
     END(service->latch.bucket.id), END(service->latch.bucket.role);

@@ -377,7 +377,7 @@ static void test_an_upgrade_does_not_page_for_an_old_move(void **state) {
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
     struct command *command = group_new(COMMAND_FEATURE);
     command->feature.level = 3;
-    assert_int_equal(group_apply(&group, command), CORE_OK);
+    assert_int_equal(group_do(&group, command), CORE_OK);
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
     group_carry_out(&group);
