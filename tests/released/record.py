@@ -134,9 +134,27 @@ def runbooks(group, replica_set):
     group.apply_spec(spec(group, replica_set, cooldown="1s").replace("  declared:\n", steps + "  declared:\n"))
     group.ctl("run", "nocturnal", "careful", "--yes", "--reason", "INC-3")
     wait_for_event(group, "run-asks")
+    ended = len(group.events("run-ended"))
     group.ctl("runs", "approve", str(group.ask("runs")["runs"][0]["number"]))
-    wait_for_event(group, "run-ended")
+    wait_for_event(group, "run-ended", ended + 1)
     group.ctl("run", "nocturnal", "careful", "--yes")
+
+
+def combined(group, replica_set, world):
+    """A failover with `errors`, a lease and a runbook before its switch; then a repair, and the way back."""
+    steps = "    before_switch: prepare\n    runbooks:\n      prepare: [{wait: 1s}]\n"
+    text = spec(group, replica_set, cooldown="1s").replace("  declared:\n", steps + "  declared:\n")
+    text = text.replace("      confirm:", "      foreign_change: repair\n      lease: 5s\n      confirm:")
+    group.apply_spec(text.replace("        expect: 200\n", "        expect: 200\n        errors: 50% in 2m\n"))
+    active = group.service()["active"]
+    fall(group, world, active)
+    group.wait_for_active(WEST if active == EAST else EAST)
+    epoch = group.wait_for_end()["epoch"]
+    world.edit({"set": {"Name": f"{noctua.DOMAIN}.", "Type": "A", "TTL": 60, "Values": [noctua.ADDRESSES[active]]}})
+    group.wait_for_end(120, epoch=epoch + 1)
+    world.region(active, "up")
+    group.wait_for_health()
+    group.ctl("switchover", "nocturnal", "--to", active, "--yes", "--wait", "60")
 
 
 def refused(group):
@@ -230,6 +248,7 @@ def test_record(tmp_path):
             suspicions(group, replica_set, world)
             overrides(group, world)
             people(group, world)
+            combined(group, replica_set, world)
             runbooks(group, replica_set)
             refused(group)
             leaders(group, world)
