@@ -410,10 +410,10 @@ void faults_draw(struct sim *sim) {
     sim->member_count = chance_below(chance, 4) == 0 ? 5 : 3;
     sim->node_count = sim->member_count + (uint32_t)chance_below(chance, 5);
     sim->node_count = sim->node_count > SIM_NODE_MAX ? SIM_NODE_MAX : sim->node_count;
-    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST, FEATURE_LEVEL_FIRST,
-                                      FEATURE_LEVEL_NEWEST, FEATURE_LEVEL_NEWEST - 1,
-                                      FEATURE_LEVEL_NEWEST, FEATURE_LEVEL_NEWEST - 2,
-                                      FEATURE_LEVEL_NEWEST, FEATURE_LEVEL_NEWEST - 1};
+    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST,     FEATURE_LEVEL_FIRST,
+                                      FEATURE_LEVEL_NEWEST,     FEATURE_LEVEL_NEWEST - 1,
+                                      FEATURE_LEVEL_NEWEST,     FEATURE_LEVEL_NEWEST - 2,
+                                      FEATURE_LEVEL_NEWEST - 3, FEATURE_LEVEL_NEWEST - 1};
     sim->oldest_level = levels[chance_below(chance, sizeof levels / sizeof *levels)];
     sim->service_count = chance_below(chance, 3) == 0 ? 2 : 1;
     sim->zone_count = chance_below(chance, 3) == 0 ? 2 : 1;

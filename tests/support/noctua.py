@@ -28,7 +28,7 @@ NOCTUAD_NEXT = BUILD / "coordinator" / "main" / "noctuad-next"
 NOCTUACTL = BUILD / "client" / "noctuactl"
 WORLD = BUILD / "tests" / "world" / "noctua-world"
 
-FEATURE_LEVEL = 3  # of this version
+FEATURE_LEVEL = 4  # of this version
 REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
 ZONE = "Z1234567890ABC"
 DOMAIN = "nocturnal.com"

@@ -200,7 +200,8 @@ enum core_error apply_override(struct apply *a) {
         return CORE_MALFORMED;
     }
 #ifdef NOCTUA_NEXT /* a rule of its own level: nodes of both versions must agree until it holds */
-    if (state->feature_level >= 4 && strnlen(a->command->origin.reason, REASON_SIZE) < 8) {
+    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&
+        strnlen(a->command->origin.reason, REASON_SIZE) < 8) {
         return CORE_MALFORMED;
     }
 #endif

@@ -11,7 +11,7 @@
 #include "core/limits.h"
 #include "yaml/tree.h"
 
-#define LEVELS_RELEASED 2
+#define LEVELS_RELEASED 3
 #define PATH_SIZE ERROR_MESSAGE_MAX
 
 /* Both kinds of text are lists with blanks between their items. */
@@ -24,43 +24,53 @@ struct released_mapping {
 
 /* The keys of a mapping that has no row are names: of regions, services, checks, headers. */
 static const struct released_mapping released[] = {
-    {"spec", {"version regions services notify runbooks", ""}},
-    {"spec.regions.*", {"role=serve|witness risk_group max_active", ""}},
-    {"spec.notify.*", {"", "slack statuspage email webhook page server from login " SEVERITY}},
+    {"spec", {"version regions services notify runbooks", "", ""}},
+    {"spec.regions.*", {"role=serve|witness risk_group max_active", "", ""}},
+    {"spec.notify.*",
+     {"", "slack statuspage email webhook page server from login " SEVERITY, "components delay"}},
     {"spec.services.*",
      {"owner mode=observe|advise|auto home targets checks mongo dns policy objectives plan "
       "capacity",
-      "runbooks notify"}},
+      "runbooks notify", "before_switch backups"}},
     {"spec.services.*.checks.*",
      {"url expect match interval timeout fall rise critical standby=up|skip keep_alive insecure ca "
       "cert key server_name",
-      "headers"}},
+      "headers", "prometheus cloudwatch errors"}},
+    {"spec.services.*.checks.*.prometheus", {"", "", "query above below"}},
+    {"spec.services.*.checks.*.cloudwatch", {"", "", "alarm role external_id"}},
     {"spec.services.*.mongo",
      {"uri credentials region_tag max_lag max_lag_age write_check on_majority_lost=ask|never "
       "on_own_election=page|follow interval timeout fall rise",
-      ""}},
+      "", "steer=config|primary|none"}},
     {"spec.services.*.dns spec.services.*.dns[]",
-     {"zone role external_id fence mode records", "latch"}},
+     {"zone role external_id fence mode records", "latch", ""}},
     {"spec.services.*.dns.records.* spec.services.*.dns[].records.*",
-     {"alias cname values type types ttl routing=simple|weighted|failover sets", ""}},
+     {"alias cname values type types ttl routing=simple|weighted|failover sets", "", ""}},
     {"spec.services.*.policy",
-     {"confirm cooldown max_moves failback=manual foreign_change=page lease", ""}},
-    {"spec.services.*.objectives", {"api database", ""}},
-    {"spec.services.*.objectives.api", {"rto", ""}},
-    {"spec.services.*.objectives.database", {"rto rpo", ""}},
-    {"spec.services.*.notify", {"", "every initial progress resolution stopped " SEVERITY}},
+     {"confirm cooldown max_moves failback=manual foreign_change=page lease", "",
+      "foreign_change=page|repair switchover_needs_dns"}},
+    {"spec.services.*.objectives", {"api database", "", ""}},
+    {"spec.services.*.objectives.api", {"rto", "", ""}},
+    {"spec.services.*.objectives.database", {"rto rpo", "", ""}},
+    {"spec.services.*.notify", {"", "every initial progress resolution stopped " SEVERITY, ""}},
+    {"spec.services.*.backups.*",
+     {"", "", "s3 region every grace min_size suffix role external_id"}},
     {"spec.services.*.capacity.*",
-     {"", "kubernetes ecs autoscaling replicas minimum enough ready_within standby"}},
+     {"", "kubernetes ecs autoscaling replicas minimum enough ready_within standby", ""}},
     {"spec.services.*.capacity.*.kubernetes",
-     {"", "cluster kubeconfig context namespace deployment statefulset"}},
-    {"spec.services.*.capacity.*.ecs", {"", "cluster service role external_id"}},
-    {"spec.services.*.capacity.*.autoscaling", {"", "group role external_id"}},
+     {"", "cluster kubeconfig context namespace deployment statefulset", "role external_id"}},
+    {"spec.services.*.capacity.*.ecs", {"", "cluster service role external_id", ""}},
+    {"spec.services.*.capacity.*.autoscaling", {"", "group role external_id", ""}},
     {"spec.services.*.runbooks.*",
-     {"", "steps every at expect moves=allow|hold counts_as=run|backup|drill"}},
+     {"", "steps every at expect moves=allow|hold counts_as=run|backup|drill",
+      "inputs time_zone after timeout"}},
+    {"spec.services.*.runbooks.*.inputs.*", {"", "", "pattern default"}},
     {"spec.services.*.runbooks.*[] spec.services.*.runbooks.*.steps "
      "spec.services.*.runbooks.*.steps[]",
-     {"", "approve wait http scale restart run notify failover switchover to for expect match "
-          "timeout on_failure=ask|stop|continue"}},
+     {"",
+      "approve wait http scale restart run notify failover switchover to for expect match "
+      "timeout on_failure=ask|stop|continue",
+      "on by=anybody|another"}},
 };
 
 struct place {
@@ -97,8 +107,9 @@ static enum error_code check_entry(const struct released_mapping *mapping, uint3
                                    const struct yaml_node *entry, const char *path,
                                    struct error *error) {
     const char *words = NULL;
-    for (uint32_t i = 0; i < level && words == NULL; i++) {
-        words = find_item(mapping->keys[i], ' ', entry->key->text);
+    /* The newest level counts, because a later level may have added words to an older key. */
+    for (uint32_t i = level; i > 0 && words == NULL; i--) {
+        words = find_item(mapping->keys[i - 1], ' ', entry->key->text);
     }
     if (words == NULL) {
         return error_set(error, ERROR_UNSUPPORTED, "`%s`", path);

@@ -31,12 +31,15 @@ static void new_keys_and_words_are_named(void **state) {
         {SERVICE("runbooks: {a: {timeout: 1s}}"), 3, "`services.shop.runbooks.a.timeout`"},
         {SERVICE("policy: {foreign_change: repair}"), 3,
          "`services.shop.policy.foreign_change: repair`"},
+        {SERVICE("backups: {db: {s3: a, every: 1h}}"), 3, "`services.shop.backups`"},
+        {SERVICE("checks: {api: {prometheus: {query: q, above: 1}}}"), 3,
+         "`services.shop.checks.api.prometheus`"},
         /* Keys and words that no version has yet; and parts and neighbours of old ones. */
-        {"tomorrow: 1", 3, "`tomorrow`"},
-        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 3, "`services.shop.dns.records.a.com.tt`"},
-        {SERVICE("homes: a"), 3, "`services.shop.homes`"},
-        {SERVICE("auto: a"), 3, "`services.shop.auto`"},
-        {SERVICE("mode: home"), 3, "`services.shop.mode: home`"},
+        {"tomorrow: 1", 4, "`tomorrow`"},
+        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 4, "`services.shop.dns.records.a.com.tt`"},
+        {SERVICE("homes: a"), 4, "`services.shop.homes`"},
+        {SERVICE("auto: a"), 4, "`services.shop.auto`"},
+        {SERVICE("mode: home"), 4, "`services.shop.mode: home`"},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {

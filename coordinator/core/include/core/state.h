@@ -40,12 +40,13 @@
  *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
  *      `before_switch`, `after`; schedules by dates and time zones; missed runs are counted; a
  *      schedule counts anew as soon as the clocks go back
- *   4  only in the tests' build that plays the next version: a reason of eight characters */
+ *   4  corrected rules
+ *   5  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
-#define FEATURE_LEVEL_NEWEST 4
+#define FEATURE_LEVEL_NEWEST 5
 #else
-#define FEATURE_LEVEL_NEWEST 3
+#define FEATURE_LEVEL_NEWEST 4
 #endif
 
 enum opinion_value {
