@@ -129,14 +129,21 @@ enum error_code mongo_control_link(struct mongo_set *set, size_t process_count, 
                         ? json_integer_value(json_object_get(body, "to"))
                         : -1;
     const json_t *cut = json_object_get(body, "cut");
+    const json_t *delay = json_object_get(body, "delay_ms");
+    json_int_t delay_ms = json_is_integer(delay) ? json_integer_value(delay) : -1;
     if (from < 0 || to < 0 || (size_t)from >= process_count || (size_t)to >= process_count ||
-        !json_is_boolean(cut)) {
+        (!json_is_boolean(cut) && (delay_ms < 0 || delay_ms > UINT32_MAX))) {
         return error_set(error, ERROR_INVALID,
-                         "the body is {\"from\": i, \"to\": j, \"cut\": bool[, \"both\": bool]}");
+                         "the body is {\"from\": i, \"to\": j, \"cut\": bool[, \"both\": bool]}, "
+                         "or has \"delay_ms\" in place of \"cut\"");
     }
-    mongo_set_cut(set, (size_t)from, (size_t)to, json_is_true(cut));
-    if (json_is_true(json_object_get(body, "both"))) {
-        mongo_set_cut(set, (size_t)to, (size_t)from, json_is_true(cut));
+    const size_t ends[] = {(size_t)from, (size_t)to};
+    for (size_t way = 0; way < (json_is_true(json_object_get(body, "both")) ? 2 : 1); way++) {
+        if (json_is_boolean(cut)) {
+            mongo_set_cut(set, ends[way], ends[1 - way], json_is_true(cut));
+        } else {
+            mongo_set_delay(set, ends[way], ends[1 - way], (uint32_t)delay_ms);
+        }
     }
     return ERROR_OK;
 }

@@ -28,6 +28,7 @@ static const struct command_row {
     {"replSetReconfig", mongo_command_reconfig, true, false},
     {"replSetStepDown", mongo_command_step_down, true, false},
     {"replSetStepUp", mongo_command_step_up, true, false},
+    {"replSetAbortPrimaryCatchUp", mongo_command_abort_catch_up, true, false},
     {"replSetFreeze", mongo_command_freeze, true, false},
     {"replSetMaintenance", mongo_command_maintenance, true, false},
     {"replSetGetRBID", mongo_command_rollback_id, true, false},
@@ -56,6 +57,7 @@ static const struct command_code {
     const char *name_44;
 } command_codes[] = {
     {CODE_BAD_VALUE, "BadValue", "BadValue"},
+    {CODE_ILLEGAL_OPERATION, "IllegalOperation", "IllegalOperation"},
     {CODE_UNAUTHORIZED, "Unauthorized", "Unauthorized"},
     {CODE_TYPE_MISMATCH, "TypeMismatch", "TypeMismatch"},
     {CODE_ALREADY_INITIALIZED, "AlreadyInitialized", "AlreadyInitialized"},

@@ -106,6 +106,7 @@ void mongo_message_send(struct mongo_set *set, struct mongo_message *message, ui
         mongo_message_free(message);
         return;
     }
+    delay_ms += sender != NULL ? sender->delay_to_ms[target->index] : 0;
     message_push(set, message, set->now_ms + delay_ms + LATENCY_MS);
 }
 

@@ -5,7 +5,8 @@
  *   message.c      what processes say to each other, and what becomes of it on the way
  *   heartbeat.c    beliefs, new configurations, the term
  *   election.c     who stands, who votes, catching up, giving way
- *   step_down.c    replSetStepDown, replSetStepUp, replSetFreeze, replSetMaintenance
+ *   step_down.c    replSetStepDown, replSetStepUp, replSetAbortPrimaryCatchUp, replSetFreeze,
+ *                 replSetMaintenance
  *   replication.c  sync sources, applying, the commit point, rollback
  *   reconfig.c     replSetInitiate, replSetReconfig
  *   waiter.c       requests that aren't answered yet
@@ -37,6 +38,7 @@ enum mongo_state {
 
 enum mongo_code {
     CODE_BAD_VALUE = 2,
+    CODE_ILLEGAL_OPERATION = 20,
     CODE_UNAUTHORIZED = 13,
     CODE_TYPE_MISMATCH = 14,
     CODE_ALREADY_INITIALIZED = 23,
@@ -201,6 +203,7 @@ struct mongo_process { // NOLINT(clang-analyzer-optin.performance.Padding)
     bool black_hole, clients_cut;
     char denied[32]; /* a command; "": none */
     bool cut_to[MONGO_PROCESSES_MAX];
+    uint32_t delay_to_ms[MONGO_PROCESSES_MAX];
     bool apply_stopped;
     struct {
         bool armed;
@@ -455,6 +458,7 @@ void mongo_command_initiate(struct mongo_call *call);
 void mongo_command_reconfig(struct mongo_call *call);
 void mongo_command_step_down(struct mongo_call *call);
 void mongo_command_step_up(struct mongo_call *call);
+void mongo_command_abort_catch_up(struct mongo_call *call);
 void mongo_command_freeze(struct mongo_call *call);
 void mongo_command_maintenance(struct mongo_call *call);
 void mongo_command_shutdown(struct mongo_call *call);

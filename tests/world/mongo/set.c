@@ -270,6 +270,10 @@ void mongo_set_cut(struct mongo_set *set, size_t from, size_t to, bool cut) {
     set->processes[from]->cut_to[to] = cut;
 }
 
+void mongo_set_delay(struct mongo_set *set, size_t from, size_t to, uint32_t delay_ms) {
+    set->processes[from]->delay_to_ms[to] = delay_ms;
+}
+
 void mongo_set_deny(struct mongo_set *set, size_t process, const char *command) {
     (void)TEXT_COPY(set->processes[process]->denied, command);
 }

@@ -107,6 +107,8 @@ void mongo_set_fate(struct mongo_set *set, size_t index, enum mongo_fate fate);
 void mongo_set_standalone(struct mongo_set *set, size_t process, bool standalone);
 /* Packets from one process to another vanish. One way: a cable is cut by two calls. */
 void mongo_set_cut(struct mongo_set *set, size_t from, size_t to, bool cut);
+/* Packets from one process to another take so much longer. One way, like a cut. */
+void mongo_set_delay(struct mongo_set *set, size_t from, size_t to, uint32_t delay_ms);
 /* Requests of clients to the process and its replies to them vanish. */
 void mongo_set_cut_clients(struct mongo_set *set, size_t process, bool cut);
 /* Its packets vanish when it is down, where connecting would be refused: nobody is told. */

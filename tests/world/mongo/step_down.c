@@ -188,6 +188,19 @@ void mongo_command_step_up(struct mongo_call *call) {
     (void)mongo_wait(call, step_up_check, MONGO_NEVER_MS);
 }
 
+/* --- replSetAbortPrimaryCatchUp --- */
+
+void mongo_command_abort_catch_up(struct mongo_call *call) {
+    struct mongo_process *process = call->process;
+    if (process->state != STATE_PRIMARY || process->writable || process->timers[TIMER_DRAIN] != 0) {
+        mongo_call_fail(call, CODE_ILLEGAL_OPERATION, "The node is not in catch-up mode.");
+        return;
+    }
+    bson_t reply = BSON_INITIALIZER;
+    mongo_election_end_catch_up(process);
+    mongo_call_ok(call, &reply);
+}
+
 /* --- replSetFreeze --- */
 
 void mongo_command_freeze(struct mongo_call *call) {
