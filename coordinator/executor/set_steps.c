@@ -1,5 +1,6 @@
-/* Promotion and write: nothing at the replica set refuses a late request, and none does harm. So
- * each round looks first, and asks again only when what was asked for didn't come. */
+/* Promotion and write: nothing at the replica set refuses a late request, and none loses a write
+ * that a majority has. So each round looks first, and asks again only when what was asked for
+ * didn't come. */
 #include "set_steps.h"
 
 #include <stdio.h>
@@ -66,13 +67,18 @@ void task_look(struct task *task, uint32_t service) {
     const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
+    const struct step *step = task_step(task, service);
     if (!target_of_step(state, service, task->step, &target)) {
+        return;
+    }
+    /* The first attempt needs no look: the driver reads the set before it sends anything. */
+    if (step->attempts == 0 && !task_is_cancelled(task, service)) {
+        task_attempt(task, service, task_act);
         return;
     }
     step_eid(state, service, task->step, eid);
     task_begin(task);
-    driver_look(task_driver(task, service), &target, aim_of(task_step(task, service)->kind), eid,
-                on_look, task);
+    driver_look(task_driver(task, service), &target, aim_of(step->kind), eid, on_look, task);
 }
 
 static void on_acted(void *context, const struct driver_sent *sent) {
@@ -81,6 +87,7 @@ static void on_acted(void *context, const struct driver_sent *sent) {
               LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
         task->acted_ms = 0; /* looked at, and asked for again, after the back-off */
+        task->delay_ms = sent->retry_after_ms != 0 ? sent->retry_after_ms : task->delay_ms;
         task_end_in_trouble(task, sent->message);
         return;
     }
@@ -160,6 +167,15 @@ static void on_unfrozen(void *context, const struct driver_sent *sent) {
 }
 
 void task_end_preferred(struct task *task, uint32_t service) {
+    const struct execution *execution =
+        &executor_state(task->executor)->services[service].execution;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        /* A promotion that follows `prefer` has no rivals, and a thaw would spoil its handover. */
+        if (execution->steps[i].kind == STEP_PROMOTE && !step_is_ended(execution->steps[i].phase)) {
+            task_propose_outcome(task, service, STEP_DONE, "");
+            return;
+        }
+    }
     act_towards(task, service, DRIVER_UNFROZEN, executor_now(task->executor), on_unfrozen);
 }
 

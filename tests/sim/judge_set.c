@@ -26,6 +26,7 @@ void judge_set_command(struct sim *sim, const bson_t *command) {
     } commands[] = {{"replSetReconfig", MONGO_STEER_PRIMARY},
                     {"replSetStepUp", MONGO_STEER_NONE},
                     {"replSetStepDown", MONGO_STEER_NONE},
+                    {"replSetAbortPrimaryCatchUp", MONGO_STEER_NONE},
                     {"replSetFreeze", MONGO_STEER_NONE}};
     for (size_t i = 0; i < ARRAY_LENGTH(commands); i++) {
         if (sim->set_steer >= commands[i].forbidden_from &&

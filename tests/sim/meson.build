@@ -54,6 +54,7 @@ sim_sources = files(
   'set.c',
   'set_faults.c',
   'set_forced.c',
+  'set_handover.c',
   'set_people.c',
   'set_sides.c',
   'set_watch.c',

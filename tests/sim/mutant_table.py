@@ -572,6 +572,22 @@ MUTANTS = {
           "    } else if (op->target.set.used) {")],
         options=("--steer", "--set"),
     ),
+    "step-up-alone": Mutant(
+        "a member is stepped up while the old primary takes writes",
+        ["(22)"],
+        [("coordinator/driver/mongo/mongo_elect.c", "is_near ? step_down : begin_election);",
+          "is_near && view->primary == NONE_INDEX ? step_down : begin_election);"),
+         ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER;", "true;")],
+        options=("--set",),
+    ),
+    "long-step-down": Mutant(
+        "a handover keeps members out of elections for a minute",
+        ["a step-down costs one election at most (34)"],
+        [("coordinator/driver/mongo/mongo_elect.c", '"replSetStepDown", (int32_t)hold_s(&view));',
+          '"replSetStepDown", 60);'),
+         ("coordinator/driver/mongo/mongo_elect.c", "member->host, hold_s(view));", "member->host, 60);")],
+        options=("--set",),
+    ),
     "one-member-config": Mutant(
         "a config that one member has is taken for the replica set's",
         ["one voter changes at a time", "done is done (14)"],

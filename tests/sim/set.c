@@ -247,6 +247,7 @@ static bool begin_asked(struct asked *asked) {
     set_view_member(set, asked->member, &view);
     asked->sent_us = set_now_us(set);
     asked->sent_term = view.term;
+    set_note_arrival(set, asked);
     mongo_set_request(set->core, &request);
     set_follow(set);
     return true;
@@ -336,7 +337,8 @@ bool set_ask(struct sim_set *set, struct sim_node *node, const struct set_questi
     if (known && !reaches(set, node, member)) {
         return false;
     }
-    enum judge_request fate = judge_question_fate(set->sim, &set->chance, question->once);
+    bool may_be_late = set_note_request(set, question->command) || question->once;
+    enum judge_request fate = judge_question_fate(set->sim, &set->chance, may_be_late);
     if (forces) {
         fate = set_fate_of_forced(set, fate);
     }
@@ -519,6 +521,7 @@ struct sim_set *set_create(struct sim *sim, const struct sim_set_options *option
     };
     set->core = mongo_set_create(&of_core);
     initiate(set, options->equal_priorities);
+    set_draw_distance(set);
     sim_say(sim, "set", "%u members of MongoDB %s", set->member_count, older ? "3.6" : "4.4");
     set_writer_begin(set);
     set_follow(set);

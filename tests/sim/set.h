@@ -7,6 +7,7 @@
  *   set_faults.c   what befalls the members
  *   set_forced.c   a lost majority: who is kept dead, who comes back
  *   set_sides.c    forced configs: who is left out, what is lost, which side wins
+ *   set_handover.c promotions under load and distance
  *   set_people.c   those who reconfigure and step up by hand, and the service's own writer
  *   set_watch.c    what members have and do, told to the judge
  */

@@ -73,6 +73,18 @@ struct set_write {
                   declared dead */
 };
 
+struct set_handover {
+    bool is_busy, is_writing; /* this world has steady writes; they run now */
+    uint64_t busy_until_us;
+    uint32_t write_count;
+    /* The last step-down that a node has asked of a primary: */
+    uint32_t member;
+    int64_t term;
+    uint64_t asked_until_us; /* the member may still be waiting for the secondaries */
+    uint64_t due_us;    /* it has stepped down: an election must begin by then; 0: none is due */
+    uint32_t reachable; /* bits of the voters that it has reached ever since */
+};
+
 struct sim_set {
     struct sim *sim;
     struct mongo_set *core;
@@ -100,6 +112,8 @@ struct sim_set {
     uint64_t acked_us;  /* first in that term */
 
     uint64_t changed_us; /* another primary, or another config on a majority */
+
+    struct set_handover handover;
 
     /* people */
     uint64_t touched_us;
@@ -188,6 +202,13 @@ void set_see_side(struct sim_set *set, uint32_t place, const struct mongo_view *
                   const bson_t *before);
 /* A majority has its config; `before`: the last one that a majority had. */
 void set_see_voters(struct sim_set *set, const bson_t *before, const struct set_member *by);
+
+/* set_handover.c */
+void set_draw_distance(struct sim_set *set);
+/* A node sends this request. True: the request may arrive late, though it isn't sent `once`. */
+bool set_note_request(struct sim_set *set, const bson_t *command);
+void set_note_arrival(struct sim_set *set, const struct asked *asked);
+void set_watch_handover(struct sim_set *set);
 
 /* set_people.c */
 void set_writer_begin(struct sim_set *set);

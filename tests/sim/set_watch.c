@@ -171,6 +171,7 @@ void set_watch(struct sim_set *set) {
             see_primary(set, i, &view);
         }
     }
+    set_watch_handover(set);
 }
 
 /* --- lag --- */

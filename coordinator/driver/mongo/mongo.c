@@ -52,7 +52,7 @@ static void leave(struct mongo_op *op) {
     uv_close((uv_handle_t *)&op->timer, on_timer_closed);
 }
 
-static void answer_sent(struct mongo_op *op, struct driver_sent *sent) {
+void mongo_op_answer(struct mongo_op *op, struct driver_sent *sent) {
     if (sent->reply == DRIVER_REPLY_ACCEPTED) {
         (void)snprintf(sent->change_id, sizeof sent->change_id, "version %" PRIu64, op->version);
     }
@@ -64,7 +64,7 @@ void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool ret
                           const char *message) {
     struct driver_sent sent = {.reply = reply, .retry_later = retry_later};
     (void)snprintf(sent.message, sizeof sent.message, "%s", message);
-    answer_sent(op, &sent);
+    mongo_op_answer(op, &sent);
 }
 
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
@@ -120,7 +120,7 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
     struct driver_sent sent = {.reply = reply_of(reply->result)};
     if (reply->result != MONGO_RESULT_CANCELLED) {
         mongo_refusal_explain(op->host, reply, &sent);
-        answer_sent(op, &sent);
+        mongo_op_answer(op, &sent);
     }
 }
 
@@ -177,17 +177,27 @@ static void listen_again(struct mongo_op *op, uint32_t wait_ms) {
     (void)uv_timer_start(&op->timer, on_listen, wait_ms, 0);
 }
 
+void mongo_op_stop_listening(struct mongo_op *op) {
+    (void)uv_timer_stop(&op->timer);
+    mongo_link_destroy(op->listener);
+    op->listener = NULL;
+    op->silences = 0;
+}
+
 /* No byte may leave after the deadline: connecting has to fit in front of it as well. */
-static bool is_too_late(const struct mongo_op *op) {
+bool mongo_op_ends_too_late(struct mongo_op *op) {
     uint64_t now_ms = clock_boottime_ms(op->driver->options.clock);
-    return now_ms + CONNECT_STEPS * (uint64_t)op->scan.target.timeout_ms > op->deadline_ms;
+    if (now_ms + CONNECT_STEPS * (uint64_t)op->scan.target.timeout_ms <= op->deadline_ms) {
+        return false;
+    }
+    mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false,
+                         "too late to send: reading the set took too long");
+    return true;
 }
 
 void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t *command,
                         uint32_t timeout_ms, mongo_reply_cb callback) {
-    if (is_too_late(op)) {
-        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false,
-                             "too late to send: reading the set took too long");
+    if (mongo_op_ends_too_late(op)) {
         return;
     }
     /* A member may take its time, also over others that hang; not when it hangs itself. */
@@ -339,7 +349,7 @@ static void after_scan_to_send(struct mongo_op *op) {
     const struct scan_member *primary = scan_primary(&op->scan, &region);
     enum error_code code = (forces ? mongo_op_read_survivors : read_config)(op, &reading, &error);
     if (code == ERROR_OK && primary == NULL && !forces) {
-        mongo_op_thaw(op);
+        mongo_op_thaw_candidate(op);
         return;
     }
     if (code != ERROR_OK) {
@@ -380,6 +390,7 @@ static void on_scanned(void *context) {
 static void on_begin(uv_timer_t *timer) {
     struct mongo_op *op = timer->data;
     op->scan.asks_concern = op->kind == OP_READ;
+    op->scan.skips_dead = op->kind == OP_LOOK || op->kind == OP_ACT;
     scan_begin(&op->scan, op->driver->options.loop, op->driver->options.clock,
                op->driver->options.client, &op->target, op->driver->secrets, on_scanned, op);
 }

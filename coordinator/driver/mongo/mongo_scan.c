@@ -20,17 +20,33 @@ const struct scan_member *scan_find(const struct mongo_scan *scan, const char *h
     return NULL;
 }
 
+/* What `teller` has heard of a member by heartbeats; NULL: nothing. */
+static const struct mongo_status_member *find_word(const struct scan_member *teller,
+                                                   const char *host) {
+    const struct mongo_status *status = &teller->answer.status;
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        if (strcasecmp(status->members[i].host, host) == 0) {
+            return &status->members[i];
+        }
+    }
+    return NULL;
+}
+
 /* --- one member's questions --- */
 
 static void ask_the_others(struct mongo_scan *scan);
+static void skip_the_dead(struct mongo_scan *scan);
 
 static void finish_part(struct mongo_scan *scan) {
+    if (scan->skips_dead) {
+        skip_the_dead(scan);
+    }
     if (--scan->pending == 0) {
         ask_the_others(scan);
     }
 }
 
-static void finish_member(struct scan_member *member) {
+static void take_answer(struct scan_member *member) {
     struct mongo_scan *scan = member->scan;
     (void)replica_set_take(&scan->set, member->host, &member->answer);
     const char *trouble = set_answer_trouble(&member->answer, scan->set.name);
@@ -39,7 +55,44 @@ static void finish_member(struct scan_member *member) {
         (!is_other || member->answer.result != MONGO_RESULT_OK)) {
         (void)snprintf(scan->trouble, sizeof scan->trouble, "%.100s: %s", member->host, trouble);
     }
-    finish_part(scan);
+}
+
+/* A majority of the voters has answered, and none of them gets heartbeats from this member. */
+static bool is_given_up(const struct mongo_scan *scan, const struct scan_member *member) {
+    uint32_t voters = 0;
+    uint32_t answering = 0;
+    bool is_missed = false;
+    for (uint32_t i = 0; i < scan->set.member_count; i++) {
+        const struct set_member *known = &scan->set.members[i];
+        voters += known->config.votes;
+        answering += known->config.votes && set_member_is_fresh(known, scan->start_ms);
+    }
+    for (const struct scan_member *teller = scan->members; teller != NULL; teller = teller->next) {
+        const struct mongo_status_member *word = find_word(teller, member->host);
+        if (word != NULL && word->healthy) {
+            return false;
+        }
+        is_missed = is_missed || word != NULL;
+    }
+    return is_missed && answering >= mongo_vote_majority(voters);
+}
+
+static void skip_the_dead(struct mongo_scan *scan) {
+    for (struct scan_member *member = scan->members; member != NULL; member = member->next) {
+        if (member->awaits_hello && is_given_up(scan, member)) {
+            mongo_link_destroy(member->link);
+            member->link = NULL;
+            member->awaits_hello = false;
+            member->answer.result = MONGO_RESULT_TIMEOUT;
+            take_answer(member);
+            scan->pending--;
+        }
+    }
+}
+
+static void finish_member(struct scan_member *member) {
+    take_answer(member);
+    finish_part(member->scan);
 }
 
 static void ask(struct scan_member *member, const char *command, mongo_reply_cb callback) {
@@ -155,6 +208,7 @@ static void on_config(void *context, const struct mongo_reply *reply) {
 }
 
 static void take_hello(struct scan_member *member, const struct mongo_reply *reply) {
+    member->awaits_hello = false;
     member->answer.result = reply->result;
     if (reply->result != MONGO_RESULT_OK) {
         finish_member(member);
@@ -187,6 +241,13 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
     take_hello(member, reply);
 }
 
+static void ask_member(struct scan_member *member) {
+    member->answer = (struct set_answer){.asked_ms = member->scan->start_ms};
+    member->awaits_hello = true;
+    member->scan->pending++;
+    ask(member, "hello", on_hello);
+}
+
 /* --- everybody's --- */
 
 /* True: it is a new one, and asked. */
@@ -206,11 +267,9 @@ static bool add_member(struct mongo_scan *scan, const char *host) {
     }
     member->scan = scan;
     (void)TEXT_COPY(member->host, host);
-    member->answer.asked_ms = scan->start_ms;
     member->next = scan->members;
     scan->members = member;
-    scan->pending++;
-    ask(member, "hello", on_hello);
+    ask_member(member);
     return true;
 }
 
@@ -291,6 +350,20 @@ void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *cl
     mongo_link_look_up(scan->seeds, scan->target.timeout_ms, on_seeds, scan);
 }
 
+void scan_again(struct mongo_scan *scan, void (*on_done)(void *context)) {
+    scan->on_done = on_done;
+    scan->start_ms = clock_boottime_ms(scan->clock);
+    scan->pending = 1;
+    for (struct scan_member *member = scan->members; member != NULL; member = member->next) {
+        if (member->answer.result == MONGO_RESULT_OK) {
+            bson_destroy(member->config);
+            member->config = NULL;
+            ask_member(member);
+        }
+    }
+    finish_part(scan);
+}
+
 void scan_end(struct mongo_scan *scan) {
     while (scan->members != NULL) {
         struct scan_member *member = scan->members;
@@ -323,18 +396,6 @@ static bool is_of_its_term(const struct scan_member *member) {
     const struct set_answer *answer = &member->answer;
     bool told = answer->status_result == MONGO_RESULT_OK && answer->status.term != 0;
     return answer->config.term == 0 || (told && answer->status.term <= answer->config.term);
-}
-
-/* What `teller` has heard of a member by heartbeats; NULL: nothing. */
-static const struct mongo_status_member *find_word(const struct scan_member *teller,
-                                                   const char *host) {
-    const struct mongo_status *status = &teller->answer.status;
-    for (uint32_t i = 0; i < status->member_count; i++) {
-        if (strcasecmp(status->members[i].host, host) == 0) {
-            return &status->members[i];
-        }
-    }
-    return NULL;
 }
 
 /* A member that holds no users tells neither its config nor its term. Its heartbeats carry both,

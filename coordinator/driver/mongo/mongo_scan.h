@@ -16,6 +16,7 @@ struct scan_member {
     struct mongo_link *link;
     char host[MONGO_HOST_SIZE];
     struct set_answer answer;
+    bool awaits_hello;
     bson_t *config; /* as it came; NULL: none */
     /* Of scan.other: the term of its last write (0: it has none, or its data directory is empty);
      * false: it couldn't be asked. */
@@ -32,6 +33,9 @@ struct mongo_scan {
     char region_tag[NAME_SIZE];
     char other[MONGO_HOST_SIZE]; /* is asked, too, though no config may name it; "": nobody */
     bool asks_concern;           /* set it before the scan begins */
+    /* Likewise: don't wait for members that the set itself has given up. An election doesn't need
+     * them, and each would cost a timeout. A change of the config must hear every member. */
+    bool skips_dead;
     struct scan_member *members;
     struct mongo_link *seeds;
     uint32_t pending;
@@ -47,6 +51,8 @@ struct mongo_scan {
 void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *clock,
                 struct mongo_client *client, const struct driver_target *target,
                 const char *secrets, void (*on_done)(void *context), void *context);
+/* After a scan's end: asks the members that have answered once more, on the same connections. */
+void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
 /* Frees what it holds; questions under way come to nothing. */
 void scan_end(struct mongo_scan *scan);
 

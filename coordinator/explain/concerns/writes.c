@@ -24,9 +24,10 @@ static void advise_move(const struct api_facts *facts, uint32_t service, uint32_
         return;
     }
     const char *region = document_region_name(facts->state, to);
-    if (would_move(facts, service, EXECUTION_SWITCHOVER, to)) {
+    /* A switchover would wait for this primary to step down, which it may be unable to do. */
+    if (would_move(facts, service, EXECUTION_FAILOVER, to)) {
         concern_say(concern->text, ", or move the service");
-        concern_advise(concern, ADVICE(switchover, name, region));
+        concern_advise(concern, ADVICE(failover, name, region, "", ""));
     }
 }
 

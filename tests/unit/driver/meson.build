@@ -27,6 +27,7 @@ foreach name : [
   'kubernetes_want',
   'latch',
   'mongo_config',
+  'mongo_elect',
   'mongo_refusal',
   'mongo_scan',
   'reader',

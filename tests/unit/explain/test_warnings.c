@@ -41,7 +41,8 @@ static void test_failing_writes_page(void **state) {
     assert_string_equal(paged().text,
                         "the primary e1:27017 answers, but write_check fails (timeout). Stop that "
                         "mongod, so that the set elects another, or move the service");
-    assert_string_equal(paged().command, "noctuactl switchover nocturnal --to us-west-2");
+    assert_string_equal(paged().command,
+                        "noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
     assert_true(20000 + paged().page_after_ms < 60000);
     show_service(document_service, LEADER_PLACE);
     assert_true(json_is_true(at("mongo.writes_fail")));

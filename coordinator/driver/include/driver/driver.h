@@ -120,8 +120,9 @@ struct driver_sent {
     enum driver_reply reply;
     char change_id[DRIVER_CHANGE_ID_MAX]; /* only with ACCEPTED */
     bool retry_later;                     /* throttled, or another change is or was under way */
-    bool for_good;     /* REFUSED for what the change says: the same again would be refused again */
-    char message[256]; /* for people; the target's own words where it gave any */
+    bool for_good; /* REFUSED for what the change says: the same again would be refused again */
+    uint32_t retry_after_ms; /* of `act` at a replica set; 0: after the usual back-off */
+    char message[256];       /* for people; the target's own words where it gave any */
 };
 
 struct driver_change {
@@ -173,6 +174,9 @@ struct driver_target {
     char pinned[MONGO_HOST_SIZE]; /* FORCE: who is asked */
     struct left_out left_out;     /* READMIT: of that member; no bytes: it is in the config */
     bool writes_alone;            /* DRIVER_WRITTEN: w:1 is enough (mongo_writes_alone) */
+    /* Call an election even if the primary doesn't step down. That rolls its last w:1 writes back.
+     */
+    bool may_depose;
     /* Of the latch, whose bucket is `zone`, and `fence_name` its host: */
     char home[NAME_SIZE]; /* the region that its word names */
     bool evicts;          /* wanted: traffic leaves it */

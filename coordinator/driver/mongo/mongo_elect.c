@@ -1,0 +1,344 @@
+/* Makes a member of the target region primary. The rules are in docs/protocol.md, "Promotion", and
+ * tests/model/promote.pml checks them.
+ *
+ * A voter refuses a candidate that lacks the voter's newest write. While a primary takes writes,
+ * every candidate lacks one by the time its request arrives. So the primary has to stop first:
+ *
+ *   1. Freeze the other secondaries, so that the primary can't hand over to one of them.
+ *   2. Step the primary down. It stops taking writes, and waits until a majority has them all.
+ *   3. Step the candidate up, as soon as the voters would elect it.
+ *   4. End the new primary's catch-up, if it only waits for dead members.
+ *
+ * A set without a primary needs only 3 and 4. Between these requests the members are read again. */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/text.h"
+#include "core/mongo_count.h"
+#include "mongo_op.h"
+#include "mongo_refusal.h"
+
+/* A step-down must last longer than its wait for the secondaries, and both are whole seconds. */
+#define HOLD_LEAST_S 2
+#define HOLD_MOST_S 10
+#define STEP_UP_TIMEOUT_MS 10000
+#define READ_AGAIN_MS 100
+/* How long one attempt tries in a set that had no primary. The next attempt chooses anew. */
+#define ELECTION_TRIES_MS 2000
+/* A handover that fails has stopped the writes for a while. Let them run before the next one. */
+#define HANDOVER_AGAIN_MS 10000
+/* A member with a higher priority takes over by itself if it lags by no more than this
+ * (MongoDB's priorityTakeoverFreshnessWindowSeconds). */
+#define TAKEOVER_LAG_MS 2000
+
+static uint64_t now_ms(const struct mongo_op *op) {
+    return clock_boottime_ms(op->driver->options.clock);
+}
+
+/* How long a handover keeps members out of elections. Nobody may be left to thaw them, and the
+ * requests may arrive late. So the hold ends before the set would call an election by itself. */
+static uint32_t hold_s(const struct mongo_view *view) {
+    uint32_t seconds = view->facts.election_timeout_ms / 1000;
+    return seconds < HOLD_LEAST_S ? HOLD_LEAST_S : seconds > HOLD_MOST_S ? HOLD_MOST_S : seconds;
+}
+
+__attribute__((format(printf, 2, 3))) static void note_obstacle(struct mongo_op *op,
+                                                                const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(op->election.obstacle, sizeof op->election.obstacle, format, arguments);
+    va_end(arguments);
+}
+
+/* retry_after_ms 0: after the executor's usual back-off. */
+static void give_up(struct mongo_op *op, uint32_t retry_after_ms) {
+    struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_after_ms = retry_after_ms};
+    (void)TEXT_COPY(sent.message, op->election.obstacle);
+    mongo_op_answer(op, &sent);
+}
+
+/* --- what the members' answers say --- */
+
+static bool is_ahead(const struct mongo_member *member, const struct mongo_member *of) {
+    return mongo_optime_compare(&member->optime, &of->optime) > 0;
+}
+
+/* An election that can't be won must not begin: the candidate would wait for the votes of dead
+ * members for 10 s, and take no other request to stand meanwhile. */
+static bool would_be_elected(const struct mongo_view *view, const struct mongo_member *candidate) {
+    uint32_t voters = 0;
+    uint32_t votes = 0;
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        voters += member->votes;
+        votes += member->votes && member->answers && !is_ahead(member, candidate);
+    }
+    return votes >= mongo_vote_majority(voters);
+}
+
+/* Whether a new primary can still fetch writes from a member that is alive. */
+static bool can_catch_up(const struct mongo_view *view, const struct mongo_member *primary) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        bool is_alive = member->answers || (primary->unheard >> i & 1) == 0;
+        if (is_alive && is_ahead(member, primary)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The verdict names the member with the newest data. After a step-down no member lacks data, so a
+ * handover prefers a higher priority: that member would otherwise take over some seconds later, by
+ * an election that rolls `w: 1` writes back. */
+static const struct mongo_member *choose_candidate(const struct mongo_op *op,
+                                                   const struct mongo_view *view,
+                                                   const struct mongo_verdict *verdict) {
+    const struct mongo_member *chosen = &view->facts.members[verdict->member];
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        if (member->region != op->target.to || !mongo_member_is_electable(member) ||
+            !mongo_member_has_data(member)) {
+            continue;
+        }
+        if (verdict->kind == MONGO_CASE_ELECTION && member->state == MONGO_PRIMARY &&
+            member->term >= chosen->term) {
+            return member; /* elected already, and not writable yet */
+        }
+        uint64_t lag_ms = mongo_lag_ms(&view->head, &member->optime);
+        if (verdict->kind == MONGO_CASE_HANDOVER && lag_ms <= TAKEOVER_LAG_MS &&
+            lag_ms <= op->target.set.max_lag_ms &&
+            member->priority_milli > chosen->priority_milli) {
+            chosen = member;
+        }
+    }
+    return chosen;
+}
+
+/* A member that is elected, or still stepping down, may take writes at any moment. */
+static const struct mongo_member *find_primary_in_transition(const struct mongo_view *view) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        if (view->facts.members[i].state == MONGO_PRIMARY) {
+            return &view->facts.members[i];
+        }
+    }
+    return NULL;
+}
+
+static const struct mongo_member *find_member(const struct mongo_view *view, const char *host) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        if (text_equal(view->facts.members[i].host, host)) {
+            return &view->facts.members[i];
+        }
+    }
+    return NULL;
+}
+
+/* --- the election --- */
+
+static void continue_election(void *context);
+
+static void read_again(struct mongo_op *op) {
+    scan_again(&op->scan, continue_election);
+}
+
+static void on_pause_over(uv_timer_t *timer) {
+    read_again(timer->data);
+}
+
+/* A reply proves nothing, whatever it says: the members are read again. */
+static void on_request_answered(void *context, const struct mongo_reply *reply) {
+    struct mongo_op *op = context;
+    struct driver_sent sent = {0};
+    if (reply->result == MONGO_RESULT_CANCELLED) {
+        return;
+    }
+    mongo_op_stop_listening(op);
+    if (reply->result == MONGO_RESULT_OK) {
+        read_again(op);
+        return;
+    }
+    mongo_refusal_explain(op->host, reply, &sent);
+    note_obstacle(op, "%s", sent.message);
+    if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
+        give_up(op, 0); /* a missing right, for example: asking again at once won't help */
+        return;
+    }
+    (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
+}
+
+static void send_request(struct mongo_op *op, const char *host, const bson_t *command,
+                         uint32_t timeout_ms) {
+    struct error error;
+    if (!mongo_op_open_sender(op, host)) {
+        (void)error_set(&error, ERROR_NO_MEMORY, "out of memory");
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    mongo_op_send_once(op, "admin", command, timeout_ms, on_request_answered);
+}
+
+static void step_up(struct mongo_op *op) {
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_INT32(&command, "replSetStepUp", 1);
+    op->election.has_stood = true;
+    send_request(op, op->election.candidate, &command, STEP_UP_TIMEOUT_MS);
+    bson_destroy(&command);
+}
+
+/* The server refuses if its catch-up has ended by itself. */
+static void on_catch_up_ended(void *context, const struct mongo_reply *reply) {
+    if (reply->result != MONGO_RESULT_CANCELLED) {
+        read_again(context);
+    }
+}
+
+/* A new primary takes no writes until every member has answered its heartbeat. A member whose
+ * packets vanish costs it 10 s. */
+static void end_catch_up(struct mongo_op *op) {
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_INT32(&command, "replSetAbortPrimaryCatchUp", 1);
+    op->election.has_ended_catch_up = true;
+    mongo_link_ask(scan_find(&op->scan, op->election.candidate)->link, "admin", &command,
+                   MONGO_REPEATABLE, op->scan.target.timeout_ms, on_catch_up_ended, op);
+    bson_destroy(&command);
+}
+
+/* Whether the election can't go on because of a writable primary; then the operation has ended. */
+static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *primary) {
+    const struct election_try *election = &op->election;
+    bool has_stayed = primary->term == election->old_term;
+    if (primary->region == op->target.to) {
+        mongo_op_on_promoted(op);
+    } else if (has_stayed && op->target.may_depose) {
+        return false;
+    } else {
+        if (!has_stayed) {
+            note_obstacle(op, "the set has elected %.120s instead", primary->host);
+        }
+        bool pauses = election->old_term != 0 && !op->target.may_depose;
+        give_up(op, pauses ? HANDOVER_AGAIN_MS : READ_AGAIN_MS);
+    }
+    return true;
+}
+
+static void continue_election(void *context) {
+    struct mongo_op *op = context;
+    struct election_try *election = &op->election;
+    struct mongo_view view;
+    mongo_op_view(op, &view);
+    if (view.primary != NONE_INDEX && ends_at_primary(op, &view.facts.members[view.primary])) {
+        return;
+    }
+    const struct mongo_member *candidate = find_member(&view, election->candidate);
+    if (candidate == NULL || !mongo_member_has_data(candidate)) {
+        note_obstacle(op, "%.120s can't be promoted any more", election->candidate);
+        give_up(op, READ_AGAIN_MS);
+        return;
+    }
+    const struct mongo_member *other = find_primary_in_transition(&view);
+    bool has_time = now_ms(op) < election->until_ms;
+    if (candidate->state == MONGO_PRIMARY) {
+        note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
+        if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
+            end_catch_up(op);
+            return;
+        }
+    } else if (other != NULL && !op->target.may_depose) {
+        note_obstacle(op, "%.120s is primary, and takes no writes", other->host);
+    } else if (!would_be_elected(&view, candidate)) {
+        note_obstacle(op, "%.120s lacks writes that the voters have", candidate->host);
+    } else if (has_time || !election->has_stood) {
+        step_up(op);
+        return;
+    }
+    if (has_time) {
+        (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
+    } else {
+        give_up(op, READ_AGAIN_MS);
+    }
+}
+
+static void begin_election(struct mongo_op *op) {
+    continue_election(op);
+}
+
+/* --- the handover --- */
+
+static void step_down(struct mongo_op *op) {
+    struct mongo_view view;
+    struct mongo_verdict verdict;
+    mongo_op_view(op, &view);
+    mongo_judge(&op->target.set, &view, op->target.to, &verdict);
+    const char *primary = view.facts.members[view.primary].host;
+    uint32_t wait_s = hold_s(&view) / 2;
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_INT32(&command, "replSetStepDown", (int32_t)hold_s(&view));
+    BSON_APPEND_INT32(&command, "secondaryCatchUpPeriodSecs", (int32_t)wait_s);
+    if (verdict.data_alive < verdict.data_need) {
+        /* No majority can get the last writes. The candidate gets them during the wait. */
+        BSON_APPEND_BOOL(&command, "force", true);
+    }
+    note_obstacle(op, "%.120s hasn't stepped down", primary);
+    send_request(op, primary, &command, 1000 * wait_s + 3 * op->scan.target.timeout_ms);
+    bson_destroy(&command);
+}
+
+static void hand_over(struct mongo_op *op, const struct mongo_view *view,
+                      const struct mongo_member *candidate) {
+    uint64_t hold_ms = UINT64_C(1000) * hold_s(view);
+    op->election.old_term = view->facts.members[view->primary].term;
+    bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
+    if (!is_near && !op->target.may_depose) {
+        note_obstacle(op,
+                      "%.120s is more than %u s behind the primary, which goes on taking writes "
+                      "until that member has caught up",
+                      candidate->host, hold_s(view));
+        give_up(op, ELECTION_TRIES_MS);
+        return;
+    }
+    if (is_near) {
+        op->election.until_ms = now_ms(op) + hold_ms;
+        for (uint32_t i = 0; i < view->facts.member_count; i++) {
+            const struct mongo_member *member = &view->facts.members[i];
+            if (member != candidate && member->state == MONGO_SECONDARY &&
+                mongo_member_is_electable(member)) {
+                mongo_op_freeze(op, member->host, hold_s(view));
+            }
+        }
+    }
+    mongo_op_after_freezes(op, is_near ? step_down : begin_election);
+}
+
+void mongo_op_promote(struct mongo_op *op) {
+    struct mongo_view view;
+    struct mongo_verdict verdict;
+    struct error error;
+    mongo_op_view(op, &view);
+    mongo_judge(&op->target.set, &view, op->target.to, &verdict);
+    if (verdict.kind == MONGO_CASE_THERE) {
+        mongo_op_on_promoted(op);
+        return;
+    }
+    if (verdict.kind != MONGO_CASE_HANDOVER && verdict.kind != MONGO_CASE_ELECTION) {
+        (void)error_set(&error, ERROR_UNAVAILABLE,
+                        verdict.kind == MONGO_CASE_FORCED
+                            ? "%u of %u voters answer: without a majority nobody can be elected"
+                            : "no member of the region could be promoted (%u of %u voters answer)",
+                        verdict.voters_alive, verdict.voters);
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    if (mongo_op_ends_too_late(op)) {
+        return;
+    }
+    const struct mongo_member *candidate = choose_candidate(op, &view, &verdict);
+    (void)TEXT_COPY(op->election.candidate, candidate->host);
+    op->election.until_ms = now_ms(op) + ELECTION_TRIES_MS;
+    mongo_op_freeze(op, candidate->host, 0); /* an earlier move may have frozen the candidate */
+    if (verdict.kind == MONGO_CASE_HANDOVER) {
+        hand_over(op, &view, candidate);
+    } else {
+        mongo_op_after_freezes(op, begin_election);
+    }
+}
