@@ -4,6 +4,7 @@ seen, or raises Violation. The numbers are those of the invariants in docs/proto
 import collections
 import math
 import re
+import statistics
 import types
 from typing import NamedTuple
 
@@ -13,6 +14,7 @@ from jepsen.history import select
 
 PAGE_WITHIN_S = 64  # fall × interval + timeout + 60 s
 RECOVERY_S = 120
+LOAD_RATE = 200  # writes a second
 # A run with fewer successful operations has tested too little.
 MINIMUM = {"read": 10, "cas": 5, "write": 20, "lease": 20, "poll": 50, "request": 20, "run": 1}
 
@@ -112,6 +114,17 @@ def writes(history):
     possible = {write.argument for write in select(history, "write", "ok", "info")}
     require(kept <= possible, f"values that nobody has sent: {sorted(kept - possible)[:3]}")
     return f"{len(acknowledged)} acknowledged, none lost"
+
+
+def load(history):
+    """The same under load (2). The set may roll `w: 1` writes back, since the faults kill primaries."""
+    seen = final(history, "final-load")
+    lost = {concern: set(seen[concern]) - set(seen["kept"]) for concern in ("w:majority", "w:1")}
+    require(not lost["w:majority"], f"{len(lost['w:majority'])} writes are lost: {sorted(lost['w:majority'])[:3]}")
+    require(seen["w:majority"] and seen["w:1"], "one kind of write never succeeded")
+    require(seen["rates"][-1] >= LOAD_RATE, f"the load never reached {LOAD_RATE} writes a second")
+    return (f"{statistics.median_low(seen['rates'])} writes a second; {len(seen['w:majority'])} with w:majority, "
+            f"none lost; {len(seen['w:1'])} with w:1, {len(lost['w:1'])} rolled back")
 
 
 def effects(history):
@@ -236,7 +249,7 @@ def coverage(history):
     return f"{len(select(history, 'start'))} faults, {moves} moves"
 
 
-CHECKERS = [register, writes, effects, programs, leases, epochs, pages, recovery, nodes, coverage]
+CHECKERS = [register, writes, load, effects, programs, leases, epochs, pages, recovery, nodes, coverage]
 
 
 class Verdict(NamedTuple):

@@ -61,7 +61,7 @@ def mongo_version():
 
 class Cluster:
     """`needs` may name: "clocks" (libfaketime), "disks" (small ext4 images), "release" (the nodes start with the
-    daemon `released`), "defaults" (no setting is hurried)."""
+    daemon `released`), "defaults" (no setting is hurried), "many moves" (no `cooldown`)."""
 
     def __init__(self, directory, history, round_trips_ms, needs, released=None):
         self.directory, self.history, self.needs = directory, history, needs
@@ -93,6 +93,9 @@ class Cluster:
             if replica_set.world is None:
                 system("mount", "-t", "tmpfs", "mongod", member.directory)
                 member.process.arguments[:0] = network.inside(region)
+        for (i, one), (j, other) in itertools.combinations(enumerate(LAYOUT), 2):
+            if replica_set.world is not None and one != other:  # its members talk inside one process
+                replica_set.delay(i, j, self.network.round_trips_ms[one, other])
         return replica_set
 
     def _install_program(self):
@@ -131,6 +134,7 @@ class Cluster:
 
     def spec_text(self, value):
         settings = dict.fromkeys(HURRIED, "") if "defaults" in self.needs else dict(HURRIED)
+        settings["policy"] += "cooldown: 0s, max_moves: 16/1m" if "many moves" in self.needs else ""
         settings["check"] += ERRORS if "errors" in self.needs and "release" not in self.needs else ""
         checks = CHECKS.format(*map(self.world.service_url, SERVING), settings["check"])
         return SPEC.format(value=value, checks=checks, record=RECORD, uri=self.set.uri, zone=noctua.ZONE, **settings)

@@ -9,11 +9,11 @@ import time
 import traceback
 
 import invariants
-import noctua
+import load
 import pymongo.errors
 
 from jepsen import checkers, nemeses, network, picture, workloads
-from jepsen.cluster import LAYOUT, SERVICES, SERVING, START_S, Cluster, mongo_version
+from jepsen.cluster import LAYOUT, SERVICES, START_S, Cluster, mongo_version
 from jepsen.history import History, select
 
 CALM_S = 10  # between two faults, the system gets at most so long to serve again
@@ -109,7 +109,7 @@ def await_recovery(cluster):
     wait_for(is_recovered, checkers.RECOVERY_S)
 
 
-def read_what_is_left(cluster):
+def read_what_is_left(cluster, application):
     def read_writes():
         with contextlib.suppress(pymongo.errors.PyMongoError), workloads.connect(cluster) as client:
             # A new primary's majority reads may be old until a write of its own term is committed.
@@ -121,6 +121,9 @@ def read_what_is_left(cluster):
         return cluster.history.perform("harness", f, action)[0] == "ok"
 
     wait_for(lambda: perform("final-writes", read_writes), START_S)
+    perform("final-load", lambda: ("ok", {
+        "rates": application.rates(), "kept": sorted(application.kept(START_S)),
+        **{concern: [write.name for write in application.acknowledged(concern)] for concern in load.WRITERS}}))
     perform("final-starts", lambda: ("ok", cluster.starts.read_text().split()))
     perform("final-ledger", lambda: ("ok", cluster.world.ledger()))
     for node in cluster.nodes:
@@ -130,6 +133,7 @@ def read_what_is_left(cluster):
 
 def play(cluster, chosen, seconds, seed):
     cluster.start()
+    application = load.Load(cluster.set.uri)
     clients = workloads.start(workloads.bystanders(cluster, seed) + workloads.customers(cluster, seed))
     wait_for(succeed_again(cluster.history, "run", "cas", "write", "lease"), START_S)
     operators = workloads.start(workloads.operators(cluster, seed))
@@ -137,7 +141,8 @@ def play(cluster, chosen, seconds, seed):
     workloads.stop(operators)
     await_recovery(cluster)
     workloads.stop(clients)
-    read_what_is_left(cluster)
+    application.end()
+    read_what_is_left(cluster, application)
 
 
 def conclude(directory, title, history):
@@ -161,7 +166,7 @@ def describe_set():
 
 def run(directory, chosen, seconds, seed, released):
     chance = random.Random(f"{seed} links")
-    round_trips_ms = [chance.randint(40, 80) for _ in network.PAIRS]
+    round_trips_ms = [chance.randint(60, 80) for _ in network.PAIRS]
     title = f"{','.join(chosen)}, seed {seed}: {describe_set()}, round trips of {round_trips_ms} ms"
     print(title)
     history = History(directory / "history.jsonl")
@@ -176,30 +181,3 @@ def run(directory, chosen, seconds, seed, released):
     if valid:
         cluster.remove_data()
     return valid
-
-
-def measure(directory, seed):
-    """At default settings, the active region dies with the leader. Prints the seconds until users are served."""
-    east, west = SERVING
-    history = History(directory / "history.jsonl")
-    cluster = Cluster(directory, history, [70] * len(network.PAIRS), {"defaults"})
-    cluster.start()
-    clients = workloads.start(workloads.bystanders(cluster, seed))
-    cluster.insist("transfer-leader", next((node for node in cluster.nodes_in(east) if not node.is_leader())).name)
-    noctua.wait_until(succeed_again(history, "write", "request"), START_S, "the clients are served")
-    time.sleep(random.Random(seed).uniform(5, 7))  # the death comes at any moment between two probes
-    death = history.now()
-    with nemeses.region_dies(cluster, None) as hold:
-        noctua.wait_until(hold.until, 2 * START_S, "the services move")
-        time.sleep(3)  # every client notices the move
-        workloads.stop(clients)
-        later = [operation for operation in history.operations() if operation.begin > death + 1]
-    requests = checkers.grouped(select(later, "request"), "service")
-    figures = {"majority writes": next(w.end for w in select(later, "write", "ok") if west in w.process)}
-    for service in SERVICES:
-        figures[f"{service}: first user"] = next(r.end for r in requests[service,] if r.type == "ok")
-        figures[f"{service}: last user"] = max(r.end + r.value["ttl"] for r in requests[service,] if r.type != "ok")
-    print(f"{describe_set()}, seconds after the region's death: "
-          + ", ".join(f"{name} {moment - death:.1f}" for name, moment in figures.items()))
-    cluster.remove_data()
-    return True

@@ -6,9 +6,11 @@ Each class has the methods of its namesake in `run`. deploy/bootstrap/servers sa
 import secrets
 import shutil
 import subprocess
+import time
 import urllib.parse
 
 import control_plane
+import load
 import mongod
 import noctua
 import pymongo
@@ -17,7 +19,9 @@ DEAD, NEW, WITNESS = noctua.REGIONS
 
 
 class ReplicaSet:
-    """Five mongod that demand TLS and a login. Noctua's user has the role of docs/mongodb.md, and no more."""
+    """Five mongod, far apart, that demand TLS and a login.
+
+    Noctua's user has the role of docs/mongodb.md, and no more."""
 
     REGIONS = (DEAD, DEAD, NEW, NEW, WITNESS)
     PRIORITIES = (3, 2, 1, 1, 2)
@@ -36,12 +40,14 @@ class ReplicaSet:
                      "--tlsCAFile", self.certificate, "--tlsAllowConnectionsWithoutCertificates"]
         self.set = running.enter_context(mongod.running(
             directory / "set", mongod.VERSIONS[-1], self.REGIONS, key=secrets.token_hex(32), arguments=arguments,
-            connection={"tls": True, "tlsCAFile": str(self.certificate)}, priorities=self.PRIORITIES))
+            connection={"tls": True, "tlsCAFile": str(self.certificate)}, priorities=self.PRIORITIES,
+            far=True))
         self.hosts = [member.host for member in self.set.members]
         self.uri = self.uri_of("app")
         self.add_users()
         self.client = running.enter_context(pymongo.MongoClient(self.uri_of("root"), heartbeatFrequencyMS=500))
         self.words = f"MongoDB {self.client.server_info()['version']}, with TLS and logins"
+        self.words += f", round trips of {mongod.ROUND_TRIP_MS} ms"
         for node in group.nodes.values():
             (node.directory / "secrets" / "mongo").write_text(f"noctua:{self.passwords['noctua']}\n")
             shutil.copy(self.certificate, node.directory / "secrets")
@@ -70,14 +76,20 @@ class ReplicaSet:
       uri: {self.set.uri}&tls=true&tlsCAFile={self.certificate.name}
       credentials: file:mongo
       write_check: nocturnal.noctua
-      interval: 1s
-      timeout: 900ms
+      interval: 2s
+      timeout: 1900ms
 """
 
+    def members(self, region):
+        return [member for member, its in zip(self.set.members, self.REGIONS) if its == region]
+
     def kill(self, region):
-        for member, its in zip(self.set.members, self.REGIONS):
-            if its == region:
-                member.kill()
+        for member in self.members(region):
+            member.kill()
+
+    def revive(self, region):
+        for member in self.members(region):
+            member.start()
 
     def config_version(self):
         return self.client.admin.command("replSetGetConfig")["config"]["version"]
@@ -87,6 +99,32 @@ class ReplicaSet:
         address = self.client.primary
         host = address and f"{address[0]}:{address[1]}"
         return host and (host, self.REGIONS[self.hosts.index(host)])
+
+
+class Writer:
+    """The application: over 200 writes a second, two thirds of them with `w: 1`."""
+
+    def __init__(self, replica_set, _):
+        self.uri = replica_set.uri
+        self.load = None
+
+    def start(self):
+        self.load = load.Load(self.uri)
+        self.load.wait_for_more(60)
+        time.sleep(2)  # until all its threads have logged in
+
+    def kill(self):
+        if self.load is not None:
+            self.load.close()
+
+    def end(self):
+        self.load.wait_for_more(60)
+        self.load.end()
+        gap_s, gap_end = self.load.longest_gap()
+        return {"acknowledged": len(self.load.acknowledged(load.MAJORITY)), "lost": len(self.load.lost()),
+                "gap_ms": 1000 * gap_s, "gap_end_unix_ms": 1000 * (time.time() - time.monotonic() + gap_end),
+                "alone": len(self.load.acknowledged(load.ALONE)), "alone_lost": len(self.load.lost(load.ALONE)),
+                "rate": self.load.rate()}
 
 
 class Deployment:
@@ -120,6 +158,9 @@ class Deployment:
 
     def kill(self, region):
         self.planes[region].end()
+
+    def revive(self, region):
+        self.planes[region].revive()
 
     def scaled(self):
         after = self.read(NEW)

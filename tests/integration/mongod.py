@@ -6,9 +6,11 @@ skipped, with the reason.
 
 import contextlib
 import ctypes
+import itertools
 import os
 import shutil
 import signal
+import sys
 from pathlib import Path
 
 import noctua
@@ -21,6 +23,7 @@ except ImportError:
     pymongo = None
 
 SET = "rs0"
+ROUND_TRIP_MS = 70  # as between two regions of one continent
 
 
 def speaks_to_36():
@@ -57,6 +60,8 @@ def program(version):
 
 
 class Member:
+    proxy = None
+
     def __init__(self, mongod, directory, port, arguments, connection):
         directory.mkdir(parents=True)
         self.directory = directory
@@ -69,7 +74,17 @@ class Member:
         self.process = noctua.Process(f"mongod {port}", ["setsid", mongod, *options, *arguments],
                                       directory.parent / f"{port}.log")
 
+    def move_far_away(self):
+        """The config names a proxy that delays all traffic. The test's own commands still go straight to `port`."""
+        [port] = noctua.free_ports(1)
+        self.host = f"127.0.0.1:{port}"
+        self.proxy = noctua.Process(
+            f"proxy {port}", [*noctua.ENDS_WITH_US, sys.executable, noctua.ROOT / "tests" / "support" / "distance.py",
+                              port, self.port, ROUND_TRIP_MS], self.directory.parent / f"{self.port}-proxy.log")
+
     def start(self):
+        if self.proxy is not None and not self.proxy.running():
+            self.proxy.start()
         self.process.start()
 
     def start_and_wait(self):
@@ -101,6 +116,8 @@ class Member:
 
     def kill(self):
         self.process.kill()
+        if self.proxy is not None:
+            self.proxy.kill()
 
     def stop(self):
         self.process.signal(signal.SIGSTOP)
@@ -118,8 +135,7 @@ class Member:
 
     def end(self):
         """Its log is kept, its data isn't: 300 MB of journal each."""
-        if self.process.popen is not None:
-            self.process.kill()
+        self.kill()
         shutil.rmtree(self.directory, ignore_errors=True)
 
 
@@ -156,12 +172,14 @@ class WorldMember(Member):
 
 
 class ReplicaSet:
-    """Members tagged with these regions; the first has the highest priority."""
+    """Members tagged with these regions; the first has the highest priority. `far`: a round trip to a real member
+    takes ROUND_TRIP_MS, and so does one between the test world's members of two regions."""
 
     def __init__(self, directory, version, regions, key=None, election_ms=2000, arguments=(),
-                 connection=None, priorities=None, arbiters=()):
+                 connection=None, priorities=None, arbiters=(), far=False):
         self.directory = Path(directory)
         self.login = None
+        self.far = far
         self.others = []
         arguments = list(arguments)
         self.directory.mkdir(parents=True)
@@ -182,11 +200,21 @@ class ReplicaSet:
             self.world = noctua.World(self.directory / "world", arguments=(
                 "--mongo", f"{SET}:{release}:{len(regions)}", "--mongo-fresh")).start()
             self.members = [WorldMember(self.world, i) for i in range(len(regions))]
+            for (i, one), (j, other) in itertools.combinations(enumerate(regions), 2):
+                if far and one != other:
+                    self.delay(i, j, ROUND_TRIP_MS)
             return
         mongod = self.program = program(version)
         ports = noctua.free_ports(len(regions))
         self.members = [Member(mongod, self.directory / str(port), port, arguments, connection or {})
                         for port in ports]
+        for member in self.members if far else []:
+            member.move_far_away()
+
+    def delay(self, one, other, round_trip_ms):
+        """Between two members of the test world."""
+        self.world.control("POST", "/mongo/links",
+                           {"from": one, "to": other, "delay_ms": round_trip_ms // 2, "both": True})
 
     @property
     def uri(self):

@@ -32,6 +32,10 @@ def final(what, value):
     return op(f"final-{what}", 999, value=value)
 
 
+def load(majority="a", alone="b", kept="ab", rate=200):
+    return [final("load", {"w:majority": list(majority), "w:1": list(alone), "kept": list(kept), "rates": [1, rate]})]
+
+
 def event(kind, epoch=2):
     return {"kind": kind, "service": "api", "epoch": epoch}, "2026-01-01T00:00:00.000Z"
 
@@ -91,6 +95,7 @@ GOOD = {
     },
     "writes": {"unknown writes": [write(1, "a"), write(2, "b", "info"), write(3, "c", "info"),
                                   final("writes", ["a", "c"])]},
+    "load": {"a w:1 write is rolled back": load(kept="a")},
     "effects": {"two moves": [final("ledger", [effect(1, 2), effect(2, 3)]), ATTEMPTS]},
     "programs": {"a stopped run may not start": [runs(7, "done"), runs(8, "stopped"), final("starts", ["a/1.r7/0"])]},
     "leases": {
@@ -129,6 +134,11 @@ BAD = {
         "a lost write": ([write(1, "a"), write(2, "b"), final("writes", ["b"])], "1 writes are lost"),
         "a failed write shows": ([write(1, "a", "fail"), final("writes", ["a"])], "nobody has sent"),
         "no last read": ([write(1, "a")], "no successful `final-writes`"),
+    },
+    "load": {
+        "a lost write": (load(kept="b"), "1 writes are lost"),
+        "no majority write": (load(majority=""), "never succeeded"),
+        "too little load": (load(rate=199), "never reached"),
     },
     "effects": {
         "twice": ([final("ledger", [effect(1, 2), effect(2, 3), effect(3, 2)]), ATTEMPTS], "applied twice"),

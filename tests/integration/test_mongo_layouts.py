@@ -8,6 +8,7 @@ import shlex
 import mongod
 import noctua
 import pytest
+from load import Load
 from test_mongo_counts import column, reconfigure, shown
 from test_mongo_move import EAST, EU, KEY, PASSWORD, PRIVILEGES, WEST, row_of, section, section_with_login, steps
 
@@ -30,10 +31,10 @@ def adopt(group, replica_set):
 
 @contextlib.contextmanager
 def two_and_an_arbiter(group, directory, version, default_w):
-    """With authentication, adopted."""
+    """With authentication, far apart, adopted, and under load."""
     for node in group.nodes.values():
         (node.directory / "secrets" / "mongo").write_text(f"noctua:{PASSWORD}\n")
-    with mongod.running(directory, version, [EAST, WEST, EU], key=KEY, arbiters=[EU]) as replica_set:
+    with mongod.running(directory, version, [EAST, WEST, EU], key=KEY, arbiters=[EU], far=True) as replica_set:
         first = replica_set.members[0]
         replica_set.add_user("root", PASSWORD, "root")
         login = replica_set.login = {"username": "root", "password": PASSWORD, "authSource": "admin"}
@@ -42,7 +43,9 @@ def two_and_an_arbiter(group, directory, version, default_w):
         replica_set.add_user("noctua", PASSWORD, "noctua", login=login)
         first.command("setDefaultRWConcern", defaultWriteConcern={"w": default_w}, writeConcern={"w": 2}, login=login)
         adopt(group, replica_set)
-        yield replica_set
+        with Load(replica_set.uri, **login) as load:
+            load.wait_for_more()
+            yield replica_set
 
 
 def ready_rows(group):

@@ -11,6 +11,7 @@ import pymongo
 import pymongo.errors
 import pytest
 from conftest import running_group
+from load import Load
 
 EAST, WEST, EU = noctua.REGIONS
 FIVE = [EAST, EAST, WEST, WEST, EU]
@@ -23,7 +24,8 @@ OUTLASTS_ELECTIONS = "      fall: 20\n"
 
 
 class Writer:
-    """Inserts documents, w:majority, one after the other, from now until `end`."""
+    """Inserts documents, w:majority, one after the other, from now until `end`. If the members are far away,
+    a whole application writes beside it."""
 
     def __init__(self, replica_set):
         self.acknowledged = []
@@ -33,6 +35,7 @@ class Writer:
                                           socketTimeoutMS=4000, retryWrites=False)
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
+        self.load = Load(replica_set.uri) if replica_set.far else None
 
     def collection(self):
         concern = pymongo.WriteConcern("majority", wtimeout=3000)
@@ -59,47 +62,50 @@ class Writer:
     def end(self):
         self.stopping = True
         self.thread.join(20)
+        if self.load:
+            self.load.end()
 
     def lost(self):
         acknowledged = list(self.acknowledged)  # before the read: the writer may go on meanwhile
         concern = pymongo.read_concern.ReadConcern("majority")
         kept = {d["_id"] for d in self.client.app.get_collection("written",
                                                                  read_concern=concern).find()}
-        return [n for n in acknowledged if n not in kept]
+        return [n for n in acknowledged if n not in kept] + (self.load.lost() if self.load else [])
 
 
-def section(replica_set, more=""):
+def section(replica_set, more="", interval_ms=None):
+    """A round of questions takes several round trips, so members that are far away get more time."""
+    interval_ms = interval_ms or (1500 if getattr(replica_set, "far", False) else 500)
     return f"""    mongo:
       uri: {replica_set.uri}
       write_check: nocturnal.noctua
-      interval: 500ms
-      timeout: 400ms
+      interval: {interval_ms}ms
+      timeout: {interval_ms - 100}ms
 {more}"""
 
 
 def section_with_login(replica_set):
     """Each look at the set logs in at every member anew, which takes a busy processor more than 400 ms."""
-    hurried = section(replica_set, "      credentials: file:mongo\n")
-    return hurried.replace("interval: 500ms", "interval: 3s").replace("timeout: 400ms", "timeout: 2500ms")
+    return section(replica_set, "      credentials: file:mongo\n", interval_ms=3000)
 
 
-def knows_all(group):
+def knows_all(group, count=len(FIVE)):
     shown = (group.detail() or {}).get("mongo") or {}
     members = shown.get("members", [])
-    return len(members) == len(FIVE) and all(
+    return len(members) == count and all(
         m["state"] in ("SECONDARY", "PRIMARY") and m["lag_ms"] is not None for m in members)
 
 
 @pytest.fixture(params=mongod.ALL)
 def replica_set(request, tmp_path):
-    with mongod.running(tmp_path / "set", request.param, FIVE) as running:
+    with mongod.running(tmp_path / "set", request.param, FIVE, far=request.param in mongod.VERSIONS) as running:
         yield running
 
 
 @pytest.fixture
 def moving(bare_group, replica_set):
     """A group that has adopted the service with its set, everything being well."""
-    bare_group.apply_spec(extra=section(replica_set))
+    bare_group.apply_spec(confirm="4s" if replica_set.far else "1s", extra=section(replica_set))
     noctua.wait_until(lambda: knows_all(bare_group), 40, "the set is known")
     bare_group.adopt()
     bare_group.wait_for_health()
@@ -199,6 +205,7 @@ def test_handover_and_back(moving, replica_set, writer):
     writer.wait_for_more()
     writer.end()
     assert writer.lost() == []
+    assert not writer.load or writer.load.lost(concern=None) == []
 
 
 @pytest.mark.slow
@@ -680,20 +687,23 @@ def test_least_privileges(bare_group, tmp_path, version):
     """SCRAM, and a role that may do nothing else: adopted, moved, left alone again."""
     for node in bare_group.nodes.values():
         (node.directory / "secrets" / "mongo").write_text(f"noctua:{PASSWORD}\n")
-    with mongod.running(tmp_path / "set", version, FIVE, key=KEY) as replica_set:
+    with mongod.running(tmp_path / "set", version, FIVE, key=KEY, far=True) as replica_set:
         first = replica_set.members[0]
         replica_set.add_user("root", PASSWORD, "root")
         replica_set.login = {"username": "root", "password": PASSWORD, "authSource": "admin"}
         first.command("createRole", "noctua", privileges=PRIVILEGES, roles=[],
                       login=replica_set.login)
         replica_set.add_user("noctua", PASSWORD, "noctua", login=replica_set.login)
-        bare_group.apply_spec(extra=section_with_login(replica_set))
+        bare_group.apply_spec(confirm="8s", extra=section_with_login(replica_set))
         noctua.wait_until(lambda: knows_all(bare_group), 60, "the set is known")
         bare_group.adopt()
         bare_group.wait_for_health()
-        bare_group.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--wait", "60")
-        assert bare_group.wait_for_end()["result"] == "done"
-        assert region_of_primary(replica_set) == WEST
+        with Load(replica_set.uri, **replica_set.login) as load:
+            load.wait_for_more()
+            bare_group.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--wait", "60")
+            assert bare_group.wait_for_end()["result"] == "done"
+            assert region_of_primary(replica_set) == WEST
+            assert load.lost(concern=None) == []
         bare_group.ctl("release", "--service", "nocturnal", "--reason", "test", "--yes", "--wait", "30")
         config = replica_set.primary().command("replSetGetConfig", login=replica_set.login)
         assert all("noctua" not in m["tags"] for m in config["config"]["members"])

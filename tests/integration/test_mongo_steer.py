@@ -81,8 +81,8 @@ def test_primary_beside_an_operator(bare_group, world, tmp_path, version):
     """Only the east can be elected at first, so the first primary is known; the operator's config
     lets the west stand, too. After the west has died, only the east can be elected."""
     group = bare_group
-    with mongod.running(tmp_path / "set", version, THREE, priorities=[1, 0, 0], election_ms=10000) as replica_set, \
-            contextlib.ExitStack() as stack:
+    with mongod.running(tmp_path / "set", version, THREE, priorities=[1, 0, 0], election_ms=10000,
+                        far=True) as replica_set, contextlib.ExitStack() as stack:
         east, west, _ = replica_set.members
         config = config_of_set(replica_set)
         put_members(east, config, [{**m, "priority": p} for m, p in zip(config["members"], EQUAL)])

@@ -107,6 +107,17 @@ class ControlPlane:
         for process in reversed(self.processes.values()):
             process.kill()
 
+    def revive(self):
+        """After `end`, with the same data."""
+        ended, self.processes = self.processes, {}
+        for name, process in ended.items():
+            self.processes[name] = process
+            process.start()
+            if name == "kube-apiserver":  # the controllers give up on a server that isn't ready
+                noctua.wait_until(self.is_ready, 120, "the API server is ready again")
+        self.kubelet = Kubelet(self)
+        self.kubelet.start()
+
     def run(self, path, *arguments):
         name = Path(path).name
         self.processes[name] = noctua.Process(name, [*noctua.ENDS_WITH_US, path, *arguments],
