@@ -148,6 +148,7 @@ static const struct bind_row spec_run_step_rows[] = {
     ROW_ENUM(struct spec_run_step, on_failure, RUN_FAILURE_COUNT),
     ROW_ENUM(struct spec_run_step, by, RUN_APPROVER_COUNT),
     ROW_NAME_OR_NONE(struct spec_run_step, on),
+    ROW_ENUM(struct spec_run_step, outage, RUN_OUTAGE_COUNT),
 };
 const struct bind_table spec_run_step_table =
     BIND_TABLE(struct spec_run_step, noctua__spec_run_step__descriptor, spec_run_step_rows);

@@ -6,6 +6,7 @@
 #include "apply/apply.h"
 #include "base/text.h"
 #include "core/policy.h"
+#include "core/restart_strategy.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
@@ -176,4 +177,17 @@ enum core_error apply_peak(struct apply *a) {
     }
     state->services[c->service].peaks[c->capacity] = c->copies;
     return CORE_OK;
+}
+
+/* A restart that ends all copies at once is an outage, and a failover may follow. Whoever runs a
+ * single copy has chosen that outage already. */
+const char *restart_refusal(const struct restart_strategy *strategy, uint32_t copies,
+                            enum run_outage outage) {
+    if (strategy->obstacle != NULL) {
+        return strategy->obstacle;
+    }
+    return copies > 1 && copies <= strategy->at_once && outage == RUN_OUTAGE_REFUSE
+               ? "the rollout would end every pod at once (Recreate, or a high maxUnavailable). "
+                 "Change the strategy, or add `outage: accept` to the step"
+               : NULL;
 }

@@ -132,6 +132,17 @@ static bool has_runbook_of_level_3(const struct spec_service *service) {
     return false;
 }
 
+static bool accepts_an_outage(const struct spec_service *service) {
+    for (uint32_t i = 0; i < service->runbook_count; i++) {
+        for (uint32_t s = 0; s < service->runbooks[i].step_count; s++) {
+            if (service->runbooks[i].steps[s].outage != RUN_OUTAGE_REFUSE) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* As the spec names it; NULL: the service's runbooks begin as they could at feature level 2. */
 static const char *find_start_of_level_3(const struct spec_service *service) {
     for (uint32_t i = 0; i < service->runbook_count; i++) {
@@ -147,6 +158,11 @@ static const char *find_start_of_level_3(const struct spec_service *service) {
 }
 
 const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
+    for (uint32_t i = 0; level < 4 && i < spec->service_count; i++) {
+        if (accepts_an_outage(&spec->services[i])) {
+            return "`outage` of a runbook's step";
+        }
+    }
     for (uint32_t i = 0; level < 3 && i < spec->service_count; i++) {
         if (has_kubernetes_role(&spec->services[i])) {
             return "`role` of `kubernetes`";

@@ -246,6 +246,7 @@ static void work_on_capacity(struct work *work, const struct run *run,
     }
     struct driver *driver = runs->options.drivers[spec->capacity[capacity].kind];
     target_of_capacity(state, service, capacity, region, step->what.copies, &target);
+    target.outage = step->what.outage;
     target.asked_ms_ago = since_ms(runs, step->started_wall_ms);
     run_step_eid(run, state->incarnation, eid);
     work->busy = true;

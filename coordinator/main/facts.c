@@ -63,6 +63,7 @@ static bool copies(const void *context, uint32_t service, uint32_t capacity, uin
         bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
         *ret = (struct copies_facts){.known = !found->failed,
                                      .lacks_ready = read->lacks_ready,
+                                     .restart = read->restart,
                                      .asked = read->asked,
                                      .ready = read->ready,
                                      .scales_to = is_scaled ? read->ceiling : 0,

@@ -36,7 +36,7 @@ static void run_reading(const uint8_t *data, size_t size, enum driver_aim aim, u
     json_t *object = json_array_get(both, 0);
     const json_t *scaler = kubernetes_find_autoscaler(json_array_get(both, 1), object);
     const struct kubernetes_reading reading = {object, scaler};
-    const struct kubernetes_want want = {aim, number, "s/1.8/scale"};
+    const struct kubernetes_want want = {aim, number, "s/1.8/scale", RUN_OUTAGE_REFUSE};
     struct driver_seen seen;
     struct error error;
     if (kubernetes_see(&reading, &want, &seen, &error) != ERROR_OK) {

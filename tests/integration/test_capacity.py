@@ -219,6 +219,7 @@ def test_a_restart_that_cannot_succeed_fails_at_once(tmp_path):
         return any("failed" in line and words in line for line in shown.stdout.splitlines())
 
     runbooks = "    runbooks:\n      first: [{restart: app}]\n      second: [{restart: app, on_failure: stop}]\n"
+    runbooks += "      third: [{restart: app, outage: accept}]\n"
     with scaled(tmp_path, SPEC + runbooks) as group:
         group.world.kubernetes("us-east-1", object=APP, ready_ms=-1)
         group.ctl("run", "nocturnal", "first", "--yes")
@@ -226,8 +227,13 @@ def test_a_restart_that_cannot_succeed_fails_at_once(tmp_path):
         patch_app(group, {"spec": {"template": {"metadata": {"annotations": None}}, "strategy": {"type": "Recreate"}}})
         noctua.wait_until(lambda: has_failed(group.ctl("runs", check=False), "undone the rollout"), 20, "it fails")
         before = rollouts()
+        noctua.wait_until(lambda: len(group.warnings("restart")) >= 2, 20, "`ready` warns")
+        assert {warning.split(",")[0] for warning in group.warnings("restart")} == {"first", "second"}
+        assert "outage: accept" in group.ctl("run", "nocturnal", "second", "--dry-run").stdout
         assert has_failed(group.ctl("run", "nocturnal", "second", "--yes", "--wait", "60", check=False), "Recreate")
         assert rollouts() == before
+        group.ctl("run", "nocturnal", "third", "--yes")
+        noctua.wait_until(lambda: rollouts() != before, 20, "the accepted restart has begun")
 
 
 @pytest.mark.slow

@@ -102,11 +102,19 @@ def test_replicas_leave_the_manifest_as_the_readme_says(app, way):
     assert app.get()["spec"]["replicas"] == 3
 
 
-def test_recreate_is_not_restarted(app):
+def test_recreate_is_restarted_only_if_the_outage_is_accepted(app):
     app.create(2, strategy={"type": "Recreate"})
     sent = app.driver.act("restarted", eid=RESTART)
     assert (sent["reply"], sent["for_good"]) == ("REFUSED", True)
     assert app.driver.patches() == 0
+    assert app.driver.act("restarted", eid=RESTART, accepts_outage=True)["reply"] == "ACCEPTED"
+    app.wait_for(lambda look: look["holds"], "all pods are new", "restarted", eid=RESTART)
+
+
+def test_a_single_pod_is_restarted(app):
+    app.create(1, strategy={"type": "Recreate"})
+    assert app.driver.act("restarted", eid=RESTART)["reply"] == "ACCEPTED"
+    app.wait_for(lambda look: look["holds"], "the pod is new", "restarted", eid=RESTART)
 
 
 def test_a_restart_ends_or_is_undone(app):

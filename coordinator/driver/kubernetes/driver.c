@@ -369,6 +369,7 @@ static void begin(struct driver *base, const struct driver_target *target,
     *op = *what;
     op->driver = driver;
     op->want.number = target->number;
+    op->want.outage = target->outage;
     op->want.eid = op->eid;
     buffer_init(&op->patch, PATCH_MAX);
     bool fits = TEXT_COPY(op->eid, eid);

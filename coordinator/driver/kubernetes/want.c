@@ -201,49 +201,46 @@ static bool is_restarted(const struct kubernetes_reading *reading, const char *e
            number_in(object, "status", "replicas") == replicas && copies->ready == replicas;
 }
 
-/* How many pods a rolling update takes away at once. A Deployment rounds a percentage down (its
- * default is 25%), a StatefulSet rounds it up (its default is one pod). */
-static uint32_t count_unavailable(const json_t *object, const json_t *rolling, uint32_t replicas) {
-    const json_t *most = json_object_get(rolling, "maxUnavailable");
-    if (json_is_string(most)) {
-        uint64_t percent = driver_count(strtoll(json_string_value(most), NULL, 10));
-        return (uint32_t)((percent * replicas + (is_stateful(object) ? 99 : 0)) / 100);
-    }
-    return most == NULL ? is_stateful(object) : driver_count(json_integer_value(most));
+static const json_t *strategy_of(const json_t *object) {
+    return part_of(object, "spec", is_stateful(object) ? "updateStrategy" : "strategy");
 }
 
-/* Without room for one more pod, a Deployment takes one away, whatever maxUnavailable says. */
-static bool has_no_surge(const json_t *rolling) {
-    const json_t *surge = json_object_get(rolling, "maxSurge");
-    return json_is_string(surge) ? strtoll(json_string_value(surge), NULL, 10) == 0
-                                 : json_is_integer(surge) && json_integer_value(surge) == 0;
-}
-
-/* A restart that ends every pod at once is an outage, and is followed by a failover. */
-static const char *object_to_strategy(const struct kubernetes_reading *reading, const char *eid) {
-    const json_t *object = reading->object;
-    const json_t *strategy =
-        part_of(object, "spec", is_stateful(object) ? "updateStrategy" : "strategy");
-    const json_t *rolling = json_object_get(strategy, "rollingUpdate");
-    uint32_t replicas = replicas_of(reading);
+/* Why a rollout would leave pods as they are; NULL: it replaces all of them. */
+static const char *find_pods_left(const json_t *strategy) {
     if (text_equal(text_in(strategy, "type"), "OnDelete")) {
         return "its update strategy is OnDelete: delete its pods by hand";
     }
-    if (is_marked_restarted(reading, eid)) {
-        return NULL; /* an earlier leader has begun it */
-    }
-    if (text_equal(text_in(strategy, "type"), "Recreate")) {
-        return "not restarted: the strategy Recreate ends every pod at once. Use RollingUpdate";
-    }
-    if (json_integer_value(json_object_get(rolling, "partition")) > 0) {
-        return "not restarted: `partition` keeps some pods as they are. Set it to 0";
-    }
-    bool ends_all = count_unavailable(object, rolling, replicas) >= replicas ||
-                    (replicas == 1 && has_no_surge(rolling));
-    return replicas > 0 && ends_all
-               ? "not restarted: the rolling update would end every pod at once. Run more "
-                 "replicas, or lower maxUnavailable"
+    return json_integer_value(part_of(strategy, "rollingUpdate", "partition")) > 0
+               ? "`partition` keeps some pods as they are. Set it to 0"
                : NULL;
+}
+
+/* The most replicas that a rollout ends all at once. Of a percentage in maxUnavailable, a
+ * Deployment rounds the number of pods down, and a StatefulSet rounds it up. */
+static uint32_t count_ended_at_once(const json_t *object) {
+    const json_t *strategy = strategy_of(object);
+    const json_t *most = part_of(strategy, "rollingUpdate", "maxUnavailable");
+    if (text_equal(text_in(strategy, "type"), "Recreate")) {
+        return UINT32_MAX;
+    }
+    if (!json_is_string(most)) {
+        return driver_count(json_integer_value(most));
+    }
+    uint32_t percent = driver_count(strtoll(json_string_value(most), NULL, 10));
+    return percent >= 100 ? UINT32_MAX : is_stateful(object) ? 99 / (100 - percent) : 0;
+}
+
+static struct restart_strategy read_strategy(const json_t *object) {
+    return (struct restart_strategy){.obstacle = find_pods_left(strategy_of(object)),
+                                     .at_once = count_ended_at_once(object)};
+}
+
+static const char *object_to_restart(const struct kubernetes_reading *reading,
+                                     const struct kubernetes_want *want) {
+    struct restart_strategy strategy = read_strategy(reading->object);
+    bool has_begun = is_marked_restarted(reading, want->eid); /* under an earlier leader */
+    return restart_refusal(&strategy, replicas_of(reading),
+                           has_begun ? RUN_OUTAGE_ACCEPT : want->outage);
 }
 
 /* --- the aim --- */
@@ -255,7 +252,7 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
                                         is_marked_later(reading->autoscaler, want->eid))) {
         objection.words = "a later move has raised it, so nothing was lowered";
     } else if (want->aim == DRIVER_RESTARTED) {
-        objection.words = object_to_strategy(reading, want->eid);
+        objection.words = object_to_restart(reading, want);
         objection.for_good = objection.words != NULL;
         if (!objection.for_good && json_is_true(part_of(reading->object, "spec", "paused"))) {
             objection.words = "its rollouts are paused: run kubectl rollout resume";
@@ -342,6 +339,7 @@ enum error_code kubernetes_see(const struct kubernetes_reading *reading,
     }
     *ret = (struct driver_seen){.holds = false};
     count_copies(reading, &ret->copies);
+    ret->copies.restart = read_strategy(reading->object);
     ret->holds = holds(reading, want, &ret->copies);
     ret->needs_waking = ret->copies.against[0] != '\0' && find_refusal(reading->object) != NULL;
     ret->is_undone = want->aim == DRIVER_RESTARTED && !is_marked_restarted(reading, want->eid);

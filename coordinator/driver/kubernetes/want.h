@@ -21,6 +21,7 @@ struct kubernetes_want {
     enum driver_aim aim; /* RAISED, LOWERED, RESTARTED */
     uint32_t number;
     const char *eid;
+    enum run_outage outage; /* RESTARTED */
 };
 
 enum kubernetes_part { KUBERNETES_AUTOSCALER, KUBERNETES_OBJECT, KUBERNETES_PART_COUNT };

@@ -222,3 +222,43 @@ bool document_short_of_capacity(const struct api_facts *facts, uint32_t service,
     }
     return false;
 }
+
+/* The copies that a step of the run will find: earlier steps may raise their number. */
+static uint32_t count_at_step(const struct run *run, uint32_t step, uint32_t copies) {
+    for (uint32_t i = 0; i < step; i++) {
+        const struct spec_run_step *earlier = &run->steps[i].what;
+        if (earlier->kind == RUN_SCALE && text_equal(earlier->text, run->steps[step].what.text) &&
+            earlier->copies > copies) {
+            copies = earlier->copies;
+        }
+    }
+    return copies;
+}
+
+bool document_append_restart_warnings(const struct api_facts *facts, const struct run *run,
+                                      uint32_t region, json_t *warnings) {
+    const struct state *state = facts->state;
+    uint32_t service = state_find_service(state, run->service);
+    size_t count_before = json_array_size(warnings);
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        const struct spec_run_step *step = &run->steps[i].what;
+        if (step->kind != RUN_RESTART) {
+            continue;
+        }
+        uint32_t capacity = spec_find_capacity(&state->spec.services[service], step->text);
+        struct copies_facts copies = document_read_copies(facts, service, capacity, region);
+        /* A move raises a standby before a runbook works there. */
+        uint32_t raised = region == state->services[service].active
+                              ? 0
+                              : capacity_wanted(state, service, capacity);
+        uint32_t count = count_at_step(run, i, copies.asked > raised ? copies.asked : raised);
+        const char *refusal = restart_refusal(&copies.restart, count, step->outage);
+        if (refusal != NULL) {
+            document_append(warnings,
+                            document_format("%s, step %" PRIu32 ": restart %s would fail in %s: %s",
+                                            run->runbook, i + 1, step->text,
+                                            document_region_name(state, region), refusal));
+        }
+    }
+    return json_array_size(warnings) > count_before;
+}

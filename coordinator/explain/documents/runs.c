@@ -223,7 +223,9 @@ json_t *document_runbooks(const struct api_facts *facts, const char *service) {
 json_t *document_runbook(const struct api_facts *facts, const struct run *run) {
     json_t *row = run_row(facts, run);
     json_t *warnings = json_array();
+    uint32_t active = facts->state->services[state_find_service(facts->state, run->service)].active;
     document_append_program_warnings(facts, run, warnings);
+    (void)document_append_restart_warnings(facts, run, active, warnings);
     for (uint32_t i = 0; i < facts->state->run_count; i++) {
         const struct run *other = &facts->state->runs[i];
         const struct node *unsure = document_unsure_node(facts, other);

@@ -108,9 +108,19 @@ static void add_receivers(struct ready *ready) {
     }
 }
 
-static void add_programs(struct ready *ready) {
+/* Frees the sentences. */
+static void add_warnings(struct ready *ready, const char *what, json_t *sentences,
+                         const char *limit) {
+    for (size_t i = 0; i < json_array_size(sentences); i++) {
+        ready_add(ready, what, json_incref(json_array_get(sentences, i)), limit, READY_WARNING);
+    }
+    json_decref(sentences);
+}
+
+static void add_runbooks(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
-    json_t *sentences = json_array();
+    json_t *programs = json_array();
+    json_t *restarts = json_array();
     for (uint32_t i = 0; i < spec->runbook_count; i++) {
         struct run run = {.number = 0};
         (void)TEXT_COPY(run.service, spec->name);
@@ -122,13 +132,16 @@ static void add_programs(struct ready *ready) {
             run.of_failover = true;
             (void)TEXT_COPY(run.from, document_region_name(ready->facts->state, s->active));
         }
-        document_append_program_warnings(ready->facts, &run, sentences);
+        document_append_program_warnings(ready->facts, &run, programs);
+        /* Regions mostly have the same strategy, so the warning of one region is enough. */
+        if (!document_append_restart_warnings(ready->facts, &run, ready->rehearsal->lost,
+                                              restarts)) {
+            (void)document_append_restart_warnings(ready->facts, &run, ready->rehearsal->to,
+                                                   restarts);
+        }
     }
-    for (size_t i = 0; i < json_array_size(sentences); i++) {
-        ready_add(ready, "programs", json_incref(json_array_get(sentences, i)), "every node",
-                  READY_WARNING);
-    }
-    json_decref(sentences);
+    add_warnings(ready, "programs", programs, "every node");
+    add_warnings(ready, "restart", restarts, "no obstacle");
 }
 
 enum core_error document_ready_move(const struct api_facts *facts, uint32_t service, uint32_t to,
@@ -197,7 +210,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     ready_add_check_warnings(&ready);
     add_certificates(&ready);
     add_secrets(&ready);
-    add_programs(&ready);
+    add_runbooks(&ready);
     add_survivors(&ready);
     add_receivers(&ready);
     ready_add_backups(&ready);

@@ -13,6 +13,7 @@
 
 static const char *const failure_words[] = {"ask", "stop", "continue", NULL};
 static const char *const approver_words[] = {"anybody", "another", NULL};
+static const char *const outage_words[] = {"refuse", "accept", NULL};
 
 /* What a step does comes first, in the order of enum run_step_kind. */
 static const struct value_row step_rows[] = {
@@ -25,7 +26,8 @@ static const struct value_row step_rows[] = {
      .doc = "raises this one of the service's `capacity` in its active region; never lowers it",
      .schema = SCHEMA_NAME},
     {"restart", VALUE_OTHER,
-     .doc = "starts every copy of this one of the service's `capacity` again, a few at a time",
+     .doc = "starts every copy of this one of the service's `capacity` again, by the platform's "
+            "own strategy",
      .schema = SCHEMA_NAME},
     {"run", VALUE_OTHER,
      .doc = "runs a program of the node's directory `programs`, once: its name and arguments",
@@ -52,6 +54,9 @@ static const struct value_row step_rows[] = {
             "leader's node"},
     {"by", VALUE_WORD, AT(by), .words = approver_words, .standard = "anybody",
      .doc = "`approve`: with `another`, the person who started the run may not approve"},
+    {"outage", VALUE_WORD, AT(outage), .words = outage_words, .standard = "refuse",
+     .doc = "`restart`: whether the step goes on if Kubernetes would end all of several pods at "
+            "once. A single pod is always restarted"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = DAY_MS,
      .standard = "10m", .doc = "`http`, `scale`, `restart`, `run`: after that the step has failed"},
     {"on_failure", VALUE_WORD, AT(on_failure), .words = failure_words, .standard = "ask",
@@ -217,7 +222,7 @@ static void check_keys(const struct service_reader *s, const struct yaml_node *n
     } rules[] = {
         {"to", 1u << RUN_SCALE},   {"for", 1u << RUN_HTTP},   {"expect", 1u << RUN_HTTP},
         {"match", 1u << RUN_HTTP}, {"timeout", ACTIONS},      {"on_failure", ACTIONS | MOVES},
-        {"on", 1u << RUN_PROGRAM}, {"by", 1u << RUN_APPROVE},
+        {"on", 1u << RUN_PROGRAM}, {"by", 1u << RUN_APPROVE}, {"outage", 1u << RUN_RESTART},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rules); i++) {
         const struct yaml_node *key = yaml_find(node, rules[i].key);

@@ -1,6 +1,7 @@
 /* How much runs in a region: what a move raises, what it waits for, and what gives way to what. */
 #include "core/capacity.h"
 #include "core/lease.h"
+#include "core/restart_strategy.h"
 #include "core_test.h"
 #include "plan_rules.h"
 
@@ -508,6 +509,17 @@ static void test_preparing_takes_no_room(void **state) {
     assert_true(target_has_room(group->state, other, WEST));
 }
 
+static void test_only_several_copies_are_kept_from_an_outage(void **state) {
+    const struct restart_strategy pairs = {.at_once = 2};
+    const struct restart_strategy never = {.obstacle = "OnDelete"};
+    (void)state;
+    assert_null(restart_refusal(&pairs, 1, RUN_OUTAGE_REFUSE));
+    assert_non_null(restart_refusal(&pairs, 2, RUN_OUTAGE_REFUSE));
+    assert_null(restart_refusal(&pairs, 2, RUN_OUTAGE_ACCEPT));
+    assert_null(restart_refusal(&pairs, 3, RUN_OUTAGE_REFUSE));
+    assert_string_equal(restart_refusal(&never, 1, RUN_OUTAGE_ACCEPT), "OnDelete");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         SCALED(test_wanted_is_the_peak_or_more),
@@ -534,6 +546,7 @@ int main(void) {
         SCALED(test_a_cancel_of_preparing_keeps_the_suspicion),
         SCALED(test_a_veto_holds_a_preparing_switchover),
         SCALED(test_preparing_takes_no_room),
+        cmocka_unit_test(test_only_several_copies_are_kept_from_an_outage),
     };
     return cmocka_run_group_tests_name("capacity", tests, NULL, NULL);
 }

@@ -246,6 +246,9 @@ static void test_level_2_keeps_its_rules(void **state) {
     runbook_of(group)->input_count = 1;
     assert_non_null(spec_beyond_level(spec, 2));
     assert_null(spec_beyond_level(spec, 3));
+    runbook_of(group)->steps[FETCH].outage = RUN_OUTAGE_ACCEPT;
+    assert_non_null(spec_beyond_level(spec, 3));
+    assert_null(spec_beyond_level(spec, 4));
 }
 
 static void test_a_silent_node_is_declared_dead(void **state) {

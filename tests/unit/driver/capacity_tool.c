@@ -9,9 +9,9 @@
  *   {"id": 4, "do": "close"}          (also at the end of the input)
  *
  * Settings are as the spec keeps them: "kubeconfig file:a\nnamespace b\ndeployment c\n". The aim is
- * raised, lowered or restarted, the last with "asked_ms_ago"; a look may have "rehearses".
- * TOOL_SECRETS is the directory of kubeconfig files, TOOL_DATA where addresses of clusters are
- * kept; AWS's credentials come from the environment. */
+ * raised, lowered or restarted, the last with "asked_ms_ago" and "accepts_outage"; a look may have
+ * "rehearses". TOOL_SECRETS is the directory of kubeconfig files, TOOL_DATA where addresses of
+ * clusters are kept; AWS's credentials come from the environment. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -104,6 +104,8 @@ static void do_command(const json_t *command) {
     assert(fits);
     target.number = (uint32_t)json_integer_value(json_object_get(command, "number"));
     target.asked_ms_ago = (uint64_t)json_integer_value(json_object_get(command, "asked_ms_ago"));
+    bool accepts = json_is_true(json_object_get(command, "accepts_outage"));
+    target.outage = accepts ? RUN_OUTAGE_ACCEPT : RUN_OUTAGE_REFUSE;
     target.rehearses = json_is_true(json_object_get(command, "rehearses"));
     if (text_equal(what, "look")) {
         driver_look(tool.driver, &target, aim_of(command), text_of(command, "eid"), on_look,

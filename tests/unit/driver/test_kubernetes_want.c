@@ -163,7 +163,8 @@ static void each_aim_has_its_patch(void **state) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
         const struct kubernetes_reading reading = {object, scaler};
-        const struct kubernetes_want want = {rows[i].aim, rows[i].number, "s/1.8/scale"};
+        const struct kubernetes_want want = {rows[i].aim, rows[i].number, "s/1.8/scale",
+                                             RUN_OUTAGE_REFUSE};
         struct driver_seen seen;
         struct error error;
         assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_OK);
@@ -291,7 +292,7 @@ static void copies_are_counted(void **state) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
         const struct kubernetes_reading reading = {object, scaler};
-        const struct kubernetes_want want = {DRIVER_RAISED, 0, ""};
+        const struct kubernetes_want want = {DRIVER_RAISED, 0, "", RUN_OUTAGE_REFUSE};
         const __typeof__(rows[i].copies) *wanted = &rows[i].copies;
         struct driver_seen seen;
         struct error error;
@@ -353,7 +354,7 @@ static void a_restart_is_done_when_all_are_new(void **state) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         const struct kubernetes_reading reading = {object, NULL};
-        const struct kubernetes_want want = {DRIVER_RESTARTED, 0, "s/1.8/scale"};
+        const struct kubernetes_want want = {DRIVER_RESTARTED, 0, "s/1.8/scale", RUN_OUTAGE_REFUSE};
         struct driver_seen seen;
         struct error error;
         struct buffer patch;
@@ -376,7 +377,7 @@ static void a_restart_is_done_when_all_are_new(void **state) {
 #define STRATEGY(key, replicas, content) "\"replicas\":" replicas ",\"" key "\":{" content "}"
 #define ROLLING(content) "\"type\":\"RollingUpdate\",\"rollingUpdate\":{" content "}"
 
-static void a_restart_never_ends_every_pod(void **state) {
+static void a_restart_ends_several_pods_at_once_only_by_consent(void **state) {
     static const struct {
         const char *object, *words; /* NULL: no objection */
     } rows[] = {
@@ -388,10 +389,18 @@ static void a_restart_never_ends_every_pod(void **state) {
         {DEPLOYMENT("", STRATEGY("strategy", "2", ROLLING("\"maxUnavailable\":1")), ""), NULL},
         {DEPLOYMENT("", STRATEGY("strategy", "1", ROLLING("\"maxUnavailable\":\"99%\"")), ""),
          NULL},
-        {DEPLOYMENT("", STRATEGY("strategy", "1", ROLLING("\"maxSurge\":0")), ""), "every pod"},
+        {DEPLOYMENT("", STRATEGY("strategy", "1", ROLLING("\"maxSurge\":0")), ""), NULL},
+        {DEPLOYMENT("", STRATEGY("strategy", "1", "\"type\":\"Recreate\""), ""), NULL},
         {DEPLOYMENT("", STRATEGY("strategy", "2", ROLLING("\"maxSurge\":\"0%\"")), ""), NULL},
         {DEPLOYMENT("", STRATEGY("strategy", "0", ROLLING("\"maxUnavailable\":1")), ""), NULL},
-        {STATEFULSET("", STRATEGY("updateStrategy", "1", ROLLING("")), ""), "every pod"},
+        {STATEFULSET("", STRATEGY("updateStrategy", "1", ROLLING("")), ""), NULL},
+        {STATEFULSET("", STRATEGY("updateStrategy", "3", ROLLING("\"maxUnavailable\":\"67%\"")),
+                     ""),
+         "every pod"},
+        {STATEFULSET("", STRATEGY("updateStrategy", "3", ROLLING("\"maxUnavailable\":\"66%\"")),
+                     ""),
+         NULL},
+        {STATEFULSET("", STRATEGY("updateStrategy", "1", "\"type\":\"OnDelete\""), ""), "OnDelete"},
         {STATEFULSET("", STRATEGY("updateStrategy", "2", ROLLING("\"partition\":0")), ""), NULL},
         {STATEFULSET("", STRATEGY("updateStrategy", "2", ROLLING("\"partition\":1")), ""),
          "partition"},
@@ -404,12 +413,17 @@ static void a_restart_never_ends_every_pod(void **state) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         const struct kubernetes_reading reading = {object, NULL};
-        const struct kubernetes_want want = {DRIVER_RESTARTED, 0, "s/1.8/scale"};
+        const struct kubernetes_want want = {DRIVER_RESTARTED, 0, "s/1.8/scale", RUN_OUTAGE_REFUSE};
         struct kubernetes_objection objection = kubernetes_objection(&reading, &want);
         assert_int_equal(objection.words != NULL, rows[i].words != NULL);
         assert_int_equal(objection.for_good, rows[i].words != NULL);
         assert_true(rows[i].words == NULL ||
                     (objection.words != NULL && strstr(objection.words, rows[i].words) != NULL));
+        /* No consent makes a rollout replace the pods that it leaves. */
+        const struct kubernetes_want accepted = {DRIVER_RESTARTED, 0, "s/1.8/scale",
+                                                 RUN_OUTAGE_ACCEPT};
+        bool leaves_pods = objection.words != NULL && strstr(objection.words, "every pod") == NULL;
+        assert_int_equal(kubernetes_objection(&reading, &accepted).words != NULL, leaves_pods);
         json_decref(object);
     }
 }
@@ -452,7 +466,7 @@ static void a_deployment_that_backed_off_is_woken(void **state) {
                                      STATUS("2", "2", "2") ",\"conditions\":[" CONDITION(
                                          "ReplicaFailure", "True", "quota", "12:00:00") "]"));
     const struct kubernetes_reading reading = {object, NULL};
-    const struct kubernetes_want want = {DRIVER_RAISED, 3, "s/1.7/scale"};
+    const struct kubernetes_want want = {DRIVER_RAISED, 3, "s/1.7/scale", RUN_OUTAGE_REFUSE};
     struct driver_seen seen;
     struct buffer patch;
     (void)state;
@@ -487,8 +501,8 @@ static void a_later_raise_is_not_lowered(void **state) {
                        rows[i].scaler_mark);
         json_t *scaler = load(text);
         const struct kubernetes_reading reading = {object, scaler};
-        const struct kubernetes_want lowered = {DRIVER_LOWERED, 2, "s/1.8/0"};
-        const struct kubernetes_want raised = {DRIVER_RAISED, 12, "s/1.8/0"};
+        const struct kubernetes_want lowered = {DRIVER_LOWERED, 2, "s/1.8/0", RUN_OUTAGE_REFUSE};
+        const struct kubernetes_want raised = {DRIVER_RAISED, 12, "s/1.8/0", RUN_OUTAGE_REFUSE};
         assert_int_equal(kubernetes_objection(&reading, &lowered).words == NULL, rows[i].may);
         assert_null(kubernetes_objection(&reading, &raised).words);
         json_decref(object);
@@ -531,7 +545,7 @@ static void other_answers_are_refused(void **state) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
         const struct kubernetes_reading reading = {object, scaler};
-        const struct kubernetes_want want = {DRIVER_RAISED, 0, ""};
+        const struct kubernetes_want want = {DRIVER_RAISED, 0, "", RUN_OUTAGE_REFUSE};
         struct driver_seen seen;
         struct error error;
         assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_PROTOCOL);
@@ -545,7 +559,7 @@ int main(void) {
         cmocka_unit_test(each_aim_has_its_patch),
         cmocka_unit_test(copies_are_counted),
         cmocka_unit_test(a_restart_is_done_when_all_are_new),
-        cmocka_unit_test(a_restart_never_ends_every_pod),
+        cmocka_unit_test(a_restart_ends_several_pods_at_once_only_by_consent),
         cmocka_unit_test(a_stuck_rollout_is_foreseen),
         cmocka_unit_test(a_deployment_that_backed_off_is_woken),
         cmocka_unit_test(a_later_raise_is_not_lowered),

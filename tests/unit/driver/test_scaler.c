@@ -360,6 +360,12 @@ static void a_restart_is_done_once(void **state) {
              NO_SCALING);
     look(DRIVER_RESTARTED);
     assert_true(scene.seen.is_undone && !scene.seen.holds);
+    /* A single task is restarted like several. */
+    play_ecs(SERVICE("1", "1", NO_MORE), NO_SCALING);
+    scene.target.asked_ms_ago = 100;
+    scene.log[0] = '\0';
+    act(DRIVER_RESTARTED);
+    assert_string_equal(scene.log, ASK_SERVICE ASK_SCALING UPDATE "\"forceNewDeployment\":true}\n");
 }
 
 static void refusals_are_told(void **state) {

@@ -380,6 +380,39 @@ static void test_a_peak_that_was_never_read(void **state) {
     expect_row("capacity app", "warning", "us-west-2 would serve with ? of today's 13: no answer");
 }
 
+static void test_a_restart_that_would_be_refused(void **state) {
+    struct spec_service *service = &group.state->spec.services[0];
+    struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
+    const struct copies_facts single = {
+        .known = true, .asked = 1, .ready = 1, .words = "", .restart = {.at_once = 3}};
+    (void)state;
+    app->replicas = 1;
+    service->runbook_count = 1;
+    service->runbooks[0] =
+        (struct spec_runbook){.name = "again",
+                              .step_count = 2,
+                              .steps = {{.kind = RUN_SCALE, .text = "app", .copies = 1},
+                                        {.kind = RUN_RESTART, .text = "app"}}};
+    struct spec_run_step *steps = service->runbooks[0].steps;
+    copies[EAST] = copies[WEST] = single;
+    expect_no_doubt();
+    steps[0].copies = 4;
+    expect_no_doubt();
+    steps[0].copies = 3;
+    assert_true(is_ready());
+    expect_row(
+        "restart", "warning",
+        "again, step 2: restart app would fail in us-east-1: the rollout would end every pod "
+        "at once (Recreate, or a high maxUnavailable). Change the strategy, or add `outage: "
+        "accept` to the step");
+    steps[1].outage = RUN_OUTAGE_ACCEPT;
+    expect_no_doubt();
+    copies[WEST].restart.obstacle = "OnDelete";
+    assert_true(is_ready());
+    expect_row("restart", "warning",
+               "again, step 2: restart app would fail in us-west-2: OnDelete");
+}
+
 static void test_the_last_week_of_a_certificate(void **state) {
     (void)state;
     group.reports[EU]->certificate_days = 3;
@@ -449,6 +482,7 @@ int main(void) {
         WELL(test_a_voter_without_a_region),
         WELL(test_services_compete_for_room),
         WELL(test_a_peak_that_was_never_read),
+        WELL(test_a_restart_that_would_be_refused),
         WELL(test_a_survivor_with_a_full_disk),
         WELL(test_control_hosts_that_die_with_the_region),
         WELL(test_a_joining_node_has_an_opinion_and_no_vote),

@@ -106,6 +106,7 @@ static const char all_keys[] =
     "on_failure: continue}\n"
     "          - {scale: web, to: 8}\n"
     "          - restart: db\n"
+    "            outage: accept\n"
     "          - {run: a.sh $b, on: n1}\n"
     "          - notify: Nearly there.\n"
     "          - failover: us-east-1\n"
@@ -278,6 +279,7 @@ static void keys_of_runbooks(void **state) {
     }
     assert_string_equal(all->steps[RUN_APPROVE].text, "Sure?");
     assert_int_equal(all->steps[RUN_APPROVE].by, APPROVER_ANOTHER);
+    assert_int_equal(all->steps[RUN_RESTART].outage, RUN_OUTAGE_ACCEPT);
     assert_string_equal(all->steps[RUN_PROGRAM].on, "n1");
     assert_string_equal(all->inputs[0].pattern, "x+");
     assert_string_equal(all->inputs[0].standard, "xx");

@@ -34,6 +34,8 @@ static void new_keys_and_words_are_named(void **state) {
         {SERVICE("backups: {db: {s3: a, every: 1h}}"), 3, "`services.shop.backups`"},
         {SERVICE("checks: {api: {prometheus: {query: q, above: 1}}}"), 3,
          "`services.shop.checks.api.prometheus`"},
+        {SERVICE("runbooks: {a: [{restart: app, outage: accept}]}"), 4,
+         "`services.shop.runbooks.a.outage`"},
         /* Keys and words that no version has yet; and parts and neighbours of old ones. */
         {"tomorrow: 1", 4, "`tomorrow`"},
         {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 4, "`services.shop.dns.records.a.com.tt`"},

@@ -184,6 +184,7 @@ enum run_step_kind {
 };
 enum run_failure { FAILURE_ASK, FAILURE_STOP, FAILURE_CONTINUE, RUN_FAILURE_COUNT };
 enum run_approver { APPROVER_ANYBODY, APPROVER_ANOTHER, RUN_APPROVER_COUNT };
+enum run_outage { RUN_OUTAGE_REFUSE, RUN_OUTAGE_ACCEPT, RUN_OUTAGE_COUNT };
 
 struct spec_run_step {
     enum run_step_kind kind;
@@ -200,6 +201,8 @@ struct spec_run_step {
     /* From feature level 3 on: */
     enum run_approver by; /* APPROVE */
     char on[NAME_SIZE];   /* PROGRAM: a node, or a region of nodes; "": the leader's node */
+    /* From feature level 4 on: */
+    enum run_outage outage; /* RESTART: whether several copies may all end at once */
 };
 
 /* Steps that a move takes: they open one. */

@@ -21,6 +21,7 @@
 
 #include "base/error.h"
 #include "core/mongo.h"
+#include "core/restart_strategy.h"
 #include "core/spec.h"
 
 /* "<group>/<eid>" or "void(<group>/<eid>)"; characters [-A-Za-z0-9_./():] only. With its NUL: a TXT
@@ -95,6 +96,7 @@ struct driver_copies {
     char manager[64];  /* who set the number last, where the target knows; "": not known */
     bool lacks_ready;  /* the answer doesn't tell how many are ready; `ready` is 0 */
     uint32_t ceiling;  /* an autoscaler runs at most so many; only with a floor */
+    struct restart_strategy restart;
 };
 
 struct driver_seen {
@@ -181,7 +183,8 @@ struct driver_target {
     char settings[CAPACITY_SETTINGS_SIZE]; /* the spec's; $region is to be expanded */
     char region[NAME_SIZE];
     uint32_t number;
-    uint64_t asked_ms_ago; /* RESTARTED: by a person or a schedule */
+    uint64_t asked_ms_ago;  /* RESTARTED: by a person or a schedule */
+    enum run_outage outage; /* RESTARTED */
 };
 
 /* error: NULL when it went well; reading: NULL otherwise. Neither outlives the call.

@@ -61,6 +61,10 @@ const struct node *document_unsure_node(const struct api_facts *facts, const str
 /* A sentence for each step of the run whose program finds no node, or a node that lacks it. */
 void document_append_program_warnings(const struct api_facts *facts, const struct run *run,
                                       json_t *warnings);
+/* A sentence for each step `restart` of the run that would be refused in the region, by the
+ * leader's last reading. False: there is no such step. */
+bool document_append_restart_warnings(const struct api_facts *facts, const struct run *run,
+                                      uint32_t region, json_t *warnings);
 
 /* An open execution comes before everything else, unless it gives way to the failover that an open
  * suspicion leads to. */

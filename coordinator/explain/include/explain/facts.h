@@ -11,6 +11,7 @@
 #include "yaml/config.h"
 #include "core/dns.h"
 #include "core/policy.h"
+#include "core/restart_strategy.h"
 #include "core/state.h"
 
 /* A quorum seen longer ago is not "recently" any more: /readyz says 503. */
@@ -95,6 +96,7 @@ struct copies_facts {
     const char *words;   /* why it isn't known, or what is in the way; "": nothing */
     const char *caution; /* what a person should check before a raise; NULL: nothing */
     const char *manager; /* who set the number last; NULL: not known */
+    struct restart_strategy restart;
     uint32_t asked, ready;
     uint32_t scales_to; /* an autoscaler sets the number, up to this maximum; 0: none does */
     bool known;
