@@ -33,6 +33,7 @@ core_sources = files(
   'mongo/judge.c',
   'mongo/loss.c',
   'mongo/mongo.c',
+  'mongo/region.c',
   'mongo/steer.c',
   'mongo/view.c',
   'verdict/errors.c',

@@ -20,8 +20,8 @@ void replica_set_init(struct replica_set *set, const char *name) {
 }
 
 static uint32_t region_of(const struct replica_set *set, const char *tag) {
-    for (uint32_t r = 0; tag[0] != '\0' && r < set->region_count; r++) {
-        if (text_equal(set->regions[r], tag)) {
+    for (uint32_t r = 0; r < set->region_count; r++) {
+        if (mongo_region_has_tag(&set->regions[r], tag)) {
             return r;
         }
     }
@@ -31,7 +31,7 @@ static uint32_t region_of(const struct replica_set *set, const char *tag) {
 void replica_set_place(struct replica_set *set, const char *const *regions, uint32_t count) {
     set->region_count = count < REGION_MAX ? count : REGION_MAX;
     for (uint32_t r = 0; r < set->region_count; r++) {
-        (void)TEXT_COPY(set->regions[r], regions[r]);
+        set->regions[r] = mongo_region_at(regions, set->region_count, r);
     }
     for (uint32_t i = 0; i < set->member_count; i++) {
         set->members[i].region = region_of(set, set->members[i].config.tag);

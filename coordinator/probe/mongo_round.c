@@ -142,7 +142,7 @@ static bool note_primary(struct watched_set *set, uint32_t primary) {
     bool changed = !text_equal(set->primary, host) || set->primary_region != region;
     if (!text_equal(set->primary, host)) {
         LOG_EVENT(MONGO_PRIMARY, LOG_TEXT("service", set->service_name), LOG_TEXT("host", host),
-                  LOG_TEXT("region", region == NONE_INDEX ? "" : set->state.regions[region]),
+                  LOG_TEXT("region", region == NONE_INDEX ? "" : set->state.regions[region].name),
                   LOG_U64("term", member == NULL ? 0 : member->term));
     }
     if (primary != NONE_INDEX) {

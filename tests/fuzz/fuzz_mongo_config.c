@@ -19,6 +19,7 @@
 
 static const char *const regions[] = {"us-east-1", "us-west-2", "eu-west-1", "nowhere"};
 static const char *region;
+static struct mongo_region spelled;
 
 /* --- what the watcher makes of it --- */
 
@@ -177,7 +178,8 @@ static bool prefer(const struct driver_blob *state, const struct mongo_config *b
     static struct driver_blob again;
     struct error error;
     char diff[256];
-    enum error_code code = mongo_config_prefer(state, TAG, region, ret, diff, sizeof diff, &error);
+    enum error_code code =
+        mongo_config_prefer(state, TAG, &spelled, ret, diff, sizeof diff, &error);
     assert((code == ERROR_NOT_FOUND) == !has_electable(before));
     if (code != ERROR_OK) {
         return false;
@@ -189,7 +191,7 @@ static bool prefer(const struct driver_blob *state, const struct mongo_config *b
         check_role(&before->members[i], &after.members[i]);
     }
     check_order(before, &after);
-    code = mongo_config_prefer(ret, TAG, region, &again, diff, sizeof diff, &error);
+    code = mongo_config_prefer(ret, TAG, &spelled, &again, diff, sizeof diff, &error);
     assert(code == ERROR_OK && diff[0] == '\0' && is_same(&again, ret));
     return true;
 }
@@ -201,7 +203,7 @@ static bool force(const struct driver_blob *state, const struct mongo_config *be
     char diff[256];
     uint32_t left = 0;
     enum error_code code =
-        mongo_config_force(state, dead, TAG, region, ret, diff, sizeof diff, &error);
+        mongo_config_force(state, dead, TAG, &spelled, ret, diff, sizeof diff, &error);
     if (code != ERROR_OK) {
         return false;
     }
@@ -228,8 +230,8 @@ static enum error_code readmit(struct driver_blob *state, const char *host,
     static struct driver_blob changed;
     struct error error;
     char diff[256];
-    enum error_code code = mongo_config_readmit(state, host, document, TAG, region, &changed, diff,
-                                                sizeof diff, &error);
+    enum error_code code = mongo_config_readmit(state, host, document, TAG, &spelled, &changed,
+                                                diff, sizeof diff, &error);
     if (code == ERROR_OK) {
         *state = changed;
     }
@@ -313,6 +315,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     uint8_t mode = fuzz_take(&data, &size);
     uint8_t dead = fuzz_take(&data, &size);
     region = regions[mode % ARRAY_LENGTH(regions)];
+    (void)TEXT_COPY(spelled.name, region);
     bson_t *config = take_config(data, size, (mode & IS_JSON) != 0);
     if (config == NULL) {
         return 0;

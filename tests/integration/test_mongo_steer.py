@@ -170,3 +170,18 @@ def test_two_services_share_a_set(bare_group, world, tmp_path):
         assert steps(group.wait_for_end(name="admin")) == {"write": "done", "switch": "done"}
         assert replica_set.members[0].says_writable() and config_of_set(replica_set) == fenced
         assert wait_for_fence_row(group, "as it should be")["result"] == "pass"
+
+
+@pytest.mark.parametrize("tags, doubts", [(["US_EAST_1", "US_WEST_2", "EU_WEST_1"], False), (["US_EAST_1"] * 3, True)])
+def test_ready_reads_the_tags_of_atlas(bare_group, tmp_path, tags, doubts):
+    """A cluster that lies wholly in the active region dies with that region."""
+    group = bare_group
+    with mongod.running(tmp_path / "set", "world-4.4", tags) as replica_set:
+        group.wait_for_level()
+        group.apply_spec(extra=section(replica_set, "      steer: none\n"))
+        wait_for_set(group)
+        group.adopt()
+        group.wait_for_health()
+        rows = group.ask("ready", "nocturnal", check=False)["rows"]
+        said = {row["what"]: row["value"] for row in rows if "mongo" in row["what"] and row["result"] != "pass"}
+        assert f"without {EAST} the replica set has no majority" in said["mongo majority"] if doubts else not said

@@ -8,11 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mongo_region.h"
 #include "yaml/mongo_uri.h"
 
 /* 1000 is the highest priority that MongoDB takes. */
 static const char promote_lines[] =
-    "const isThere = (member) => member.tags?.[tag] === region;\n"
+    "const isThere = (member) => values.includes(member.tags?.[tag]);\n"
     "const config = rs.conf();\n"
     "const heirs = config.members.filter((member) => isThere(member) && member.priority > 0);\n"
     "const others = config.members.filter((member) => !isThere(member));\n"
@@ -32,7 +33,8 @@ static const char promote_lines[] =
 /* A member stands for election only at a command to that member, so the first mongosh writes the
  * member's host into a file, and a second mongosh connects there. */
 static const char choose_lines[] =
-    "const heirs = rs.conf().members.filter((m) => m.tags?.[tag] === region && m.priority > 0);\n"
+    "const isThere = (member) => values.includes(member.tags?.[tag]);\n"
+    "const heirs = rs.conf().members.filter((m) => isThere(m) && m.priority > 0);\n"
     "const members = rs.status().members.filter((m) => heirs.some((h) => h._id === m._id));\n"
     "const heir = members.find((m) => m.state === 1) ?? members.find((m) => m.state === 2);\n"
     "if (!heir) throw new Error(`no member in ${region} may become primary`);\n"
@@ -73,6 +75,14 @@ static void write_uri(const struct by_hand *move, const struct mongo_uri *uri) {
     buffer_finish(&text);
 }
 
+static struct mongo_region region_of_move(const struct by_hand *move) {
+    const char *names[REGION_MAX];
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        names[r] = move->spec->regions[r].name;
+    }
+    return mongo_region_at(names, move->spec->region_count, move->to);
+}
+
 enum error_code mongo_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
     const struct spec_mongo *mongo = &move->spec->services[move->service].mongo;
     struct mongo_uri uri;
@@ -95,12 +105,14 @@ enum error_code mongo_by_hand(const struct by_hand *move, uint32_t place, struct
         "    # Noctua's docs/mongodb-recovery.md first.\n");
     write_uri(move, &uri);
     bool writes_config = spec_writes_config(mongo);
+    struct mongo_region region = region_of_move(move);
     buffer_append_format(
         move->script,
-        "    cat >\"$work/promote.js\" <<'END'\nconst tag = %s, region = \"%s\";\n%sEND\n"
+        "    cat >\"$work/promote.js\" <<'END'\nconst tag = %s, region = \"%s\";\n"
+        "const values = [region, \"%s\"];\n%sEND\n"
         "    %smongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/promote.js\"\n",
-        tag_text, move->spec->regions[move->to].name, writes_config ? promote_lines : choose_lines,
-        writes_config ? "" : "HEIR=\"$work/heir\" ");
+        tag_text, region.name, region.atlas[0] == '\0' ? region.name : region.atlas,
+        writes_config ? promote_lines : choose_lines, writes_config ? "" : "HEIR=\"$work/heir\" ");
     if (!writes_config) {
         buffer_append_format(
             move->script,

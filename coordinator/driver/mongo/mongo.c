@@ -487,6 +487,7 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
 }
 
 static enum error_code desire_forced(const struct driver_target *target,
+                                     const struct mongo_region *region,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error) {
     struct mongo_hosts dead = {.count = target->host_count};
@@ -495,27 +496,30 @@ static enum error_code desire_forced(const struct driver_target *target,
     memcpy(dead.hosts, target->hosts, sizeof dead.hosts);
     memcpy(voteless.hosts, target->voteless, sizeof voteless.hosts);
     enum error_code code = mongo_config_take_votes(as_read, &voteless, &changed, error);
-    return code != ERROR_OK
-               ? code
-               : mongo_config_force(&changed, &dead, target->set.region_tag,
-                                    target->regions[target->to], ret, diff, diff_size, error);
+    return code != ERROR_OK ? code
+                            : mongo_config_force(&changed, &dead, target->set.region_tag, region,
+                                                 ret, diff, diff_size, error);
 }
 
 enum error_code mongo_driver_desired(const struct driver_target *target,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error) {
     const char *tag = target->set.region_tag;
-    const char *region = target->regions[target->to];
+    const char *names[REGION_MAX];
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        names[r] = target->regions[r];
+    }
+    const struct mongo_region region = mongo_region_at(names, target->region_count, target->to);
     switch (target->change) {
     case DRIVER_SET_FORCE:
-        return desire_forced(target, as_read, ret, diff, diff_size, error);
+        return desire_forced(target, &region, as_read, ret, diff, diff_size, error);
     case DRIVER_SET_READMIT:
-        return mongo_config_readmit(as_read, target->hosts[0], &target->left_out, tag, region, ret,
+        return mongo_config_readmit(as_read, target->hosts[0], &target->left_out, tag, &region, ret,
                                     diff, diff_size, error);
     case DRIVER_SET_PREFER:
         break;
     }
-    return mongo_config_prefer(as_read, tag, region, ret, diff, diff_size, error);
+    return mongo_config_prefer(as_read, tag, &region, ret, diff, diff_size, error);
 }
 
 uint64_t mongo_driver_forced_version(const struct driver_target *target,

@@ -11,6 +11,7 @@
 
 #include <bson/bson.h>
 
+#include "core/mongo_region.h"
 #include "driver/driver.h"
 #include "mongo/reply.h"
 
@@ -37,12 +38,12 @@ uint64_t mongo_config_version(const struct driver_blob *state);
  * priorities from 1 up, those of the region from 10 up, in each group in the order that they had.
  * Done again it changes nothing. diff: what changes, for people ("w1:27017 1 -> 10"). */
 enum error_code mongo_config_prefer(const struct driver_blob *state, const char *region_tag,
-                                    const char *region, struct driver_blob *ret, char *diff,
-                                    size_t diff_size, struct error *error);
+                                    const struct mongo_region *region, struct driver_blob *ret,
+                                    char *diff, size_t diff_size, struct error *error);
 
 /* The same state without the dead, the members of one region first. */
 enum error_code mongo_config_force(const struct driver_blob *state, const struct mongo_hosts *dead,
-                                   const char *region_tag, const char *region,
+                                   const char *region_tag, const struct mongo_region *region,
                                    struct driver_blob *ret, char *diff, size_t diff_size,
                                    struct error *error);
 
@@ -67,8 +68,8 @@ enum error_code mongo_config_left_out(const struct driver_blob *state,
  * by another way. */
 enum error_code mongo_config_readmit(const struct driver_blob *state, const char *host,
                                      const struct left_out *left_out, const char *region_tag,
-                                     const char *region, struct driver_blob *ret, char *diff,
-                                     size_t diff_size, struct error *error);
+                                     const struct mongo_region *region, struct driver_blob *ret,
+                                     char *diff, size_t diff_size, struct error *error);
 
 /* Whether the member has its vote back, and still carries the tag MONGO_WAS_TAG. */
 bool mongo_config_owes_priority(const struct driver_blob *state, const char *host);

@@ -19,8 +19,8 @@ struct ranked {
     char hosts[CONFIG_MEMBER_MAX][128];
 };
 
-static bool read_ranks(const bson_t *members, const char *region_tag, const char *region,
-                       struct ranked *ret) {
+static bool read_ranks(const bson_t *members, const char *region_tag,
+                       const struct mongo_region *region, struct ranked *ret) {
     bson_iter_t iter;
     memset(ret, 0, sizeof *ret);
     if (!bson_iter_init(&iter, members)) {
@@ -34,7 +34,7 @@ static bool read_ranks(const bson_t *members, const char *region_tag, const char
         const char *tag = config_tag(&member, region_tag);
         const char *host = config_text(&member, "host");
         ret->priorities[ret->count] = config_priority(&member);
-        ret->preferred[ret->count] = tag != NULL && text_equal(tag, region);
+        ret->preferred[ret->count] = mongo_region_has_tag(region, tag);
         (void)TEXT_COPY(ret->hosts[ret->count], host == NULL ? "?" : host);
         ret->count++;
     }
@@ -77,8 +77,8 @@ static enum error_code rewrite_state(const bson_t *config, const struct rewrite 
 }
 
 enum error_code mongo_config_prefer(const struct driver_blob *state, const char *region_tag,
-                                    const char *region, struct driver_blob *ret, char *diff,
-                                    size_t diff_size, struct error *error) {
+                                    const struct mongo_region *region, struct driver_blob *ret,
+                                    char *diff, size_t diff_size, struct error *error) {
     bson_t config;
     bson_t members;
     struct ranked ranked;
@@ -101,7 +101,7 @@ enum error_code mongo_config_prefer(const struct driver_blob *state, const char 
     if (!any) {
         return error_set(error, ERROR_NOT_FOUND,
                          "no member with a priority above 0 has the tag %s: %s", region_tag,
-                         region);
+                         region->name);
     }
     const struct rewrite how = {.keeps_fence = true, .keeps_term = true, .members = wanted};
     return rewrite_state(&config, &how, ret, error);
@@ -125,8 +125,8 @@ static void note(char *diff, size_t size, const char *host, const char *what) {
 
 /* Prefers a region in a state that was changed already; what that changes comes behind `diff`. */
 static enum error_code prefer_in(const struct driver_blob *changed, const char *region_tag,
-                                 const char *region, struct driver_blob *ret, char *diff,
-                                 size_t diff_size, struct error *error) {
+                                 const struct mongo_region *region, struct driver_blob *ret,
+                                 char *diff, size_t diff_size, struct error *error) {
     char more[512];
     enum error_code code =
         mongo_config_prefer(changed, region_tag, region, ret, more, sizeof more, error);
@@ -138,7 +138,7 @@ static enum error_code prefer_in(const struct driver_blob *changed, const char *
 }
 
 enum error_code mongo_config_force(const struct driver_blob *state, const struct mongo_hosts *dead,
-                                   const char *region_tag, const char *region,
+                                   const char *region_tag, const struct mongo_region *region,
                                    struct driver_blob *ret, char *diff, size_t diff_size,
                                    struct error *error) {
     bson_t config;
@@ -338,8 +338,8 @@ static bool come_in(const struct left_out *left_out, bson_t *member, char was[WA
 
 enum error_code mongo_config_readmit(const struct driver_blob *state, const char *host,
                                      const struct left_out *left_out, const char *region_tag,
-                                     const char *region, struct driver_blob *ret, char *diff,
-                                     size_t diff_size, struct error *error) {
+                                     const struct mongo_region *region, struct driver_blob *ret,
+                                     char *diff, size_t diff_size, struct error *error) {
     bson_t config;
     bson_t members;
     bson_t member;

@@ -1,6 +1,7 @@
 /* `steer`, and replica sets that have other writers: an operator, or a second service. */
 #include <stdlib.h>
 
+#include "core/mongo_region.h"
 #include "core/mongo_steer.h"
 
 #include "mongo_test.h"
@@ -232,6 +233,23 @@ static void test_priorities(void **state) {
     assert_int_equal(mongo_priority_rival(&scene.facts, WEST), NONE_INDEX);
 }
 
+static void test_a_tag_names_one_region(void **state) {
+    static const char *const names[] = {"us-east-1", "eu-west-1", "EU_WEST_1", "a-b", "a_b"};
+    static const struct {
+        const char *tag;
+        uint32_t region;
+    } rows[] = {{"us-east-1", 0},    {"US_EAST_1", 0}, {"US-EAST-1", NONE_INDEX},
+                {"eu-west-1", 1},    {"EU_WEST_1", 2}, {"a_b", 4},
+                {"A_B", NONE_INDEX}, {"", NONE_INDEX}, {NULL, NONE_INDEX}};
+    (void)state;
+    for (uint32_t r = 0; r < ARRAY_LENGTH(names); r++) {
+        const struct mongo_region region = mongo_region_at(names, ARRAY_LENGTH(names), r);
+        for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+            assert_int_equal(mongo_region_has_tag(&region, rows[i].tag), rows[i].region == r);
+        }
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         ADOPTED(test_steer_needs_level_3),
@@ -245,6 +263,7 @@ int main(void) {
         ADOPTED(test_a_restored_fence_is_remembered),
         ADOPTED(test_the_fence_of_another_service_stays),
         ADOPTED(test_priorities),
+        cmocka_unit_test(test_a_tag_names_one_region),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

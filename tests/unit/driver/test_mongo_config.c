@@ -11,6 +11,8 @@
 
 #include "config_rewrite.h"
 
+#define REGION(text) (&(const struct mongo_region){.name = text})
+
 #define FENCE "prod/nocturnal/5.1/0"
 
 /* As 4.4 tells it, with a field that isn't known here, an arbiter, and a fence where %s is. */
@@ -181,7 +183,7 @@ static void test_what_is_no_config(void **state) {
     assert_int_equal(mongo_config_join(&rubbish, FENCE, 4, &written, &error), ERROR_CORRUPT);
     bson_destroy(&written);
     assert_int_equal(
-        mongo_config_prefer(&rubbish, "region", "west", &ret, diff, sizeof diff, &error),
+        mongo_config_prefer(&rubbish, "region", REGION("west"), &ret, diff, sizeof diff, &error),
         ERROR_CORRUPT);
 }
 
@@ -223,25 +225,30 @@ static void test_who_comes_first(void **state) {
     struct error error;
     char diff[256];
     split(fenced(), &reading);
-    assert_int_equal(mongo_config_prefer(&reading.state, "region", "west", &preferred, diff,
+    assert_int_equal(mongo_config_prefer(&reading.state, "region", REGION("west"), &preferred, diff,
                                          sizeof diff, &error),
                      ERROR_OK);
     assert_string_equal(diff, "e1:1 2.5 -> 1, w1:1 1 -> 10");
-    assert_int_equal(
-        mongo_config_prefer(&preferred, "region", "west", &again, diff, sizeof diff, &error),
-        ERROR_OK);
+    assert_int_equal(mongo_config_prefer(&preferred, "region", REGION("west"), &again, diff,
+                                         sizeof diff, &error),
+                     ERROR_OK);
     assert_string_equal(diff, "");
     assert_int_equal(again.size_bytes, preferred.size_bytes);
     assert_memory_equal(again.bytes, preferred.bytes, again.size_bytes);
     /* Back again, each in the place that it had. */
+    assert_int_equal(mongo_config_prefer(&preferred, "region", REGION("east"), &again, diff,
+                                         sizeof diff, &error),
+                     ERROR_OK);
+    assert_string_equal(diff, "e1:1 1 -> 10, w1:1 10 -> 1");
+    assert_int_equal(mongo_config_prefer(&preferred, "region", REGION("north"), &again, diff,
+                                         sizeof diff, &error),
+                     ERROR_NOT_FOUND);
+    assert_int_equal(mongo_config_version(&preferred), 3);
+    const struct mongo_region by_atlas = {.name = "north", .atlas = "east"};
     assert_int_equal(
-        mongo_config_prefer(&preferred, "region", "east", &again, diff, sizeof diff, &error),
+        mongo_config_prefer(&preferred, "region", &by_atlas, &again, diff, sizeof diff, &error),
         ERROR_OK);
     assert_string_equal(diff, "e1:1 1 -> 10, w1:1 10 -> 1");
-    assert_int_equal(
-        mongo_config_prefer(&preferred, "region", "north", &again, diff, sizeof diff, &error),
-        ERROR_NOT_FOUND);
-    assert_int_equal(mongo_config_version(&preferred), 3);
 }
 
 /* Order within each group stays; equal ones stay equal. */
@@ -260,7 +267,7 @@ static void test_ranks(void **state) {
                          "{\"host\":\"e\",\"priority\":3}]}",
         -1, NULL);
     split(config, &reading);
-    assert_int_equal(mongo_config_prefer(&reading.state, "region", "west", &preferred, diff,
+    assert_int_equal(mongo_config_prefer(&reading.state, "region", REGION("west"), &preferred, diff,
                                          sizeof diff, &error),
                      ERROR_OK);
     assert_string_equal(diff, "a 5 -> 2, b 3 -> 1, c 1 -> 10, d 7 -> 11, e 3 -> 1");
@@ -285,7 +292,7 @@ static void test_fields_that_make_no_sense(void **state) {
         -1, NULL);
     split(config, &reading);
     assert_false(reading.fence_present); /* an arbiter's is none */
-    assert_int_equal(mongo_config_prefer(&reading.state, "region", "west", &preferred, diff,
+    assert_int_equal(mongo_config_prefer(&reading.state, "region", REGION("west"), &preferred, diff,
                                          sizeof diff, &error),
                      ERROR_OK);
     assert_string_equal(diff, "a 1 -> 10");

@@ -12,6 +12,8 @@
 #include "driver/mongo.h"
 #include "mongo_config.h"
 
+#define REGION(text) (&(const struct mongo_region){.name = text})
+
 /* Two in the east, of which one is hidden, two in the west, an arbiter in the eu. */
 #define CONFIG                                                                                     \
     "{\"_id\":\"rs0\",\"version\":3,\"members\":["                                                 \
@@ -57,8 +59,9 @@ static const char *text_of(const struct driver_blob *state) {
 
 static void force(const struct driver_blob *from, struct driver_blob *ret, char diff[256]) {
     struct error error;
-    assert_int_equal(mongo_config_force(from, &dead, "region", "west", ret, diff, 256, &error),
-                     ERROR_OK);
+    assert_int_equal(
+        mongo_config_force(from, &dead, "region", REGION("west"), ret, diff, 256, &error),
+        ERROR_OK);
 }
 
 static void test_survivors_only(void **state) {
@@ -103,9 +106,9 @@ static void test_nobody_left_in_the_region(void **state) {
     struct error error;
     char diff[256];
     const struct mongo_hosts west = {.count = 2, .hosts = {"w1:1", "w2:1"}};
-    assert_int_equal(
-        mongo_config_force(&before, &west, "region", "west", &forced, diff, sizeof diff, &error),
-        ERROR_NOT_FOUND);
+    assert_int_equal(mongo_config_force(&before, &west, "region", REGION("west"), &forced, diff,
+                                        sizeof diff, &error),
+                     ERROR_NOT_FOUND);
 }
 
 static void leave_out(const struct driver_blob *from, struct left_out list[MONGO_MEMBER_MAX]) {
@@ -119,8 +122,8 @@ static enum error_code readmit(const struct driver_blob *from, const char *host,
                                char diff[256]) {
     static const struct left_out none;
     struct error error;
-    return mongo_config_readmit(from, host, left_out == NULL ? &none : left_out, "region", "west",
-                                ret, diff, 256, &error);
+    return mongo_config_readmit(from, host, left_out == NULL ? &none : left_out, "region",
+                                REGION("west"), ret, diff, 256, &error);
 }
 
 static void test_back_in_two_steps(void **state) {
@@ -240,9 +243,9 @@ static void test_what_is_no_config(void **state) {
     struct driver_blob ret;
     struct error error;
     char diff[256];
-    assert_int_equal(
-        mongo_config_force(&rubbish, &dead, "region", "west", &ret, diff, sizeof diff, &error),
-        ERROR_CORRUPT);
+    assert_int_equal(mongo_config_force(&rubbish, &dead, "region", REGION("west"), &ret, diff,
+                                        sizeof diff, &error),
+                     ERROR_CORRUPT);
     struct left_out list[MONGO_MEMBER_MAX];
     uint32_t count;
     assert_int_equal(mongo_config_left_out(&rubbish, &dead, list, &count, &error), ERROR_CORRUPT);

@@ -3,6 +3,7 @@
 #ifndef MONGO_REPLICA_SET_H
 #define MONGO_REPLICA_SET_H
 
+#include "core/mongo_region.h"
 #include "mongo/reply.h"
 #include "mongo/result.h"
 
@@ -37,7 +38,7 @@ struct set_member {
 struct replica_set {
     char name[NAME_SIZE]; /* by the URI; answers of another set count for nothing */
     uint32_t region_count;
-    char regions[REGION_MAX][NAME_SIZE];
+    struct mongo_region regions[REGION_MAX];
     bool is_known; /* a config was read */
     struct mongo_config config;
     uint64_t config_ms; /* when the newest read of it was asked */
