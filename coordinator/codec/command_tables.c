@@ -293,10 +293,19 @@ static const struct bind_row slot_rows[] = {
 static const struct bind_table slot_table =
     BIND_TABLE(struct command_slot, noctua__slot_command__descriptor, slot_rows);
 
+static const struct bind_row roster_member_rows[] = {
+    ROW_PLACES_TEXTS(struct roster_member, horizons),
+    ROW_TEXT(struct roster_member, tag),
+    ROW_BOOL(struct roster_member, electable),
+};
+const struct bind_table roster_member_table =
+    BIND_TABLE(struct roster_member, noctua__roster_member__descriptor, roster_member_rows);
+
 static const struct bind_row roster_rows[] = {
     ROW_TEXT(struct roster, set_name),
     ROW_TEXT(struct roster, auth_source),
     ROW_PLACES_TEXTS(struct roster, hosts),
+    ROW_PLACES(struct roster, members, roster_member_table),
 };
 const struct bind_table roster_table =
     BIND_TABLE(struct roster, noctua__roster__descriptor, roster_rows);

@@ -30,6 +30,7 @@ extern const struct bind_table plan_step_table;
 extern const struct bind_table plan_table;
 extern const struct bind_table blob_table;
 extern const struct bind_table left_out_table;
+extern const struct bind_table roster_member_table;
 extern const struct bind_table roster_table;
 extern const struct bind_table origin_table;
 extern const struct bind_table run_input_table;

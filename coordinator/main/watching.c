@@ -30,6 +30,11 @@ static void on_change(void *context, uint32_t service) {
     }
 }
 
+static const struct address_book *find_addresses(void *context, const char *service) {
+    const struct noctuad *node = context;
+    return probe_mongo_addresses(node->sets, service);
+}
+
 enum error_code node_start_watching(struct noctuad *node, struct error *error) {
     enum error_code code = mongo_client_create(node->loop, 0, &node->mongo, error);
     struct probe_mongo_options options = {
@@ -45,6 +50,8 @@ enum error_code node_start_watching(struct noctuad *node, struct error *error) {
         .loop = node->loop,
         .clock = node->clock,
         .client = node->mongo,
+        .find_addresses = find_addresses,
+        .context = node,
         .cluster = node->config.cluster,
         .secrets = node->config.secrets,
     };
@@ -91,8 +98,13 @@ void node_share_rosters(struct noctuad *node) {
         const struct roster *committed = &state->services[s].roster;
         struct roster read;
         probe_mongo_add_roster(node->sets, s, committed);
-        if (may_propose && probe_mongo_read_roster(node->sets, s, &read) &&
-            memcmp(&read, committed, sizeof read) != 0) {
+        if (!may_propose || !probe_mongo_read_roster(node->sets, s, &read)) {
+            continue;
+        }
+        if (state->feature_level < 4) {
+            memset(read.members, 0, sizeof read.members);
+        }
+        if (memcmp(&read, committed, sizeof read) != 0) {
             propose_roster(node, s, &read);
         }
     }

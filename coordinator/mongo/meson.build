@@ -1,6 +1,7 @@
 mongo_dep = declare_dependency(
   link_with: static_library(
     'mongo',
+    'address_book.c',
     'client.c',
     'field.c',
     'lane.c',

@@ -1,7 +1,5 @@
 #include "newly_added.h"
 
-#include <strings.h>
-
 /* How much speaks for a voter being newly added. */
 enum evidence { RULED_OUT, HAS_SYNCED, NEVER_SEEN_SYNCED, SYNCS, PROVED };
 
@@ -16,9 +14,9 @@ static bool is_about(const struct set_answer *answer, const struct mongo_config 
     return false;
 }
 
-static bool is_passive(const struct mongo_hello *hello, const char *host) {
+static bool is_passive(const struct mongo_hello *hello, const struct mongo_config_member *member) {
     for (uint32_t i = hello->passives_from; i < hello->passives_to; i++) {
-        if (strcasecmp(hello->hosts[i], host) == 0) {
+        if (mongo_member_has_name(member, hello->hosts[i])) {
             return true;
         }
     }
@@ -31,7 +29,7 @@ static enum evidence evidence_of(const struct set_member *member, const struct m
         return RULED_OUT;
     }
     if (member->config.priority_milli > 0) {
-        return is_passive(hello, member->config.host) ? PROVED : RULED_OUT;
+        return is_passive(hello, &member->config) ? PROVED : RULED_OUT;
     }
     if (member->heard_state == MONGO_STARTUP2 || member->state == MONGO_STARTUP2) {
         return SYNCS;

@@ -1,6 +1,7 @@
 #include "mongo/reply.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/text.h"
 #include "core/execution.h"
@@ -168,8 +169,31 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret) {
     }
 }
 
-static bool read_config_member(const bson_t *from, const char *tag,
-                               struct mongo_config_member *ret) {
+/* {horizons: {NAME: "host:port"}}, from 4.2 on. The server sorts them by their names. */
+static void read_horizons(const bson_t *from, struct mongo_config_member *ret) {
+    bson_t horizons;
+    bson_iter_t iter;
+    uint32_t count = 0;
+    if (!field_inner(from, "horizons", &horizons) || !bson_iter_init(&iter, &horizons)) {
+        return;
+    }
+    while (count < MONGO_HORIZON_MAX && bson_iter_next(&iter)) {
+        if (BSON_ITER_HOLDS_UTF8(&iter)) {
+            field_copy_text(&iter, ret->horizons[count++], MONGO_HOST_SIZE);
+        }
+    }
+}
+
+bool mongo_member_has_name(const struct mongo_config_member *member, const char *name) {
+    bool has = strcasecmp(member->host, name) == 0;
+    for (uint32_t i = 0; i < MONGO_HORIZON_MAX; i++) {
+        has = has || strcasecmp(member->horizons[i], name) == 0;
+    }
+    return has && name[0] != '\0';
+}
+
+bool mongo_read_config_member(const bson_t *from, const char *tag,
+                              struct mongo_config_member *ret) {
     uint64_t number = 0;
     double priority = 1;
     bson_t tags;
@@ -179,6 +203,7 @@ static bool read_config_member(const bson_t *from, const char *tag,
         return false;
     }
     ret->id = (uint32_t)number;
+    read_horizons(from, ret);
     (void)field_real(from, "priority", &priority);
     ret->priority_milli = priority <= 0      ? 0
                           : priority >= 1000 ? 1000000
@@ -278,7 +303,7 @@ bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config
         }
         bson_iter_document(&iter, &size, &bytes);
         if (bson_init_static(&member, bytes, size) &&
-            read_config_member(&member, tag, &ret->members[ret->member_count])) {
+            mongo_read_config_member(&member, tag, &ret->members[ret->member_count])) {
             uint64_t epoch = read_fence_epoch(&member);
             ret->fence_epoch = epoch > ret->fence_epoch ? epoch : ret->fence_epoch;
             ret->member_count++;

@@ -10,7 +10,22 @@ void roster_of_set(const struct replica_set *set, const char *auth_source, struc
     (void)TEXT_COPY(ret->set_name, set->name);
     (void)TEXT_COPY(ret->auth_source, auth_source);
     for (uint32_t i = 0; i < set->member_count && i < MONGO_MEMBER_MAX; i++) {
-        (void)TEXT_COPY(ret->hosts[i], set->members[i].config.host);
+        const struct mongo_config_member *member = &set->members[i].config;
+        (void)TEXT_COPY(ret->hosts[i], member->host);
+        (void)TEXT_COPY(ret->members[i].tag, member->tag);
+        for (uint32_t h = 0; h < MONGO_HORIZON_MAX; h++) {
+            (void)TEXT_COPY(ret->members[i].horizons[h], member->horizons[h]);
+        }
+        ret->members[i].electable = set_member_is_electable(&set->members[i]);
+    }
+}
+
+void roster_add_to_book(const struct roster *roster, struct address_book *book) {
+    for (uint32_t i = 0; i < MONGO_MEMBER_MAX && roster->hosts[i][0] != '\0'; i++) {
+        struct mongo_config_member member = {.id = NONE_INDEX};
+        memcpy(member.host, roster->hosts[i], sizeof member.host);
+        memcpy(member.horizons, roster->members[i].horizons, sizeof member.horizons);
+        address_book_add(book, &member);
     }
 }
 

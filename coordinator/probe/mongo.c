@@ -14,9 +14,9 @@ uint64_t mongo_watch_now(const struct watched_set *set) {
     return clock_boottime_ms(set->watch->clock);
 }
 
-struct mongo_link *mongo_watch_open(const struct watched_set *set, const char *host) {
+struct mongo_link *mongo_watch_open(const struct watched_set *set, const char *address) {
     struct mongo_target target = set->target;
-    (void)TEXT_COPY(target.host, host);
+    (void)TEXT_COPY(target.host, address);
     return mongo_link_create(set->watch->options.client, &target);
 }
 
@@ -163,10 +163,23 @@ bool probe_mongo_has_members(const struct probe_mongo *watch, uint32_t service, 
     return set != NULL && mongo_region_is_judged(set, region);
 }
 
+static bool tells_of(const struct mongo_facts *facts, const char *host) {
+    for (uint32_t i = 0; i < facts->member_count; i++) {
+        if (text_equal(facts->members[i].host, host)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Before a config is known, those that are asked are shown as members without anything. */
 static void tell_seeds(const struct watched_set *set, struct mongo_facts *ret) {
     for (const struct watched_link *link = set->links;
          link != NULL && ret->member_count < MONGO_MEMBER_MAX; link = link->next) {
+        const char *host = address_book_host(&set->book, link->address);
+        if (tells_of(ret, host)) {
+            continue;
+        }
         struct mongo_member *member = &ret->members[ret->member_count++];
         member->id = NONE_INDEX;
         member->region = NONE_INDEX;
@@ -174,7 +187,7 @@ static void tell_seeds(const struct watched_set *set, struct mongo_facts *ret) {
         member->age_ms = MONGO_AGE_NEVER;
         member->optime_age_ms = MONGO_AGE_NEVER;
         member->rollback_age_ms = MONGO_AGE_NEVER;
-        (void)TEXT_COPY(member->host, link->host);
+        (void)TEXT_COPY(member->host, host);
         (void)TEXT_COPY(member->trouble, link->trouble);
     }
 }
@@ -227,6 +240,17 @@ bool probe_mongo_read_roster(const struct probe_mongo *watch, uint32_t service,
         roster_of_set(&set->state, set->target.auth_source, ret);
     }
     return facts.config_committed;
+}
+
+const struct address_book *probe_mongo_addresses(const struct probe_mongo *watch,
+                                                 const char *service) {
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        const struct watched_set *set = find_set(watch, s);
+        if (set != NULL && text_equal(set->service_name, service)) {
+            return &set->book;
+        }
+    }
+    return NULL;
 }
 
 void probe_mongo_destroy(struct probe_mongo *watch, void (*on_closed)(void *context),

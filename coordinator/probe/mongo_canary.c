@@ -56,12 +56,13 @@ static void fill(const struct watched_set *set, const char *collection, bson_t *
 }
 
 static bool open_writer(struct watched_set *set, const char *host) {
-    if (set->writer != NULL && text_equal(set->writer_host, host)) {
+    const char *address = address_book_address(&set->book, host);
+    if (set->writer != NULL && text_equal(set->writer_address, address)) {
         return true;
     }
     mongo_link_destroy(set->writer);
-    set->writer = mongo_watch_open(set, host);
-    (void)TEXT_COPY(set->writer_host, host);
+    set->writer = mongo_watch_open(set, address);
+    (void)TEXT_COPY(set->writer_address, address);
     return set->writer != NULL;
 }
 

@@ -75,13 +75,13 @@ static void fill(bson_t *command) {
     }
 }
 
-static bool open_counter(struct watched_set *set, const char *host) {
-    if (set->counter != NULL && text_equal(set->counter_host, host)) {
+static bool open_counter(struct watched_set *set, const char *address) {
+    if (set->counter != NULL && text_equal(set->counter_address, address)) {
         return true;
     }
     mongo_link_destroy(set->counter);
-    set->counter = mongo_watch_open(set, host);
-    (void)TEXT_COPY(set->counter_host, host);
+    set->counter = mongo_watch_open(set, address);
+    (void)TEXT_COPY(set->counter_address, address);
     set->counted_ms = 0;
     return set->counter != NULL;
 }
@@ -92,13 +92,13 @@ void mongo_rate_look(struct watched_set *set, uint32_t primary) {
         return;
     }
     const struct set_member *member = &set->state.members[primary];
-    bool other =
-        set->count_term != member->term || !text_equal(set->counter_host, member->config.host);
+    const char *address = address_book_address(&set->book, member->config.host);
+    bool other = set->count_term != member->term || !text_equal(set->counter_address, address);
     if (now_ms - set->rate_ms > PROBE_MONGO_RATE_OLD_MS) {
         set->state.write_rate_milli = MONGO_RATE_UNKNOWN;
     }
     if (set->is_counting || (now_ms < set->next_count_ms && !other) ||
-        !open_counter(set, member->config.host)) {
+        !open_counter(set, address)) {
         return;
     }
     set->counted_ms = other ? 0 : set->counted_ms;

@@ -84,3 +84,49 @@ enum probe_result_code mongo_region_judge(const struct replica_set *set, uint32_
     enum probe_result_code code = judge_members(set, region, since_ms);
     return code == PROBE_OK && active ? judge_primary(set, since_ms) : code;
 }
+
+/* --- before a config is read --- */
+
+/* Why this node has read no config, if the fault may be its own; else PROBE_OK. */
+static enum probe_result_code find_own_fault(const struct watched_set *set) {
+    enum probe_result_code code = PROBE_OK;
+    for (const struct watched_link *link = set->links; link != NULL; link = link->next) {
+        enum mongo_result result = link->answer.result != MONGO_RESULT_OK
+                                       ? link->answer.result
+                                       : link->answer.status_result;
+        if (mongo_result_is_login(result) && !link->answer.is_anonymous) {
+            return mongo_region_code(result);
+        }
+        if (link->contact == CONTACT_MISFIT || link->contact == CONTACT_OWN_FAULT) {
+            code = PROBE_NOT_READ;
+        }
+    }
+    return code;
+}
+
+/* A node that has never read the config hasn't proved its own settings. So only silence counts
+ * against the roster's members: a name without an address, a failed handshake or a closed
+ * connection may be this node's fault. */
+enum probe_result_code mongo_region_judge_unread(const struct watched_set *set, uint32_t region) {
+    bool steers = spec_promotes(&set->spec);
+    enum probe_result_code why = find_own_fault(set);
+    if (why != PROBE_OK) {
+        return why;
+    }
+    for (uint32_t i = 0; i < MONGO_MEMBER_MAX; i++) {
+        const struct roster_member *member = &set->roster.members[i];
+        if (!member->electable ||
+            (steers && !mongo_region_has_tag(&set->state.regions[region], member->tag))) {
+            continue;
+        }
+        const struct watched_link *link = mongo_round_best_link(set, set->roster.hosts[i]);
+        if (link == NULL || link->contact != CONTACT_SILENCE) {
+            return PROBE_NOT_READ;
+        }
+        why = merge(why, mongo_region_code(link->answer.result));
+    }
+    if (why == PROBE_OK) {
+        return PROBE_NOT_READ; /* the roster has nobody to judge by */
+    }
+    return steers ? why : region == set->active ? PROBE_NO_PRIMARY : PROBE_OK;
+}

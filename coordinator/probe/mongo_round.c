@@ -19,33 +19,43 @@ enum {
 
 /* --- who is asked --- */
 
-static struct watched_link *find_link(const struct watched_set *set, const char *host) {
+static struct watched_link *find_link(const struct watched_set *set, const char *address) {
     for (struct watched_link *link = set->links; link != NULL; link = link->next) {
-        if (strcasecmp(link->host, host) == 0) {
+        if (strcasecmp(link->address, address) == 0) {
             return link;
         }
     }
     return NULL;
 }
 
-static void want(struct watched_set *set, const char *host) {
-    struct watched_link *link = find_link(set, host);
+static void want(struct watched_set *set, const char *address) {
+    struct watched_link *link = find_link(set, address);
     if (link == NULL) {
         link = calloc(1, sizeof *link);
         if (link == NULL) {
             return; /* tried again in the next round */
         }
-        link->link = mongo_watch_open(set, host);
+        link->link = mongo_watch_open(set, address);
         if (link->link == NULL) {
             free(link);
             return;
         }
         link->set = set;
-        (void)TEXT_COPY(link->host, host);
+        (void)TEXT_COPY(link->address, address);
         link->next = set->links;
         set->links = link;
     }
     link->is_wanted = true;
+}
+
+static void want_all_names(struct watched_set *set, const char *name) {
+    const struct address_entry *entry = address_book_find(&set->book, name);
+    want(set, name);
+    for (uint32_t side = 0; entry != NULL && side < ADDRESS_SIDE_COUNT; side++) {
+        if (entry->names[side][0] != '\0') {
+            want(set, entry->names[side]);
+        }
+    }
 }
 
 static bool any_answered(const struct watched_set *set) {
@@ -62,11 +72,16 @@ static void line_up(struct watched_set *set) {
         link->is_wanted = false;
     }
     for (uint32_t i = 0; i < set->state.member_count; i++) {
-        want(set, set->state.members[i].config.host);
+        const struct set_member *member = &set->state.members[i];
+        if (member->answers) {
+            want(set, address_book_address(&set->book, member->config.host));
+        } else {
+            want_all_names(set, member->config.host);
+        }
     }
     /* Also when every member is silent: the set may have moved to other hosts meanwhile. */
     for (uint32_t i = 0; i < set->seeds.count && !any_answered(set); i++) {
-        want(set, set->seeds.hosts[i]);
+        want_all_names(set, set->seeds.hosts[i]);
     }
     struct watched_link **at = &set->links;
     while (*at != NULL) {
@@ -95,23 +110,10 @@ static void plan_next(struct watched_set *set, bool at_once) {
     (void)uv_timer_start(&set->timer, mongo_round_on_timer, wait_ms, 0);
 }
 
-/* Without a config nothing is known of the set; but why it wasn't read may be our own fault. */
-static enum probe_result_code unread_code(const struct watched_set *set) {
-    enum probe_result_code code = PROBE_NOT_READ;
-    for (const struct watched_link *link = set->links; link != NULL; link = link->next) {
-        enum mongo_result result = link->answer.result != MONGO_RESULT_OK
-                                       ? link->answer.result
-                                       : link->answer.status_result;
-        bool is_login = mongo_result_is_login(result) && !link->answer.is_anonymous;
-        code = is_login ? mongo_region_code(result) : code;
-    }
-    return code;
-}
-
 static enum probe_result_code judge_region(const struct watched_set *set, uint32_t region) {
     bool active = region == set->active;
     if (!set->state.is_known) {
-        return unread_code(set);
+        return mongo_region_judge_unread(set, region);
     }
     return spec_promotes(&set->spec)
                ? mongo_region_judge(&set->state, region, active, set->start_ms)
@@ -173,19 +175,6 @@ static void end_round(struct watched_set *set) {
     watch->in_callback = false;
 }
 
-static void note_trouble(struct watched_link *link) {
-    const struct set_answer *answer = &link->answer;
-    const struct set_member *member = replica_set_find(&link->set->state, link->host);
-    const char *trouble =
-        member != NULL ? member->trouble : set_answer_trouble(answer, link->set->state.name);
-    if (!text_equal(link->trouble, trouble)) {
-        LOG_EVENT(MONGO_MEMBER, LOG_TEXT("service", link->set->service_name),
-                  LOG_TEXT("host", link->host), LOG_TEXT("trouble", trouble),
-                  LOG_TEXT("why", trouble[0] == '\0' ? "" : link->why));
-        (void)snprintf(link->trouble, sizeof link->trouble, "%s", trouble);
-    }
-}
-
 static void finish_part(struct watched_set *set) {
     assert(set->pending_count > 0);
     if (--set->pending_count == 0) {
@@ -193,12 +182,95 @@ static void finish_part(struct watched_set *set) {
     }
 }
 
-/* A member has said all that it says in this round. */
+/* --- what a member has said, under any of its names --- */
+
+static bool leads_to(const struct watched_link *link, const char *host) {
+    return strcasecmp(address_book_host(&link->set->book, link->address), host) == 0;
+}
+
+static enum contact contact_of(const struct watched_link *link) {
+    switch (link->answer.result) {
+    case MONGO_RESULT_OK:
+        return set_answer_stranger(&link->answer, link->set->state.name) == NULL ? CONTACT_ANSWER
+                                                                                 : CONTACT_MISFIT;
+    case MONGO_RESULT_DNS:
+        return CONTACT_NO_ADDRESS;
+    case MONGO_RESULT_TIMEOUT:
+    case MONGO_RESULT_TIMEOUT_CONNECT:
+    case MONGO_RESULT_REFUSED:
+    case MONGO_RESULT_SHUTTING_DOWN:
+        return CONTACT_SILENCE;
+    default:
+        return probe_result_kind(mongo_region_code(link->answer.result)) == PROBE_KIND_VOID
+                   ? CONTACT_OWN_FAULT
+                   : CONTACT_MISFIT;
+    }
+}
+
+/* Among equals the member's own host wins: that way needs no load balancer. */
+const struct watched_link *mongo_round_best_link(const struct watched_set *set, const char *host) {
+    const struct watched_link *best = NULL;
+    for (const struct watched_link *link = set->links; link != NULL; link = link->next) {
+        if (!link->is_pending && leads_to(link, host) &&
+            (best == NULL || link->contact > best->contact ||
+             (link->contact == best->contact && strcasecmp(link->address, host) == 0))) {
+            best = link;
+        }
+    }
+    return best;
+}
+
+static bool is_pending(const struct watched_set *set, const char *host) {
+    for (const struct watched_link *link = set->links; link != NULL; link = link->next) {
+        if (link->is_pending && leads_to(link, host)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_trouble(const struct watched_link *link, const char *host) {
+    struct watched_set *set = link->set;
+    const struct set_member *member = replica_set_find(&set->state, host);
+    const char *trouble =
+        member != NULL ? member->trouble : set_answer_trouble(&link->answer, set->state.name);
+    if (!text_equal(link->trouble, trouble)) {
+        LOG_EVENT(MONGO_MEMBER, LOG_TEXT("service", set->service_name),
+                  LOG_TEXT("host", link->address), LOG_TEXT("trouble", trouble),
+                  LOG_TEXT("why", trouble[0] == '\0' ? "" : link->why));
+    }
+    for (struct watched_link *each = set->links; each != NULL; each = each->next) {
+        if (each == link || leads_to(each, host)) {
+            (void)snprintf(each->trouble, sizeof each->trouble, "%s", trouble);
+        }
+    }
+}
+
+static void take_link(const struct watched_link *link, const char *host) {
+    struct watched_set *set = link->set;
+    if (replica_set_take(&set->state, host, &link->answer)) {
+        address_book_learn(&set->book, &set->state.config);
+        set->is_changed = true;
+    }
+    if (link->contact == CONTACT_ANSWER) {
+        address_book_choose(&set->book, link->address);
+    }
+    note_trouble(link, host);
+}
+
+/* A link has said all that it says in this round. An answer counts at once; a failure counts only
+ * when the member has failed under all its names. */
 static void finish_member(struct watched_link *link) {
     struct watched_set *set = link->set;
+    char host[MONGO_HOST_SIZE];
+    (void)TEXT_COPY(host, address_book_host(&set->book, link->address));
     link->is_pending = false;
-    set->is_changed = replica_set_take(&set->state, link->host, &link->answer) || set->is_changed;
-    note_trouble(link);
+    link->contact = contact_of(link);
+    const struct watched_link *best = mongo_round_best_link(set, host);
+    assert(best != NULL);
+    if (best->contact == CONTACT_ANSWER ? best == link : !is_pending(set, host)) {
+        take_link(best, host);
+    }
     finish_part(set);
 }
 
@@ -366,6 +438,7 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
 static void ask_members(struct watched_set *set) {
     if (!any_answered(set)) {
         roster_add_to_seeds(&set->roster, &set->seeds);
+        roster_add_to_book(&set->roster, &set->book);
         (void)TEXT_COPY(set->state.name, set->seeds.set_name);
         (void)TEXT_COPY(set->target.auth_source, set->seeds.auth_source);
     }

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "codec/report_codec.h"
 #include "fuzz.h"
+#include "mongo/address_book.h"
 #include "mongo/replica_set.h"
 #include "mongo_private.h"
 
@@ -42,8 +43,27 @@ static void check_config(const struct mongo_config *config, bool good) {
         assert(config->members[i].host[0] != '\0');
         check_text(config->members[i].host, sizeof config->members[i].host);
         check_text(config->members[i].tag, sizeof config->members[i].tag);
+        for (uint32_t h = 0; h < MONGO_HORIZON_MAX; h++) {
+            check_text(config->members[i].horizons[h], MONGO_HOST_SIZE);
+        }
         assert(config->members[i].priority_milli <= 1000000);
     }
+}
+
+/* However members share their names, each name leads to one member. */
+static void check_book(const struct mongo_config *config) {
+    struct address_book *book = calloc(1, sizeof *book);
+    assert(book != NULL);
+    address_book_learn(book, config);
+    for (uint32_t i = 0; i < book->count; i++) {
+        for (uint32_t side = 0; side < ADDRESS_SIDE_COUNT; side++) {
+            const char *name = book->entries[i].names[side];
+            assert(address_book_find(book, name) == (name[0] == '\0' ? NULL : &book->entries[i]));
+            address_book_choose(book, name);
+            assert(address_book_address(book, book->entries[i].names[0])[0] != '\0');
+        }
+    }
+    free(book);
 }
 
 static void check_counts(const bson_t *reply) {
@@ -103,6 +123,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     check_text(answer->hello.set_name, sizeof answer->hello.set_name);
     check_status(&answer->status);
     check_config(&answer->config, answer->has_config);
+    check_book(&answer->config);
     bool written = mongo_read_write(&reply, &trouble);
     assert(trouble != NULL && written == (trouble[0] == '\0'));
     (void)mongo_read_oplog_start(&reply);

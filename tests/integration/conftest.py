@@ -14,7 +14,9 @@ from receiver import Receiver  # noqa: E402
 # The tests with the test world's replica sets that `make test` and `make test-all` run: each script once, and
 # each version that the world plays somewhere. `make test-mongo` runs all of these files.
 SHORT = {
-    "test_mongo_watch.py": {"test_a_set_that_comes_later_has_no_fence[world-4.4]"},
+    "test_mongo_watch.py": {
+        "test_a_set_that_comes_later_has_no_fence[world-4.4]", "test_a_node_that_starts_beside_a_dead_set_votes",
+    },
     "test_mongo_move.py": {
         "test_handover_and_back[world-3.6]", "test_region_dies[world-4.4]",
         "test_majority_lost_is_for_a_person[world-4.4]", "test_only_laggards_are_left[world-3.6]",

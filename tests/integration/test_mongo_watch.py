@@ -231,6 +231,25 @@ def test_a_set_that_comes_later_has_no_fence(paged_group, receiver, tmp_path, ve
                           20, "it is over")
 
 
+@pytest.mark.slow
+def test_a_node_that_starts_beside_a_dead_set_votes(bare_group, tmp_path):
+    """No member tells the restarted node the config, so the node judges by the stored roster."""
+    group = bare_group
+    with mongod.running(tmp_path / "set", "world-4.4", [EAST, WEST, EU]) as replica_set:
+        group.wait_for_level()
+        watch(group, replica_set)
+        leader = group.wait_for_leader()
+        leader.wait_for_log("mongo_members_stored")
+        node = group.followers()[0]
+        place = list(group.nodes).index(node.name)
+        node.kill()
+        for dying in replica_set.members:
+            dying.kill()
+        node.start()
+        noctua.wait_until(lambda: [group.votes(region)["opinions"][place] for region in (EAST, WEST)] == ["down", "down"],
+                          20, "the restarted node votes")
+
+
 def openssl(*arguments):
     subprocess.run(["openssl", *[str(a) for a in arguments]], check=True, capture_output=True,
                    timeout=60)

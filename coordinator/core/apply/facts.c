@@ -515,8 +515,9 @@ enum core_error apply_halt(struct apply *a) {
 
 enum core_error apply_roster(struct apply *a) {
     const struct command_roster *c = &a->command->roster;
+    static const struct roster_member none[MONGO_MEMBER_MAX];
     struct state *state = a->state;
-    if (state->feature_level < 3) {
+    if (state->feature_level < (memcmp(c->roster.members, none, sizeof none) == 0 ? 3 : 4)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->spec_index != state->spec_index) {

@@ -31,14 +31,19 @@ static const char promote_lines[] =
     "}\n";
 
 /* A member stands for election only at a command to that member, so the first mongosh writes the
- * member's host into a file, and a second mongosh connects there. */
+ * member's host into a file, and a second mongosh connects there. With split horizons, that is the
+ * member's name in the horizon of the first connection. */
 static const char choose_lines[] =
     "const isThere = (member) => values.includes(member.tags?.[tag]);\n"
     "const heirs = rs.conf().members.filter((m) => isThere(m) && m.priority > 0);\n"
     "const members = rs.status().members.filter((m) => heirs.some((h) => h._id === m._id));\n"
     "const heir = members.find((m) => m.state === 1) ?? members.find((m) => m.state === 2);\n"
     "if (!heir) throw new Error(`no member in ${region} may become primary`);\n"
-    "require('fs').writeFileSync(process.env.HEIR, heir.name);\n";
+    "const me = db.adminCommand({isMaster: 1}).me;\n"
+    "const names = rs.conf().members.flatMap((m) => Object.entries(m.horizons ?? {}));\n"
+    "const horizon = names.find(([, name]) => name === me)?.[0];\n"
+    "const address = heirs.find((m) => m._id === heir._id).horizons?.[horizon] ?? heir.name;\n"
+    "require('fs').writeFileSync(process.env.HEIR, address);\n";
 
 static const char elect_lines[] =
     "for (let seconds = 0; ; seconds++) {\n"

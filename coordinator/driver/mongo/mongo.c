@@ -125,9 +125,7 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
 }
 
 static struct mongo_link *open_link(const struct mongo_op *op) {
-    struct mongo_target target = op->scan.target;
-    (void)TEXT_COPY(target.host, op->host);
-    return mongo_link_create(op->driver->options.client, &target);
+    return scan_open_link(&op->scan, op->host);
 }
 
 /* A link of its own: an old connection may hold an older request back. */
@@ -379,6 +377,14 @@ static void on_scanned(void *context) {
 
 static void on_begin(uv_timer_t *timer) {
     struct mongo_op *op = timer->data;
+    const struct mongo_driver_options *options = &op->driver->options;
+    const struct address_book *book =
+        options->find_addresses == NULL
+            ? NULL
+            : options->find_addresses(options->context, op->target.service);
+    if (book != NULL) {
+        op->scan.book = *book;
+    }
     op->scan.asks_concern = op->kind == OP_READ;
     scan_begin(&op->scan, op->driver->options.loop, op->driver->options.clock,
                op->driver->options.client, &op->target, op->driver->secrets, on_scanned, op);

@@ -77,17 +77,33 @@ enum error_code mongo_op_read_survivors(const struct mongo_op *op, struct driver
 
 /* --- who comes back --- */
 
-/* Whether the member's config names the host. Without a login only hello tells. */
-static bool names(const struct scan_member *member, const char *host) {
+/* Whether the member's config names the host. Without a login only hello tells, and hello
+ * speaks in the horizon of the connection. */
+static bool names(const struct scan_member *member, const struct address_book *book,
+                  const char *host) {
     const struct set_answer *answer = &member->answer;
     bool named = false;
     for (uint32_t i = 0; answer->has_config && i < answer->config.member_count; i++) {
         named = named || strcasecmp(answer->config.members[i].host, host) == 0;
     }
     for (uint32_t i = 0; answer->is_anonymous && i < answer->hello.host_count; i++) {
-        named = named || strcasecmp(answer->hello.hosts[i], host) == 0;
+        named = named || strcasecmp(address_book_host(book, answer->hello.hosts[i]), host) == 0;
     }
     return named;
+}
+
+/* The `uri` may have a left-out member under a name that the book doesn't know. NULL: the member
+ * doesn't run with a config that names `coming`. */
+static const struct scan_member *find_running(const struct mongo_scan *scan,
+                                              const struct mongo_config_member *wanted,
+                                              const struct scan_member *coming) {
+    for (const struct scan_member *member = scan->members; member != NULL; member = member->next) {
+        if (mongo_member_has_name(wanted, member->host) &&
+            names(member, &scan->book, coming->host)) {
+            return member;
+        }
+    }
+    return NULL;
 }
 
 /* Whoever else still names it has the old config, too; NULL: with those that run it can't elect
@@ -98,8 +114,8 @@ static const char *find_partner(const struct mongo_op *op, const struct scan_mem
     uint32_t voters = 0;
     uint32_t there = 0;
     for (uint32_t i = 0; coming->answer.has_config && i < config->member_count; i++) {
-        const struct scan_member *member = scan_find(&op->scan, config->members[i].host);
-        bool runs = config->members[i].votes && member != NULL && names(member, coming->host);
+        const struct scan_member *member = find_running(&op->scan, &config->members[i], coming);
+        bool runs = config->members[i].votes && member != NULL;
         voters += config->members[i].votes;
         there += runs;
         partner = runs && member != coming ? member->host : partner;

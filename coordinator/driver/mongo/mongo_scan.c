@@ -32,7 +32,14 @@ static void finish_part(struct mongo_scan *scan) {
 
 static void finish_member(struct scan_member *member) {
     struct mongo_scan *scan = member->scan;
-    (void)replica_set_take(&scan->set, member->host, &member->answer);
+    if (replica_set_take(&scan->set, member->host, &member->answer)) {
+        address_book_learn(&scan->book, &scan->set.config);
+    }
+    /* A seed has turned out to be a name in a horizon: the members are reached in that horizon. */
+    if (member->answer.has_config &&
+        strcasecmp(address_book_host(&scan->book, member->host), member->host) != 0) {
+        address_book_choose(&scan->book, member->host);
+    }
     const char *trouble = set_answer_trouble(&member->answer, scan->set.name);
     bool is_other = strcasecmp(member->host, scan->other) == 0;
     if (trouble[0] != '\0' && scan->trouble[0] == '\0' &&
@@ -189,17 +196,22 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
 
 /* --- everybody's --- */
 
+struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host) {
+    struct mongo_target target = scan->target;
+    (void)TEXT_COPY(target.host, address_book_address(&scan->book, host));
+    return mongo_link_create(scan->client, &target);
+}
+
 /* True: it is a new one, and asked. */
 static bool add_member(struct mongo_scan *scan, const char *host) {
-    struct mongo_target target = scan->target;
-    if (scan_find(scan, host) != NULL || !TEXT_COPY(target.host, host)) {
+    if (scan_find(scan, host) != NULL) {
         return false;
     }
     struct scan_member *member = calloc(1, sizeof *member);
     if (member == NULL) {
         return false;
     }
-    member->link = mongo_link_create(scan->client, &target);
+    member->link = scan_open_link(scan, host);
     if (member->link == NULL) {
         free(member);
         return false;
@@ -247,17 +259,31 @@ static void on_seeds(void *context, const struct mongo_reply *reply) {
     } else {
         (void)snprintf(scan->trouble, sizeof scan->trouble, "the seeds: %s", reply->detail);
     }
+    if (!scan->book.choice.is_made) { /* no member has answered this node yet */
+        address_book_choose(&scan->book, seeds.hosts[0]);
+    }
     roster_add_to_seeds(&scan->roster, &seeds);
     (void)TEXT_COPY(scan->set.name, seeds.set_name);
     (void)TEXT_COPY(scan->target.auth_source, seeds.auth_source);
     scan->pending = 1;
     for (uint32_t i = 0; i < seeds.count; i++) {
-        (void)add_member(scan, seeds.hosts[i]);
+        (void)add_member(scan, address_book_host(&scan->book, seeds.hosts[i]));
     }
     if (seeds.count > 0 && scan->other[0] != '\0') {
         (void)add_member(scan, scan->other);
     }
     finish_part(scan);
+}
+
+/* The roster and a left-out member's document have names that the watcher may never have read. */
+static void add_stored_names(struct mongo_scan *scan, const struct left_out *left_out) {
+    struct mongo_config_member member;
+    bson_t document;
+    roster_add_to_book(&scan->roster, &scan->book);
+    if (bson_init_static(&document, left_out->document, left_out->size_bytes) &&
+        mongo_read_config_member(&document, scan->region_tag, &member)) {
+        address_book_add(&scan->book, &member);
+    }
 }
 
 void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *clock,
@@ -280,6 +306,7 @@ void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *cl
     scan->target.timeout_ms = target->set.timeout_ms;
     (void)TEXT_COPY(scan->region_tag, target->set.region_tag);
     (void)TEXT_COPY(scan->other, target->change == DRIVER_SET_READMIT ? target->hosts[0] : "");
+    add_stored_names(scan, &target->left_out);
     replica_set_init(&scan->set, "");
     replica_set_place(&scan->set, regions, target->region_count);
     scan->seeds = mongo_link_create(client, &scan->target);

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "driver/driver.h"
+#include "mongo/address_book.h"
 #include "mongo/client.h"
 #include "mongo/replica_set.h"
 
@@ -32,6 +33,7 @@ struct mongo_scan {
     char region_tag[NAME_SIZE];
     char other[MONGO_HOST_SIZE]; /* is asked, too, though no config may name it; "": nobody */
     bool asks_concern;           /* set it before the scan begins */
+    struct address_book book;    /* likewise; the scan adds what it learns */
     struct scan_member *members;
     struct mongo_link *seeds;
     uint32_t pending;
@@ -49,6 +51,8 @@ void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *cl
                 const char *secrets, void (*on_done)(void *context), void *context);
 /* Frees what it holds; questions under way come to nothing. */
 void scan_end(struct mongo_scan *scan);
+/* A link to the member, at the address where this node reaches it. NULL: no memory. */
+struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host);
 
 /* The config that a majority of its voters has, none being newer anywhere, and (from 4.4 on)
  * without having heard of a newer term than its own; NULL, with why not. ERROR_INVALID: the

@@ -21,14 +21,15 @@ static void tell_seed(const struct needs *needs, char *seed) {
 void mongo_needs(const struct needs *needs, uint32_t service) {
     const struct spec_service *spec = &needs->spec->services[service];
     struct mongo_uri uri;
-    char words[NAME_SIZE + 64];
+    char words[NAME_SIZE + 96];
     if (!spec->mongo.used || mongo_uri_parse(spec->mongo.uri, &uri) != NULL) {
         return;
     }
     for (uint32_t i = 0; i < uri.seed_count && !uri.by_srv; i++) {
         tell_seed(needs, uri.seeds[i]);
     }
-    (void)snprintf(words, sizeof words, "every member in rs.conf() of %s", spec->name);
+    (void)snprintf(words, sizeof words, "every member in rs.conf() of %s, by its host or a horizon",
+                   spec->name);
     needs->on_host(needs->context, &(struct host_need){NULL, 0, "mongo", words});
     needs_secret(needs, spec->mongo.credentials, "mongo");
     needs_secret(needs, uri.key_password, "mongo");

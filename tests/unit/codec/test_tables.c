@@ -76,6 +76,8 @@ static const struct bind_table *const all_tables[] = {
     &mongo_member_table,
     &mongo_facts_table,
     &mongo_view_table,
+    &roster_member_table,
+    &roster_table,
     &run_step_table,
     &run_table,
     &spec_table,

@@ -24,6 +24,19 @@ static void test_a_roster_needs_its_level_and_its_spec(void **state) {
     assert_string_equal(group_service(group)->roster.hosts[1], "west:27017");
 }
 
+static void test_horizons_and_regions_need_level_4(void **state) {
+    struct group *group = *state;
+    group_add_set(group);
+    for (uint32_t level = 3; level <= 4; level++) {
+        struct command *command = group_new(COMMAND_ROSTER);
+        command->roster = (struct command_roster){
+            0, group->state->spec_index, {.hosts = {"east:27017"}, .members = {{.tag = "east"}}}};
+        group->state->feature_level = level;
+        assert_int_equal(group_do(group, command), level == 4 ? CORE_OK : CORE_NOT_SUPPORTED);
+    }
+    assert_string_equal(group_service(group)->roster.members[0].tag, "east");
+}
+
 static void test_only_another_uri_clears_a_roster(void **state) {
     struct group *group = *state;
     group_add_set(group);
@@ -42,6 +55,7 @@ static void test_only_another_uri_clears_a_roster(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         ADOPTED(test_a_roster_needs_its_level_and_its_spec),
+        ADOPTED(test_horizons_and_regions_need_level_4),
         ADOPTED(test_only_another_uri_clears_a_roster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -45,7 +45,8 @@ struct mongo_client {
     int64_t asked_version;             /* of the last one */
     uint32_t hellos;                   /* since then */
     bool has_no_dns;
-    uint32_t thaws; /* of places: whom a replSetFreeze: 0 has reached */
+    bool is_outside; /* the `uri` has the names of a horizon, o0 to o2, and only those resolve */
+    uint32_t thaws;  /* of places: whom a replSetFreeze: 0 has reached */
 };
 
 struct mongo_link {
@@ -77,8 +78,11 @@ static void answer(mongo_reply_cb callback, void *context, enum mongo_result res
 
 void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_reply_cb callback,
                         void *context) {
-    bson_t *seeds = BCON_NEW("hosts", "[", BCON_UTF8("m0:1"), BCON_UTF8("m1:1"), BCON_UTF8("m2:1"),
-                             "]", "setName", BCON_UTF8("rs0"));
+    static const char *const names[2][VOTERS] = {{"m0:1", "m1:1", "m2:1"},
+                                                 {"o0:1", "o1:1", "o2:1"}};
+    const char *const *hosts = names[played.is_outside];
+    bson_t *seeds = BCON_NEW("hosts", "[", BCON_UTF8(hosts[0]), BCON_UTF8(hosts[1]),
+                             BCON_UTF8(hosts[2]), "]", "setName", BCON_UTF8("rs0"));
     (void)link;
     (void)timeout_ms;
     answer(callback, context, played.has_no_dns ? MONGO_RESULT_TIMEOUT : MONGO_RESULT_OK, 0, seeds);
@@ -105,6 +109,10 @@ static bson_t *config_of(const struct played *member) {
         BSON_APPEND_INT32(&child, "_id", i);
         (void)snprintf(text, sizeof text, "m%d:1", i);
         BSON_APPEND_UTF8(&child, "host", text);
+        if (played.is_outside) {
+            text[0] = 'o';
+            BCON_APPEND(&child, "horizons", "{", "outside", BCON_UTF8(text), "}");
+        }
         bson_t tags;
         BSON_APPEND_DOCUMENT_BEGIN(&child, "tags", &tags);
         BSON_APPEND_UTF8(&tags, "region", i == 0 ? "west" : "east");
@@ -198,7 +206,9 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
     if (bson_iter_init_find(&iter, command, "replSetFreeze") && bson_iter_as_int64(&iter) == 0) {
         played.thaws |= 1u << (member - played.members);
     }
-    if (member->silent) {
+    if (played.is_outside && link->host[0] != 'o') {
+        answer(callback, context, MONGO_RESULT_DNS, 0, NULL);
+    } else if (member->silent) {
         answer(callback, context, MONGO_RESULT_TIMEOUT, 0, NULL);
     } else if (member->has_no_users) {
         assert_true(bson_has_field(command, "hello"));
@@ -564,6 +574,32 @@ static void test_who_comes_without_a_vote_waits_for_nobody(void **state) {
     assert_non_null(strstr(against_return("m3:1", &arbiter), "no majority of the voters has all"));
 }
 
+/* No watcher has told this driver any address. */
+static void test_members_count_once_from_outside(void **state) {
+    struct left_out left_out = {.term = 5, .host = "m2:1"};
+    struct error why;
+    (void)state;
+    bson_t *member = BCON_NEW("_id", BCON_INT32(2), "host", BCON_UTF8("m2:1"), "horizons", "{",
+                              "outside", BCON_UTF8("o2:1"), "}");
+    left_out.size_bytes = member->len;
+    memcpy(left_out.document, bson_get_data(member), member->len);
+    bson_destroy(member);
+    play(5, 2, NO_TERM);
+    played.is_outside = true;
+    assert_int_equal(found(&why), 2);
+    played.members[1].silent = played.members[2].silent = true;
+    assert_int_equal(found(&why), 0);
+    assert_non_null(strstr(why.message, "read from 1 of 3 voters"));
+    play(5, 2, NO_TERM);
+    played.members[0].version = 20000;
+    played.members[0].is_forced = true;
+    played.members[0].is_primary = true;
+    assert_non_null(strstr(against_return("m2:1", &left_out), "o1:1 runs with the old config"));
+    played.members[1].silent = true;
+    assert_string_equal(against_return("m2:1", &left_out), "");
+    played.is_outside = false;
+}
+
 /* A server that is still loading its config answers like an empty one, and may have old writes. */
 static void test_only_an_empty_member_comes_without_its_oplog(void **state) {
     struct left_out left_out = left_out_of(3, false);
@@ -743,6 +779,7 @@ int main(void) {
         cmocka_unit_test(test_a_vote_waits_for_what_was_acknowledged),
         cmocka_unit_test(test_writes_of_a_term_of_the_set_do_not_come_back),
         cmocka_unit_test(test_the_old_side_comes_one_at_a_time),
+        cmocka_unit_test(test_members_count_once_from_outside),
         cmocka_unit_test(test_who_comes_without_a_vote_waits_for_nobody),
         cmocka_unit_test(test_a_burn_is_sent_whoever_would_come),
         cmocka_unit_test(test_an_adopted_old_side_has_the_highest_version),

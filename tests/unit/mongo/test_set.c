@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
+#include "mongo/address_book.h"
 #include "mongo/replica_set.h"
 
 #define PRIMARY "'setName': 'rs0', 'isWritablePrimary': true, 'maxWireVersion': 25"
@@ -59,7 +60,8 @@ static void tell(const char *passives, int voter_count, int status_version) {
                     "{'w': 3}}, 'members': ["
                     "{'_id': 0, 'host': 'p:1', 'tags': {'noctua': 'void(prod/shop/17.6/2)'}},"
                     "{'_id': 1, 'host': 's:1'}, {'_id': 2, 'host': 'a:1', 'arbiterOnly': true},"
-                    "{'_id': 3, 'host': 'n:1'}, {'_id': 4, 'host': 'z:1', 'priority': 0}]}}"),
+                    "{'_id': 3, 'host': 'n:1', 'horizons': {'outside': 'out:3'}},"
+                    "{'_id': 4, 'host': 'z:1', 'priority': 0}]}}"),
         "region", &answer.config);
     replica_set_init(&set, "rs0");
     (void)replica_set_take(&set, "p:1", &answer);
@@ -84,6 +86,8 @@ static void test_a_member_that_was_just_added_has_no_vote(void **state) {
     tell("'n:1', 'z:1'", 4, 2);
     assert_string_equal(voters(), "psaz");
     assert_false(set_member_is_electable(replica_set_find(&set, "n:1")));
+    tell("'out:3', 'z:1'", 4, 2); /* hello speaks in the horizon of the connection */
+    assert_string_equal(voters(), "psaz");
     tell("'z:1'", 4, 2);
     assert_string_equal(voters(), "psan");
     tell("'n:1', 'z:1'", 3, 2);
@@ -160,11 +164,52 @@ static void test_a_newer_server_counts_as_the_newest_known(void **state) {
     assert_true(mongo_version_of_wire(99) >= 803);
 }
 
+static void learn(struct address_book *book, const char *members) {
+    char text[512];
+    (void)snprintf(text, sizeof text, "{'config': {'version': 1, 'members': [%s]}}", members);
+    assert_true(mongo_read_config(document_of(text), "region", &answer.config));
+    address_book_learn(book, &answer.config);
+}
+
+static void test_a_name_belongs_to_one_member(void **state) {
+    static struct address_book book;
+    (void)state;
+    learn(&book,
+          "{'_id': 0, 'host': 'a:1', 'horizons': {'w': 'w:1', 'x': 'x:1', 'y': 'y:1', 'z': 'z:1'}},"
+          "{'_id': 1, 'host': 'b:1', 'horizons': {'w': 'w:2', 'x': 'x:2'}}");
+    assert_string_equal(address_book_host(&book, "Y:1"), "a:1");
+    assert_string_equal(address_book_host(&book, "z:1"), "z:1"); /* beyond MONGO_HORIZON_MAX */
+    assert_string_equal(address_book_address(&book, "b:1"), "b:1");
+    address_book_choose(&book, "x:1");
+    assert_string_equal(address_book_address(&book, "b:1"), "x:2");
+    /* A member that was left out keeps its names, also against an older source. */
+    learn(&book, "{'_id': 0, 'host': 'a:1', 'horizons': {'w': 'w:1', 'x': 'x:9'}}");
+    address_book_add(&book,
+                     &(const struct mongo_config_member){.host = "c:1", .horizons = {"w:2"}});
+    assert_string_equal(address_book_address(&book, "a:1"), "x:9");
+    assert_string_equal(address_book_host(&book, "w:2"), "b:1");
+    /* Another member gets one of those names, and the first member loses its horizons. */
+    learn(&book, "{'_id': 0, 'host': 'a:1'}, {'_id': 2, 'host': 'c:1', 'horizons': {'w': 'w:2'}}");
+    assert_int_equal(book.count, 1);
+    assert_string_equal(address_book_host(&book, "w:2"), "c:1");
+    assert_string_equal(address_book_address(&book, "a:1"), "a:1");
+    assert_string_equal(address_book_address(&book, "c:1"), "c:1");
+    for (uint32_t i = 0; i < ADDRESS_BOOK_MAX; i++) {
+        char member[96];
+        (void)snprintf(member, sizeof member,
+                       "{'_id': 0, 'host': 'm:%u', 'horizons': {'w': 'o:%u'}}", i, i);
+        learn(&book, member);
+    }
+    assert_null(address_book_find(&book, "c:1"));
+    assert_string_equal(address_book_host(&book, "o:0"), "m:0");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_member_that_was_just_added_has_no_vote),
         cmocka_unit_test(test_members_without_users),
         cmocka_unit_test(test_strangers),
+        cmocka_unit_test(test_a_name_belongs_to_one_member),
         cmocka_unit_test(test_the_fence_and_the_default_concern_are_told),
         cmocka_unit_test(test_a_newer_server_counts_as_the_newest_known),
     };

@@ -83,9 +83,11 @@ void mongo_link_destroy(struct mongo_link *link) {
     free(link);
 }
 
-static const struct fake_member *find(const char *host) {
+static const struct fake_member *find(const char *name) {
     for (uint32_t i = 0; i < fake.member_count; i++) {
-        if (text_equal(fake.members[i].host, host)) {
+        const char *outside = fake.members[i].outside;
+        if (text_equal(fake.members[i].host, name) ||
+            (outside != NULL && text_equal(outside, name))) {
             return &fake.members[i];
         }
     }
@@ -164,6 +166,10 @@ static void fill_config(const struct fake_member *by, bson_t *reply) {
         BSON_APPEND_DOCUMENT_BEGIN(&members, key, &member);
         BSON_APPEND_INT32(&member, "_id", (int32_t)i);
         BSON_APPEND_UTF8(&member, "host", fake.members[i].host);
+        if (fake.members[i].outside != NULL) {
+            BCON_APPEND(&member, "horizons", "{", "outside", BCON_UTF8(fake.members[i].outside),
+                        "}");
+        }
         BSON_APPEND_DOUBLE(&member, "priority", fake.members[i].priority);
         BSON_APPEND_BOOL(&member, "hidden", fake.members[i].hidden);
         BSON_APPEND_DOCUMENT_BEGIN(&member, "tags", &tags);
@@ -249,10 +255,15 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
     (void)manner;
     assert(timeout_ms > 0 && database[0] != '\0');
     fake.hello_count += is_hello || is_legacy_hello;
-    if (member == NULL || member->mode == FAKE_REFUSED || member->mode == FAKE_CUT_OFF) {
-        answer(callback, context, MONGO_RESULT_REFUSED, 0, NULL);
-    } else if (member->mode == FAKE_HUNG) {
+    enum mongo_result way = member == NULL                                ? MONGO_RESULT_REFUSED
+                            : text_equal(member->host, link->target.host) ? member->by_host
+                                                                          : member->by_outside;
+    if (member == NULL || (way != MONGO_RESULT_OK && way != MONGO_RESULT_TIMEOUT)) {
+        answer(callback, context, way, 0, NULL);
+    } else if (way == MONGO_RESULT_TIMEOUT || member->mode == FAKE_HUNG) {
         wait(link, callback, context);
+    } else if (member->mode == FAKE_REFUSED || member->mode == FAKE_CUT_OFF) {
+        answer(callback, context, MONGO_RESULT_REFUSED, 0, NULL);
     } else if (member->mode == FAKE_AUTH) {
         answer(callback, context, MONGO_RESULT_AUTH, 0, NULL);
     } else if (is_hello && member->legacy) {
@@ -275,7 +286,7 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
         BCON_APPEND(&reply, "defaultWriteConcern", "{", "w", BCON_INT32(fake.default_w), "}");
         answer(callback, context, MONGO_RESULT_OK, 0, &reply);
     } else if (bson_has_field(command, "update")) {
-        take_write(member->host, command, &reply);
+        take_write(link->target.host, command, &reply);
         answer(callback, context, MONGO_RESULT_OK, 0, &reply);
     } else {
         assert(bson_has_field(command, "find")); /* the oplog: empty */
@@ -292,7 +303,8 @@ void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_repl
     (void)link;
     (void)timeout_ms;
     BSON_APPEND_ARRAY_BEGIN(&reply, "hosts", &hosts);
-    BSON_APPEND_UTF8(&hosts, "0", fake.members[0].host);
+    BSON_APPEND_UTF8(&hosts, "0",
+                     fake.is_seeded_outside ? fake.members[0].outside : fake.members[0].host);
     bson_append_array_end(&reply, &hosts);
     BSON_APPEND_UTF8(&reply, "setName", "rs0");
     answer(callback, context, MONGO_RESULT_OK, 0, &reply);

@@ -25,6 +25,9 @@ enum fake_counting {
 
 struct fake_member {
     char host[MONGO_HOST_SIZE];
+    const char *outside; /* its name in the horizon; NULL: it has none */
+    /* How questions under each name end, whatever its mode; TIMEOUT: they hang. */
+    enum mongo_result by_host, by_outside;
     const char *region;
     enum fake_mode mode;
     int state; /* of replSetGetStatus */
@@ -45,6 +48,7 @@ struct fake_set {
     int32_t write_code; /* 0: writes go well; else the write concern's error */
     int64_t writes;     /* of everybody, as serverStatus counts them */
     enum fake_counting counting;
+    bool is_seeded_outside; /* the `uri` has the first member's outside name */
     /* What was asked. */
     uint32_t hello_count, config_count, write_count, count_count, link_count;
     char written_to[MONGO_HOST_SIZE], written_id[NAME_SIZE], counted_at[MONGO_HOST_SIZE];

@@ -44,13 +44,15 @@ foreach name : ['control', 'engine', 'http', 'load', 'names', 'tls']
   )
 endforeach
 
-test(
-  'probe_mongo',
-  executable(
-    'test_probe_mongo',
-    'test_mongo.c',
-    'fake_mongo.c',
-    dependencies: [probe_test_deps, mongo_dep, core_dep, bson_dep],
-  ),
-  suite: 'unit',
-)
+foreach name : ['mongo', 'mongo_roster']
+  test(
+    'probe_' + name,
+    executable(
+      'test_probe_' + name,
+      'test_' + name + '.c',
+      'fake_mongo.c',
+      dependencies: [probe_test_deps, mongo_dep, core_dep, bson_dep],
+    ),
+    suite: 'unit',
+  )
+endforeach

@@ -72,6 +72,7 @@
 #define CAPACITY_SETTINGS_SIZE 1024 /* of one kind's own section, as text */
 #define MONGO_URI_SIZE 1024
 #define MONGO_HOST_SIZE 128 /* "name:port" */
+#define MONGO_HORIZON_MAX 3 /* names of a member beside its host (split horizons) */
 #define MONGO_TROUBLE_SIZE 32
 #define LEFT_OUT_SIZE 1020 /* a member's document in the config of its set; fills its struct */
 #define SPEC_TEXT_MAX (256 * 1024)

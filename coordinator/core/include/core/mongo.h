@@ -78,12 +78,21 @@ struct mongo_member {
                          from feature level 3 on */
 };
 
+/* What a node needs to reach a member, and to judge its region, before it has read a config. */
+struct roster_member {
+    char horizons[MONGO_HORIZON_MAX][MONGO_HOST_SIZE]; /* "": an empty place */
+    char tag[NAME_SIZE];                               /* the value of its `region_tag` */
+    bool electable;
+};
+
 /* The members of a service's replica set, as a leader last read them. Watchers and steps start from
  * them as well as from the spec's `uri`, whose hosts, or whose DNS, may die with a region. */
 struct roster {
     char set_name[NAME_SIZE];
     char auth_source[NAME_SIZE];                   /* by the TXT record of mongodb+srv; or "" */
     char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE]; /* voters first; "": an empty place */
+    /* From feature level 4 on: */
+    struct roster_member members[MONGO_MEMBER_MAX]; /* by the places of `hosts` */
 };
 
 /* What one node knows of one set. */

@@ -42,6 +42,7 @@
  *      schedule counts anew as soon as the clocks go back
  *   4  corrected rules
  *      `outage` of a runbook's step
+ *      ROSTER tells each member's horizons and region, and whether it can be elected
  *   5  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT

@@ -39,6 +39,7 @@
 
 #include "base/clock.h"
 #include "driver/driver.h"
+#include "mongo/address_book.h"
 #include "mongo/client.h"
 
 struct mongo_driver_options {
@@ -47,6 +48,9 @@ struct mongo_driver_options {
     struct mongo_client *client; /* must outlive it */
     const char *cluster;         /* whose fences and writes these are */
     const char *secrets;         /* the directory */
+    /* Where this node reaches the members of a service's set. May be NULL, or return NULL. */
+    const struct address_book *(*find_addresses)(void *context, const char *service);
+    void *context;
 };
 
 /* ERROR_NO_MEMORY. */

@@ -26,7 +26,7 @@ struct mongo_hello {
     bool never_had_config;
     uint64_t config_version;             /* setVersion; 0: not told */
     char set_name[NAME_SIZE];            /* "": in no set, or not yet */
-    char me[MONGO_HOST_SIZE];            /* as the config names it */
+    char me[MONGO_HOST_SIZE];            /* in the horizon of the connection, as `hosts` */
     uint32_t wire_version;               /* maxWireVersion */
     uint64_t election_term;              /* of electionId, by a primary; 0: not told */
     uint32_t host_count;                 /* hosts, passives and arbiters */
@@ -61,7 +61,8 @@ struct mongo_status {
 struct mongo_config_member {
     uint32_t id;
     char host[MONGO_HOST_SIZE];
-    char tag[MONGO_TAG_SIZE]; /* of the asked name; "": none */
+    char horizons[MONGO_HORIZON_MAX][MONGO_HOST_SIZE]; /* its other names; "": no more */
+    char tag[MONGO_TAG_SIZE];                          /* of the asked name; "": none */
     uint32_t priority_milli;
     bool votes, hidden, arbiter;
     bool kept_out; /* has the tag MONGO_WAS_TAG */
@@ -88,6 +89,10 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret);
 /* False, ret cleared: there is no config in it, or one that can't be used (no version, no member
  * with an id and a host). `tag`: the name of the member tag to read. */
 bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config *ret);
+/* One document of a config's `members`. False: it has no id, or no host. */
+bool mongo_read_config_member(const bson_t *from, const char *tag, struct mongo_config_member *ret);
+/* Whether `name` is the member's host, or its name in a horizon. */
+bool mongo_member_has_name(const struct mongo_config_member *member, const char *name);
 
 /* ... of a write: true when it says that one document was written and a majority has it. Else
  * *ret_trouble is a stable word: "not_primary", "wtimeout", "auth", "write_error". */

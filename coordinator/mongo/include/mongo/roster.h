@@ -3,6 +3,7 @@
 #define MONGO_ROSTER_H
 
 #include "core/mongo.h"
+#include "mongo/address_book.h"
 #include "mongo/replica_set.h"
 
 /* Zero behind each text, so that memcmp tells whether two rosters are the same. */
@@ -10,5 +11,8 @@ void roster_of_set(const struct replica_set *set, const char *auth_source, struc
 
 /* Adds the hosts that the seeds lack, and the names that no look-up has told. */
 void roster_add_to_seeds(const struct roster *roster, struct mongo_seeds *seeds);
+
+/* Adds the members with horizons that the book lacks. */
+void roster_add_to_book(const struct roster *roster, struct address_book *book);
 
 #endif

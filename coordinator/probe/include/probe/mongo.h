@@ -25,7 +25,9 @@
  * which is no trouble.
  *
  * Members come from the newest config that was read; seeds only begin it, and are asked again while
- * no member answers. One thread: the loop's. */
+ * no member answers. A member with split horizons is asked under all its names until one answers
+ * (mongo/address_book.h). Before any config is read, the group's roster tells the members' regions.
+ * One thread: the loop's. */
 #ifndef PROBE_MONGO_H
 #define PROBE_MONGO_H
 
@@ -45,6 +47,7 @@
 #define PROBE_MONGO_RATE_OLD_MS 60000 /* of a primary that is there, and doesn't say any more */
 #define PROBE_MONGO_CONFIG_MS 30000   /* read again after so long, whatever members say */
 
+struct address_book;
 struct mongo_client;
 
 struct probe_mongo_options {
@@ -82,6 +85,11 @@ void probe_mongo_add_roster(struct probe_mongo *watch, uint32_t service,
 /* The members as this node has read them. False: no primary was seen lately, or no majority has
  * the config, so the members may be those of an old side. */
 bool probe_mongo_read_roster(const struct probe_mongo *watch, uint32_t service, struct roster *ret);
+
+/* Where this node reaches the members; valid until the loop goes on. NULL: no such set is watched.
+ */
+const struct address_book *probe_mongo_addresses(const struct probe_mongo *watch,
+                                                 const char *service);
 
 /* This node leads: its canary speaks for the group. */
 void probe_mongo_lead(struct probe_mongo *watch, bool leads);
