@@ -125,9 +125,7 @@ void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
 }
 
 static struct mongo_link *open_link(const struct mongo_op *op) {
-    struct mongo_target target = op->scan.target;
-    (void)TEXT_COPY(target.host, op->host);
-    return mongo_link_create(op->driver->options.client, &target);
+    return scan_open_link(&op->scan, op->host);
 }
 
 /* A link of its own: an old connection may hold an older request back. */
@@ -389,6 +387,14 @@ static void on_scanned(void *context) {
 
 static void on_begin(uv_timer_t *timer) {
     struct mongo_op *op = timer->data;
+    const struct mongo_driver_options *options = &op->driver->options;
+    const struct address_book *book =
+        options->find_addresses == NULL
+            ? NULL
+            : options->find_addresses(options->context, op->target.service);
+    if (book != NULL) {
+        op->scan.book = *book;
+    }
     op->scan.asks_concern = op->kind == OP_READ;
     op->scan.skips_dead = op->kind == OP_LOOK || op->kind == OP_ACT;
     scan_begin(&op->scan, op->driver->options.loop, op->driver->options.clock,
@@ -498,6 +504,7 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
 }
 
 static enum error_code desire_forced(const struct driver_target *target,
+                                     const struct mongo_region *region,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error) {
     struct mongo_hosts dead = {.count = target->host_count};
@@ -506,27 +513,30 @@ static enum error_code desire_forced(const struct driver_target *target,
     memcpy(dead.hosts, target->hosts, sizeof dead.hosts);
     memcpy(voteless.hosts, target->voteless, sizeof voteless.hosts);
     enum error_code code = mongo_config_take_votes(as_read, &voteless, &changed, error);
-    return code != ERROR_OK
-               ? code
-               : mongo_config_force(&changed, &dead, target->set.region_tag,
-                                    target->regions[target->to], ret, diff, diff_size, error);
+    return code != ERROR_OK ? code
+                            : mongo_config_force(&changed, &dead, target->set.region_tag, region,
+                                                 ret, diff, diff_size, error);
 }
 
 enum error_code mongo_driver_desired(const struct driver_target *target,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error) {
     const char *tag = target->set.region_tag;
-    const char *region = target->regions[target->to];
+    const char *names[REGION_MAX];
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        names[r] = target->regions[r];
+    }
+    const struct mongo_region region = mongo_region_at(names, target->region_count, target->to);
     switch (target->change) {
     case DRIVER_SET_FORCE:
-        return desire_forced(target, as_read, ret, diff, diff_size, error);
+        return desire_forced(target, &region, as_read, ret, diff, diff_size, error);
     case DRIVER_SET_READMIT:
-        return mongo_config_readmit(as_read, target->hosts[0], &target->left_out, tag, region, ret,
+        return mongo_config_readmit(as_read, target->hosts[0], &target->left_out, tag, &region, ret,
                                     diff, diff_size, error);
     case DRIVER_SET_PREFER:
         break;
     }
-    return mongo_config_prefer(as_read, tag, region, ret, diff, diff_size, error);
+    return mongo_config_prefer(as_read, tag, &region, ret, diff, diff_size, error);
 }
 
 uint64_t mongo_driver_forced_version(const struct driver_target *target,

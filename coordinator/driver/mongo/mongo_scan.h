@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "driver/driver.h"
+#include "mongo/address_book.h"
 #include "mongo/client.h"
 #include "mongo/replica_set.h"
 
@@ -36,6 +37,7 @@ struct mongo_scan {
     /* Likewise: don't wait for members that the set itself has given up. An election doesn't need
      * them, and each would cost a timeout. A change of the config must hear every member. */
     bool skips_dead;
+    struct address_book book;    /* likewise; the scan adds what it learns */
     struct scan_member *members;
     struct mongo_link *seeds;
     uint32_t pending;
@@ -55,6 +57,8 @@ void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *cl
 void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
 /* Frees what it holds; questions under way come to nothing. */
 void scan_end(struct mongo_scan *scan);
+/* A link to the member, at the address where this node reaches it. NULL: no memory. */
+struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host);
 
 /* The config that a majority of its voters has, none being newer anywhere, and (from 4.4 on)
  * without having heard of a newer term than its own; NULL, with why not. ERROR_INVALID: the
