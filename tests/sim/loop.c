@@ -244,6 +244,11 @@ int uv_is_closing(const uv_handle_t *handle) {
     return (handle->flags & FLAG_CLOSING) != 0;
 }
 
+/* A simulated loop runs until its node ends, whichever handles keep it alive. */
+void uv_unref(uv_handle_t *handle) {
+    (void)handle;
+}
+
 int uv_is_active(const uv_handle_t *handle) {
     return (handle->flags & FLAG_ACTIVE) != 0;
 }

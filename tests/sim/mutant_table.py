@@ -574,9 +574,9 @@ MUTANTS = {
     ),
     "step-up-alone": Mutant(
         "a member is stepped up while the old primary takes writes",
-        ["(22)"],
-        [("coordinator/driver/mongo/mongo_elect.c", "is_near ? step_down : begin_election);",
-          "is_near && view->primary == NONE_INDEX ? step_down : begin_election);"),
+        ["a failure is followed by a move (22)", "every execution ends"],
+        [("coordinator/driver/mongo/mongo_elect.c", "bool hands_over = has_primary &&",
+          "bool hands_over = !has_primary &&"),
          ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER;", "true;")],
         options=("--set",),
     ),

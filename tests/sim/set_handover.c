@@ -46,7 +46,8 @@ bool set_note_request(struct sim_set *set, const bson_t *command) {
     struct set_handover *handover = &set->handover;
     bson_iter_t iter;
     bool freezes = bson_iter_init_find(&iter, command, "replSetFreeze");
-    if (handover->is_busy && (freezes || bson_has_field(command, "replSetStepUp"))) {
+    bool steps_up = bson_has_field(command, "replSetStepUp");
+    if (handover->is_busy && (freezes || steps_up)) {
         handover->busy_until_us = set_now_us(set) + BUSY_FOR_US;
         if (!handover->is_writing) {
             handover->is_writing = true;
@@ -54,7 +55,7 @@ bool set_note_request(struct sim_set *set, const bson_t *command) {
         }
     }
     /* A late freeze of a rival is a limit of the protocol (docs/mongodb.md, "Limits"). */
-    return (freezes && bson_iter_as_int64(&iter) <= 10) ||
+    return (freezes && bson_iter_as_int64(&iter) <= 10) || steps_up ||
            bson_has_field(command, "replSetAbortPrimaryCatchUp");
 }
 

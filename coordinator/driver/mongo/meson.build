@@ -1,4 +1,5 @@
 driver_sources += files(
+  'kept_links.c',
   'mongo.c',
   'mongo_config.c',
   'mongo_config_change.c',

@@ -44,6 +44,10 @@ static void on_timer_closed(uv_handle_t *handle) {
 /* Before the answer: whoever gets it may close the driver. */
 static void leave(struct mongo_op *op) {
     TAILQ_REMOVE(&op->driver->ops, op, link);
+    assert(op->driver->closing || op->open_freezes == 0);
+    if (!op->driver->closing) {
+        scan_keep_links(&op->scan);
+    }
     scan_end(&op->scan);
     mongo_link_destroy(op->sender);
     mongo_link_destroy(op->listener);
@@ -396,7 +400,10 @@ static void on_begin(uv_timer_t *timer) {
         op->scan.book = *book;
     }
     op->scan.asks_concern = op->kind == OP_READ;
-    op->scan.skips_dead = op->kind == OP_LOOK || op->kind == OP_ACT;
+    if (op->kind == OP_LOOK || op->kind == OP_ACT) { /* users wait for these */
+        op->scan.skips_dead = true;
+        op->scan.kept = &op->driver->kept;
+    }
     scan_begin(&op->scan, op->driver->options.loop, op->driver->options.clock,
                op->driver->options.client, &op->target, op->driver->secrets, on_scanned, op);
 }
@@ -467,12 +474,18 @@ static void act(struct driver *base, const struct driver_target *target, enum dr
     (void)TEXT_COPY(op->eid, eid);
 }
 
+static void on_kept_links_closed(uv_handle_t *handle) {
+    struct mongo_driver *driver = handle->data;
+    driver->open_count--;
+    finish_if_closed(driver);
+}
+
 static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
     struct mongo_driver *driver = (struct mongo_driver *)base;
     const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
     driver->on_closed = on_closed;
     driver->closed_context = context;
-    driver->open_count++; /* this call's own */
+    driver->open_count++; /* the timer of the kept links */
     driver->closing = true;
     while (!TAILQ_EMPTY(&driver->ops)) {
         struct mongo_op *op = TAILQ_FIRST(&driver->ops);
@@ -482,8 +495,9 @@ static void close_driver(struct driver *base, driver_closed_cb on_closed, void *
             mongo_op_answer_error(op, &cancelled);
         }
     }
-    driver->open_count--;
-    finish_if_closed(driver);
+    kept_links_clear(&driver->kept);
+    driver->kept.timer.data = driver;
+    uv_close((uv_handle_t *)&driver->kept.timer, on_kept_links_closed);
 }
 
 enum error_code mongo_driver_create(const struct mongo_driver_options *options,
@@ -499,6 +513,7 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
     (void)TEXT_COPY(driver->cluster, options->cluster);
     (void)TEXT_COPY(driver->secrets, options->secrets);
     TAILQ_INIT(&driver->ops);
+    kept_links_init(&driver->kept, options->loop);
     *ret_driver = &driver->base;
     return ERROR_OK;
 }

@@ -21,7 +21,6 @@
 /* A step-down must last longer than its wait for the secondaries, and both are whole seconds. */
 #define HOLD_LEAST_S 2
 #define HOLD_MOST_S 10
-#define STEP_UP_TIMEOUT_MS 10000
 #define READ_AGAIN_MS 100
 /* How long one attempt tries in a set that had no primary. The next attempt chooses anew. */
 #define ELECTION_TRIES_MS 2000
@@ -167,40 +166,17 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
 }
 
-static void send_request(struct mongo_op *op, const char *host, const bson_t *command,
-                         uint32_t timeout_ms) {
-    struct error error;
-    if (!mongo_op_open_sender(op, host)) {
-        (void)error_set(&error, ERROR_NO_MEMORY, "out of memory");
-        mongo_op_answer_error(op, &error);
+/* On the scan's connection, since a new login would lengthen the gap in the writes. A request that
+ * arrives twice does no harm, and an election goes on if the reply takes too long. */
+static void ask_candidate(struct mongo_op *op, const char *name) {
+    if (mongo_op_ends_too_late(op)) {
         return;
     }
-    mongo_op_send_once(op, "admin", command, timeout_ms, on_request_answered);
-}
-
-static void step_up(struct mongo_op *op) {
     bson_t command = BSON_INITIALIZER;
-    BSON_APPEND_INT32(&command, "replSetStepUp", 1);
-    op->election.has_stood = true;
-    send_request(op, op->election.candidate, &command, STEP_UP_TIMEOUT_MS);
-    bson_destroy(&command);
-}
-
-/* The server refuses if its catch-up has ended by itself. */
-static void on_catch_up_ended(void *context, const struct mongo_reply *reply) {
-    if (reply->result != MONGO_RESULT_CANCELLED) {
-        read_again(context);
-    }
-}
-
-/* A new primary takes no writes until every member has answered its heartbeat. A member whose
- * packets vanish costs it 10 s. */
-static void end_catch_up(struct mongo_op *op) {
-    bson_t command = BSON_INITIALIZER;
-    BSON_APPEND_INT32(&command, "replSetAbortPrimaryCatchUp", 1);
-    op->election.has_ended_catch_up = true;
-    mongo_link_ask(scan_find(&op->scan, op->election.candidate)->link, "admin", &command,
-                   MONGO_REPEATABLE, op->scan.target.timeout_ms, on_catch_up_ended, op);
+    BSON_APPEND_INT32(&command, name, 1);
+    (void)TEXT_COPY(op->host, op->election.candidate);
+    mongo_link_ask(scan_find(&op->scan, op->host)->link, "admin", &command, MONGO_REPEATABLE,
+                   op->scan.target.timeout_ms, on_request_answered, op);
     bson_destroy(&command);
 }
 
@@ -241,7 +217,10 @@ static void continue_election(void *context) {
     if (candidate->state == MONGO_PRIMARY) {
         note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
         if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
-            end_catch_up(op);
+            /* A new primary takes no writes until every member has answered its heartbeat. A member
+             * whose packets vanish would cost 10 s. */
+            election->has_ended_catch_up = true;
+            ask_candidate(op, "replSetAbortPrimaryCatchUp");
             return;
         }
     } else if (other != NULL && !op->target.may_depose) {
@@ -249,7 +228,8 @@ static void continue_election(void *context) {
     } else if (!would_be_elected(&view, candidate)) {
         note_obstacle(op, "%.120s lacks writes that the voters have", candidate->host);
     } else if (has_time || !election->has_stood) {
-        step_up(op);
+        election->has_stood = true;
+        ask_candidate(op, "replSetStepUp");
         return;
     }
     if (has_time) {
@@ -280,16 +260,33 @@ static void step_down(struct mongo_op *op) {
         BSON_APPEND_BOOL(&command, "force", true);
     }
     note_obstacle(op, "%.120s hasn't stepped down", primary);
-    send_request(op, primary, &command, 1000 * wait_s + 3 * op->scan.target.timeout_ms);
+    if (mongo_op_open_sender(op, primary)) {
+        mongo_op_send_once(op, "admin", &command, 1000 * wait_s + 3 * op->scan.target.timeout_ms,
+                           on_request_answered);
+    } else {
+        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, "out of memory");
+    }
     bson_destroy(&command);
 }
 
-static void hand_over(struct mongo_op *op, const struct mongo_view *view,
-                      const struct mongo_member *candidate) {
+static void freeze_the_others(struct mongo_op *op, const struct mongo_view *view,
+                              const struct mongo_member *candidate) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        if (member != candidate && member->state == MONGO_SECONDARY &&
+            mongo_member_is_electable(member)) {
+            mongo_op_freeze(op, member->host, hold_s(view));
+        }
+    }
+}
+
+static void promote_member(struct mongo_op *op, const struct mongo_view *view,
+                           const struct mongo_member *candidate) {
     uint64_t hold_ms = UINT64_C(1000) * hold_s(view);
-    op->election.old_term = view->facts.members[view->primary].term;
-    bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
-    if (!is_near && !op->target.may_depose) {
+    bool has_primary = view->primary != NONE_INDEX;
+    /* A step-down for a candidate that can't catch up in time would stop the writes in vain. */
+    bool hands_over = has_primary && mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
+    if (has_primary && !hands_over && !op->target.may_depose) {
         note_obstacle(op,
                       "%.120s is more than %u s behind the primary, which goes on taking writes "
                       "until that member has caught up",
@@ -297,17 +294,14 @@ static void hand_over(struct mongo_op *op, const struct mongo_view *view,
         give_up(op, ELECTION_TRIES_MS);
         return;
     }
-    if (is_near) {
-        op->election.until_ms = now_ms(op) + hold_ms;
-        for (uint32_t i = 0; i < view->facts.member_count; i++) {
-            const struct mongo_member *member = &view->facts.members[i];
-            if (member != candidate && member->state == MONGO_SECONDARY &&
-                mongo_member_is_electable(member)) {
-                mongo_op_freeze(op, member->host, hold_s(view));
-            }
-        }
+    (void)TEXT_COPY(op->election.candidate, candidate->host);
+    op->election.old_term = has_primary ? view->facts.members[view->primary].term : 0;
+    op->election.until_ms = now_ms(op) + (hands_over ? hold_ms : ELECTION_TRIES_MS);
+    mongo_op_freeze(op, candidate->host, 0); /* an earlier move may have frozen the candidate */
+    if (hands_over) {
+        freeze_the_others(op, view, candidate);
     }
-    mongo_op_after_freezes(op, is_near ? step_down : begin_election);
+    mongo_op_after_freezes(op, hands_over ? step_down : begin_election);
 }
 
 void mongo_op_promote(struct mongo_op *op) {
@@ -329,16 +323,7 @@ void mongo_op_promote(struct mongo_op *op) {
         mongo_op_answer_error(op, &error);
         return;
     }
-    if (mongo_op_ends_too_late(op)) {
-        return;
-    }
-    const struct mongo_member *candidate = choose_candidate(op, &view, &verdict);
-    (void)TEXT_COPY(op->election.candidate, candidate->host);
-    op->election.until_ms = now_ms(op) + ELECTION_TRIES_MS;
-    mongo_op_freeze(op, candidate->host, 0); /* an earlier move may have frozen the candidate */
-    if (verdict.kind == MONGO_CASE_HANDOVER) {
-        hand_over(op, &view, candidate);
-    } else {
-        mongo_op_after_freezes(op, begin_election);
+    if (!mongo_op_ends_too_late(op)) {
+        promote_member(op, &view, choose_candidate(op, &view, &verdict));
     }
 }

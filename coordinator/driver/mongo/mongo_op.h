@@ -60,7 +60,8 @@ struct mongo_driver {
     char cluster[NAME_SIZE];
     char secrets[MONGO_SECRETS_SIZE];
     TAILQ_HEAD(, mongo_op) ops;
-    uint32_t open_count; /* ops whose timer isn't closed yet */
+    struct kept_links kept;
+    uint32_t open_count; /* timers that aren't closed yet: of the ops, and of `kept` */
     bool closing;
     driver_closed_cb on_closed;
     void *closed_context;

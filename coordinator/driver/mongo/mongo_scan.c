@@ -257,9 +257,14 @@ static void ask_member(struct scan_member *member) {
 
 /* --- everybody's --- */
 
-struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host) {
+static struct mongo_target target_of_member(const struct mongo_scan *scan, const char *host) {
     struct mongo_target target = scan->target;
     (void)TEXT_COPY(target.host, address_book_address(&scan->book, host));
+    return target;
+}
+
+struct mongo_link *scan_open_link(const struct mongo_scan *scan, const char *host) {
+    const struct mongo_target target = target_of_member(scan, host);
     return mongo_link_create(scan->client, &target);
 }
 
@@ -272,7 +277,9 @@ static bool add_member(struct mongo_scan *scan, const char *host) {
     if (member == NULL) {
         return false;
     }
-    member->link = scan_open_link(scan, host);
+    member->target = target_of_member(scan, host);
+    member->link = scan->kept == NULL ? NULL : kept_links_take(scan->kept, &member->target);
+    member->link = member->link == NULL ? scan_open_link(scan, host) : member->link;
     if (member->link == NULL) {
         free(member);
         return false;
@@ -389,6 +396,15 @@ void scan_again(struct mongo_scan *scan, void (*on_done)(void *context)) {
         }
     }
     finish_part(scan);
+}
+
+void scan_keep_links(struct mongo_scan *scan) {
+    for (struct scan_member *member = scan->members; member != NULL; member = member->next) {
+        if (scan->kept != NULL && member->answer.result == MONGO_RESULT_OK) {
+            kept_links_put(scan->kept, &member->target, member->link);
+            member->link = NULL;
+        }
+    }
 }
 
 void scan_end(struct mongo_scan *scan) {

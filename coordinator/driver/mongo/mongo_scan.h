@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "driver/driver.h"
 #include "mongo/address_book.h"
+#include "kept_links.h"
 #include "mongo/client.h"
 #include "mongo/replica_set.h"
 
@@ -18,7 +19,8 @@ struct scan_member {
     char host[MONGO_HOST_SIZE];
     struct set_answer answer;
     bool awaits_hello;
-    bson_t *config; /* as it came; NULL: none */
+    struct mongo_target target; /* of the link */
+    bson_t *config;             /* as it came; NULL: none */
     /* Of scan.other: the term of its last write (0: it has none, or its data directory is empty);
      * false: it couldn't be asked. */
     bool tells_oplog;
@@ -37,7 +39,8 @@ struct mongo_scan {
     /* Likewise: don't wait for members that the set itself has given up. An election doesn't need
      * them, and each would cost a timeout. A change of the config must hear every member. */
     bool skips_dead;
-    struct address_book book;    /* likewise; the scan adds what it learns */
+    struct address_book book; /* likewise; the scan adds what it learns */
+    struct kept_links *kept;  /* likewise: the scan takes its links from there; may be NULL */
     struct scan_member *members;
     struct mongo_link *seeds;
     uint32_t pending;
@@ -55,6 +58,8 @@ void scan_begin(struct mongo_scan *scan, uv_loop_t *loop, const struct clock *cl
                 const char *secrets, void (*on_done)(void *context), void *context);
 /* After a scan's end: asks the members that have answered once more, on the same connections. */
 void scan_again(struct mongo_scan *scan, void (*on_done)(void *context));
+/* Before scan_end, while no question is open: gives the working links to scan->kept. */
+void scan_keep_links(struct mongo_scan *scan);
 /* Frees what it holds; questions under way come to nothing. */
 void scan_end(struct mongo_scan *scan);
 /* A link to the member, at the address where this node reaches it. NULL: no memory. */

@@ -268,7 +268,7 @@ static void test_a_switchover_deposes_no_heir(void **state) {
 static void test_writes_go_on_while_the_candidate_is_far_behind(void **state) {
     (void)state;
     set.members[2].behind_s = set.members[3].behind_s = 11;
-    assert_string_equal(promote(false), "Freeze 0 m2");
+    assert_string_equal(promote(false), "");
     assert_non_null(strstr(sent.message, "m2:1 is more than 10 s behind the primary"));
 }
 
