@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import re
 import subprocess
 
 import latch
@@ -166,12 +167,15 @@ def test_mongosh_gets_no_secret_and_bad_input_is_refused(tmp_path, world):
             assert (done.returncode, done.stdout) == (2, "") and said in done.stderr, done.stderr
     assert "private.pem" not in script and "file:login" not in script
     mongosh = tmp_path / "mongosh"
-    mongosh.write_text('#!/bin/sh\nprintf "%s\\n" "$@"\nfor last; do :; done\ncat "$last"\n')
+    mongosh.write_text('#!/bin/sh\nprintf "%s\\n" "$@"\nfor last; do :; done\ncat "$last"\n'
+                       '[ -z "${HEIR:-}" ] || printf db-w1:27017 >"$HEIR"\n')
     mongosh.chmod(0o755)
     said = subprocess.run(["sh", "-c", script, "move.sh", "promote"], capture_output=True, text=True, check=True,
                           env={"PATH": f"{tmp_path}:/usr/bin:/bin", "MONGOSH_OPTIONS": "--username alice"}).stdout
     assert f"mongodb://{hosts}/?tls=true&replicaSet=rs0\n--username\nalice\n" in said
-    assert f'const tag = "region", region = "{NEXT}";' in said and "force" not in said
+    assert f'const tag = "region", region = "{NEXT}";' in said
+    assert re.findall(r"reconfig.*", said) == ["reconfig(config);"]  # never a forced one
+    assert said.index("reconfig") < said.index("replSetStepDown") < said.index("replSetStepUp")
 
 
 def test_the_script_steers_no_more_than_the_spec_says(tmp_path, world):

@@ -582,7 +582,7 @@ MUTANTS = {
     ),
     "long-step-down": Mutant(
         "a handover keeps members out of elections for a minute",
-        ["a step-down costs one election at most (34)"],
+        ["a step-down costs one election at most (35)"],
         [("coordinator/driver/mongo/mongo_elect.c", '"replSetStepDown", (int32_t)hold_s(&view));',
           '"replSetStepDown", 60);'),
          ("coordinator/driver/mongo/mongo_elect.c", "member->host, hold_s(view));", "member->host, 60);")],

@@ -1,5 +1,5 @@
 /* Promotions under load and distance: delay between the members, steady writes while a node
- * promotes, a candidate that dies at the worst moment, and the judge of invariant 34. */
+ * promotes, a candidate that dies at the worst moment, and the judge of invariant 35. */
 #include "set_private.h"
 
 #define BUSY_WRITE_MAX 20000 /* of a world; its oplog has a limit */
@@ -59,7 +59,7 @@ bool set_note_request(struct sim_set *set, const bson_t *command) {
            bson_has_field(command, "replSetAbortPrimaryCatchUp");
 }
 
-/* --- invariant 34 --- */
+/* --- invariant 35 --- */
 
 static uint64_t election_timeout_us(const struct set_member *member) {
     bson_iter_t iter;
@@ -152,6 +152,6 @@ void set_watch_handover(struct sim_set *set) {
     if (!can_win || view.term > handover->term) {
         handover->due_us = 0;
     } else if (now_us > handover->due_us) {
-        judge_set_broken(set->sim, "a step-down costs one election at most (34)", member->host);
+        judge_set_broken(set->sim, "a step-down costs one election at most (35)", member->host);
     }
 }

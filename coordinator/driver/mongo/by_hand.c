@@ -1,6 +1,6 @@
-/* Moves the primary with mongosh. The lines raise priorities, or with `steer: primary` call an
- * election. They never force a config: a member takes over only when it has caught up, and only a
- * person may declare members dead. */
+/* Moves the primary with mongosh, as mongo_elect.c does: the primary steps down, and then a member
+ * of the region stands for election. With `steer: config` the lines raise the region's priorities
+ * first. They never force a config: only a person may declare members dead. */
 #include "driver/by_hand.h"
 
 #include <ctype.h>
@@ -12,8 +12,7 @@
 #include "yaml/mongo_uri.h"
 
 /* 1000 is the highest priority that MongoDB takes. */
-static const char promote_lines[] =
-    "const isThere = (member) => values.includes(member.tags?.[tag]);\n"
+static const char prefer_lines[] =
     "const config = rs.conf();\n"
     "const heirs = config.members.filter((member) => isThere(member) && member.priority > 0);\n"
     "const others = config.members.filter((member) => !isThere(member));\n"
@@ -21,39 +20,42 @@ static const char promote_lines[] =
     "others.forEach((member) => { member.priority = Math.min(member.priority, 999); });\n"
     "const above = Math.min(1000, 1 + Math.max(0, ...others.map((member) => member.priority)));\n"
     "heirs.forEach((member) => { member.priority = Math.max(member.priority, above); });\n"
-    "rs.reconfig(config);\n"
-    "for (let seconds = 0; ; seconds++) {\n"
-    "  let answer = {};\n"
-    "  try { answer = db.adminCommand({isMaster: 1}); } catch (error) { print(error.message); }\n"
-    "  if (answer.ismaster && isThere(answer)) { print(`${answer.me} is primary`); break; }\n"
-    "  if (seconds === 120) throw new Error(`no primary in ${region} yet: see rs.status()`);\n"
-    "  sleep(1000);\n"
-    "}\n";
+    "rs.reconfig(config);\n";
 
 /* A member stands for election only at a command to that member, so the first mongosh writes the
  * member's host into a file, and a second mongosh connects there. With split horizons, that is the
  * member's name in the horizon of the first connection. */
 static const char choose_lines[] =
-    "const isThere = (member) => values.includes(member.tags?.[tag]);\n"
-    "const heirs = rs.conf().members.filter((m) => isThere(m) && m.priority > 0);\n"
-    "const members = rs.status().members.filter((m) => heirs.some((h) => h._id === m._id));\n"
-    "const heir = members.find((m) => m.state === 1) ?? members.find((m) => m.state === 2);\n"
+    "const able = rs.conf().members.filter((m) => isThere(m) && m.priority > 0);\n"
+    "able.sort((a, b) => b.priority - a.priority);\n"
+    "const states = rs.status().members;\n"
+    "const isIn = (state) => (m) => states.some((s) => s._id === m._id && s.state === state);\n"
+    "const heir = able.find(isIn(1)) ?? able.find(isIn(2));\n"
     "if (!heir) throw new Error(`no member in ${region} may become primary`);\n"
     "const me = db.adminCommand({isMaster: 1}).me;\n"
     "const names = rs.conf().members.flatMap((m) => Object.entries(m.horizons ?? {}));\n"
     "const horizon = names.find(([, name]) => name === me)?.[0];\n"
-    "const address = heirs.find((m) => m._id === heir._id).horizons?.[horizon] ?? heir.name;\n"
-    "require('fs').writeFileSync(process.env.HEIR, address);\n";
+    "require('fs').writeFileSync(process.env.HEIR, heir.horizons?.[horizon] ?? heir.host);\n";
+
+/* `force` keeps the primary from handing over to a member of its own choice. The primary still
+ * waits for the secondaries first, and may stand again before the set would elect by itself. */
+static const char step_down_lines[] =
+    "if (!isIn(1)(heir)) {\n"
+    "  try {\n"
+    "    db.adminCommand({replSetStepDown: 10, secondaryCatchUpPeriodSecs: 5, force: true});\n"
+    "  } catch (error) { print(error.message); }\n"
+    "}\n";
 
 static const char elect_lines[] =
-    "for (let seconds = 0; ; seconds++) {\n"
+    "for (let tries = 0; ; tries++) {\n"
     "  try {\n"
     "    const answer = db.adminCommand({isMaster: 1});\n"
     "    if (answer.ismaster) { print(`${answer.me} is primary`); break; }\n"
-    "    if (seconds % 5 === 0) db.adminCommand({replSetStepUp: 1});\n"
+    "    if (tries === 0) db.adminCommand({replSetFreeze: 0});\n"
+    "    if (answer.primary !== answer.me) db.adminCommand({replSetStepUp: 1});\n"
     "  } catch (error) { print(error.message); }\n"
-    "  if (seconds === 120) throw new Error('the member is not primary yet: see rs.status()');\n"
-    "  sleep(1000);\n"
+    "  if (tries === 120) throw new Error('the member is not primary: run this step again');\n"
+    "  sleep(500);\n"
     "}\n";
 
 /* The spec's own URI may name secrets. This one has only the hosts and the set's name. */
@@ -105,27 +107,25 @@ enum error_code mongo_by_hand(const struct by_hand *move, uint32_t place, struct
     buffer_append_text(
         move->script,
         "    # Put your login and certificates into MONGOSH_OPTIONS, for example\n"
-        "    # '--username alice --tlsCAFile ca.pem'. mongosh asks for the password.\n"
+        "    # '--username alice --tlsCAFile ca.pem'. mongosh asks for the password\n"
+        "    # twice. The set takes no writes between the two times, for about 10 s at most.\n"
         "    # This needs a primary. If the set has lost its majority, follow \"By hand\" in\n"
         "    # Noctua's docs/mongodb-recovery.md first.\n");
     write_uri(move, &uri);
-    bool writes_config = spec_writes_config(mongo);
     struct mongo_region region = region_of_move(move);
     buffer_append_format(
         move->script,
         "    cat >\"$work/promote.js\" <<'END'\nconst tag = %s, region = \"%s\";\n"
-        "const values = [region, \"%s\"];\n%sEND\n"
-        "    %smongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/promote.js\"\n",
+        "const values = [region, \"%s\"];\n"
+        "const isThere = (member) => values.includes(member.tags?.[tag]);\n%s%s%sEND\n"
+        "    HEIR=\"$work/heir\" mongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet "
+        "--file \"$work/promote.js\"\n"
+        "    cat >\"$work/elect.js\" <<'END'\n%sEND\n"
+        "    uri=\"mongodb://$(cat \"$work/heir\")/?tls=%s&directConnection=true\"\n"
+        "    mongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/elect.js\"\n",
         tag_text, region.name, region.atlas[0] == '\0' ? region.name : region.atlas,
-        writes_config ? promote_lines : choose_lines, writes_config ? "" : "HEIR=\"$work/heir\" ");
-    if (!writes_config) {
-        buffer_append_format(
-            move->script,
-            "    cat >\"$work/elect.js\" <<'END'\n%sEND\n"
-            "    uri=\"mongodb://$(cat \"$work/heir\")/?tls=%s&directConnection=true\"\n"
-            "    mongosh \"$uri\" ${MONGOSH_OPTIONS:-} --quiet --file \"$work/elect.js\"\n",
-            elect_lines, uri.tls ? "true" : "false");
-    }
+        spec_writes_config(mongo) ? prefer_lines : "", choose_lines, step_down_lines, elect_lines,
+        uri.tls ? "true" : "false");
     free(tag_text);
     return ERROR_OK;
 }
