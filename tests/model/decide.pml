@@ -10,6 +10,10 @@
  * when a probe began (bits S, L, K); whether a report is older than what the log has from its node. Times are ages,
  * so that time has no end, but where clocks matter (CLOCKS).
  *
+ * A probe may take longer than a move has to begin. So a report also has bit K if the node has applied the last TICK
+ * by the time of the report, and its last probe began after LEADER and at most PROBE_LIFE ago. Without FRESH probes
+ * have no age, and every probe is young enough. PROBE_AFTER_TICK is the rule below feature level 4.
+ *
  * The leader's policy is anything: it proposes whatever it likes whenever it likes, and cites old reports.
  * Nodes stall anywhere, sit on results, and restart (RESTARTS). WRONG_ flags: see README.md. */
 #ifndef CONFIRM
@@ -18,6 +22,10 @@
 #ifndef BEGIN_WITHIN
 #define BEGIN_WITHIN 1
 #endif
+#ifndef PROBE_LIFE
+#define PROBE_LIFE 0    /* from the start of a probe until the next result is due */
+#endif
+#define EVIDENCE_AGE (PROBE_LIFE + BEGIN_WITHIN)
 #ifndef FLIPS
 #define FLIPS 1         /* changes of the region's real health */
 #endif
@@ -65,7 +73,7 @@ bool no_alive_vote_since = true;    /* no vote of the two was up in the log sinc
 bool cites_the_last_word = true;    /* no report that is older than its node's last entry */
 bool votes_are_their_own = true;    /* 5: "from reports of the right nodes" */
 bool window_of_these_nodes = true;  /* NODES is what it was at SUSPECT */
-bool evidence_is_fresh = true;      /* at the first INTENT the cited probes are BEGIN_WITHIN old at most */
+bool evidence_is_fresh = true;      /* at the first INTENT the cited probes are EVIDENCE_AGE old at most */
 bool no_move_under_veto = true;     /* 8 */
 bool in_its_own_term = true;        /* the last LEADER decides */
 bool moves_in_the_end = true;       /* 22: once the faults end */
@@ -343,7 +351,7 @@ inline apply_intent() {
 #endif
         printf("LOG INTENT: the move has begun; the region is %d [0 well, 1 down]\n", down);
 #ifdef FRESH
-        CLAIM(evidence_is_fresh, decided_age <= BEGIN_WITHIN);
+        CLAIM(evidence_is_fresh, decided_age <= EVIDENCE_AGE);
 #endif
 #ifdef CLOCKS
         CLAIM(no_move_under_veto, !veto || now >= veto_end);
@@ -424,9 +432,19 @@ inline node_probes(n) {
 #define IS_AGED(n) ((applied[n] & S) && age_left[n] == 0)
 #endif
 
+/* failure_stands */
+#if defined(PROBE_AFTER_TICK)
+#define STANDS(n) false
+#elif defined(FRESH) && !defined(WRONG_STANDS_FOR_EVER)
+#define STANDS(n) ((probe_bits[n] & L) && probe_age[n] <= PROBE_LIFE)
+#else
+#define STANDS(n) (probe_bits[n] & L)
+#endif
+#define RENEWED(n) (STANDS(n) -> applied[n] & K : 0)
+
 inline node_reports(n) {
     newest[n] = (n == 0 -> UNKNOWN : probe[n]);
-    newest_bits[n] = (n == 0 -> 0 : probe_bits[n]) | (IS_AGED(n) -> AGED : 0) | ((applied[n] & S) -> RS : 0);
+    newest_bits[n] = (n == 0 -> 0 : probe_bits[n] | RENEWED(n)) | (IS_AGED(n) -> AGED : 0) | ((applied[n] & S) -> RS : 0);
     newest_boot[n] = process[n]; cited_is_newest[n] = false; unheard[n] = (n != 0);
 #ifdef FRESH
     newest_age[n] = probe_age[n];
@@ -470,16 +488,16 @@ inline one_unit() {
     :: i < 3 ->
         if :: age_left[i] > 0 -> age_left[i]-- :: else fi;
 #ifdef FRESH
-        if :: probe[i] != UNKNOWN && probe_age[i] <= BEGIN_WITHIN -> probe_age[i]++ :: else fi;
-        if :: newest[i] != UNKNOWN && newest_age[i] <= BEGIN_WITHIN -> newest_age[i]++ :: else fi;
-        if :: cited[i] != UNKNOWN && cited_age[i] <= BEGIN_WITHIN -> cited_age[i]++ :: else fi;
+        if :: probe[i] != UNKNOWN && probe_age[i] <= EVIDENCE_AGE -> probe_age[i]++ :: else fi;
+        if :: newest[i] != UNKNOWN && newest_age[i] <= EVIDENCE_AGE -> newest_age[i]++ :: else fi;
+        if :: cited[i] != UNKNOWN && cited_age[i] <= EVIDENCE_AGE -> cited_age[i]++ :: else fi;
 #endif
         i++
     :: else -> break
     od;
     i = 0;
 #ifdef FRESH
-    if :: decided && decided_age <= BEGIN_WITHIN -> decided_age++ :: else fi;
+    if :: decided && decided_age <= EVIDENCE_AGE -> decided_age++ :: else fi;
 #endif
 #ifdef CLOCKS
     now++;
@@ -633,7 +651,11 @@ end_idle:
             n = 1;
             do
             :: n < 3 ->
+#ifdef SLOW /* a probe ends in the next round, behind another TICK */
+                node_applies(n); node_reports(n); node_probes(n);
+#else
                 node_applies(n); node_probes(n); node_reports(n);
+#endif
                 if :: MAY_OPINE(n) -> SAID(n); apply_opinion(n, newest[n], newest_boot[n], true) :: else fi;
                 node_is_cited(n); n++
             :: else -> break
