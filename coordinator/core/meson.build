@@ -37,6 +37,7 @@ core_sources = files(
   'mongo/view.c',
   'verdict/errors.c',
   'verdict/gates.c',
+  'verdict/pace.c',
   'verdict/policy.c',
   'verdict/steady.c',
   'verdict/votes.c',

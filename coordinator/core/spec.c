@@ -146,7 +146,27 @@ static const char *find_start_of_level_3(const struct spec_service *service) {
     return NULL;
 }
 
+static const char *find_pace_of_level_4(const struct spec_service *service) {
+    for (uint32_t c = 0; c < service->check_count; c++) {
+        const struct spec_check *check = &service->checks[c];
+        if (check->timeout_ms >= check->interval_ms) {
+            return "a check's `timeout` that isn't shorter than its `interval`";
+        }
+        if (service->mode != MODE_OBSERVE && check->critical &&
+            check->interval_ms > QUICK_INTERVAL_MAX_MS) {
+            return "a critical check's `interval` over 5s";
+        }
+    }
+    return NULL;
+}
+
 const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
+    for (uint32_t i = 0; level < 4 && i < spec->service_count; i++) {
+        const char *pace = find_pace_of_level_4(&spec->services[i]);
+        if (pace != NULL) {
+            return pace;
+        }
+    }
     for (uint32_t i = 0; level < 3 && i < spec->service_count; i++) {
         if (has_kubernetes_role(&spec->services[i])) {
             return "`role` of `kubernetes`";
@@ -374,7 +394,7 @@ static const char *mongo_rule(const struct spec_service *service) {
     if (mongo->timeout_ms == 0 || mongo->interval_ms <= mongo->timeout_ms) {
         return "a replica set's timeout is zero, or not below its interval";
     }
-    if (service->mode != MODE_OBSERVE && mongo->interval_ms > CRITICAL_INTERVAL_MAX_MS) {
+    if (service->mode != MODE_OBSERVE && mongo->interval_ms > QUICK_INTERVAL_MAX_MS) {
         return "a replica set is asked too rarely to decide on: its interval is over 5s";
     }
     for (uint32_t i = 0; i < service->check_count; i++) {
@@ -574,7 +594,7 @@ static const char *service_rule(const struct spec *spec, const struct spec_servi
         critical = critical || spec_check_vouches(&service->checks[i]);
         if (service->mode != MODE_OBSERVE && service->checks[i].critical &&
             service->checks[i].interval_ms > CRITICAL_INTERVAL_MAX_MS) {
-            return "a critical check is too slow to decide on: its interval is over 5s";
+            return "a critical check is too slow to decide on: its interval is over 30s";
         }
         for (uint32_t j = 0; j < i; j++) {
             if (text_equal(service->checks[i].name, service->checks[j].name)) {

@@ -36,6 +36,34 @@ void node_note_windows(struct noctuad *node) {
     memcpy(node->reporting->windows, kept, sizeof kept);
 }
 
+void node_note_rejoining(struct noctuad *node, const struct command *command) {
+    if (command == NULL || command->kind == COMMAND_LEADER ||
+        (command->kind == COMMAND_EXPIRE &&
+         command->expire.node_id == node->reporting->report.node_id)) {
+        node->reporting->rejoined_index = replica_state(node->replica)->applied_index;
+    }
+}
+
+bool node_has_open_window(const struct noctuad *node) {
+    const struct state *state = replica_state(node->replica);
+    bool has = false;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct service *service = &state->services[s];
+        has = has || (service->suspect.open && !execution_is_moving(&service->execution));
+    }
+    return has;
+}
+
+/* Invariant 5. A slow probe can't both start after a TICK and end before the move has to begin. So
+ * the last failure also counts after later entries, for as long as no newer result is overdue. A
+ * failure from before the node rejoined the group doesn't: the node's own network may have caused
+ * it. */
+static bool failure_stands(const struct noctuad *node, const struct probe_opinion *opinion) {
+    return replica_state(node->replica)->feature_level >= 4 && opinion->has_evidence &&
+           opinion->last_start_index >= node->reporting->rejoined_index &&
+           clock_boottime_ms(node->clock) <= opinion->evidence_until_ms;
+}
+
 /* Failures that aren't in a row are evidence only if they go on after `confirm` (invariant 5). */
 static bool has_outlasted_window(const struct noctuad *node, uint32_t service, uint64_t failed_ms) {
     const struct seen_window *seen = &node->reporting->windows[service];
@@ -90,7 +118,8 @@ static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region
     }
     ret->value = opinion.value;
     ret->first_index = opinion.first_start_index;
-    ret->last_index = opinion.last_start_index;
+    ret->last_index = failure_stands(node, &opinion) ? replica_state(node->replica)->applied_index
+                                                     : opinion.last_start_index;
     fill_errors(node, service, &opinion, ret);
     uint64_t now_ms = clock_boottime_ms(node->clock);
     bool failing = opinion.failing_since_ms != 0 && opinion.failing_since_ms < now_ms;

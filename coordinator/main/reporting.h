@@ -13,10 +13,17 @@ struct seen_window {
 struct reporting {
     struct report report; /* the last one built */
     struct seen_window windows[SERVICE_MAX];
+    /* The last entry that shows that this node may have been cut off: LEADER, its own EXPIRE, or
+     * the end of a snapshot. */
+    uint64_t rejoined_index;
 };
 
 void node_build_report(struct noctuad *node);
 /* A SUSPECT (or a restored state with one) is seen: its stopwatch starts. */
 void node_note_windows(struct noctuad *node);
+/* Call it for each applied command, and with NULL for a snapshot. */
+void node_note_rejoining(struct noctuad *node, const struct command *command);
+/* Whether the leader may need a report from after the last TICK to decide a move. */
+bool node_has_open_window(const struct noctuad *node);
 
 #endif

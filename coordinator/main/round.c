@@ -125,12 +125,16 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     if (node->stopping) {
         return; /* the parts are closing or gone */
     }
+    node_note_rejoining(node, command);
     follow_state(node);
     metrics_count_events(node->metrics, replica_state(node->replica));
     api_server_on_applied(node->server);
     lead(node);
     if (command->kind == COMMAND_LEADER) {
         node_report_soon(node); /* a new leader knows nothing of us yet */
+    }
+    if (command->kind == COMMAND_TICK && node_has_open_window(node)) {
+        node_report_soon(node); /* only evidence from after this entry counts */
     }
     if (command->kind == COMMAND_SWITCH && node_ask_for_leases(node, true)) {
         send_report(node);
@@ -146,6 +150,7 @@ void node_on_restored(void *context) {
     struct noctuad *node = context;
     node_init_probing(node);
     if (node->probes != NULL && !node->stopping) {
+        node_note_rejoining(node, NULL);
         follow_state(node);
         node_publish_soon(node); /* the snapshot may be a move further */
     }

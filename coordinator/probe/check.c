@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/pace.h"
 #include "http.h"
 #include "prometheus.h"
 #include "tcp.h"
 
 enum {
-    JITTER_DIVISOR = 10, /* of the interval, to either side */
     START_GRID_MS = 10,
     LAST_LOOK_MS = 1,
 };
@@ -124,7 +124,7 @@ static void arm(struct probe_check *check, uint64_t delay_ms) {
  * much CPU as a probe. */
 static uint64_t draw_next_start(const struct probe_check *check) {
     uint64_t due_ms = check->start_loop_ms + check->target.interval_ms;
-    uint64_t jitter_ms = check->target.interval_ms / JITTER_DIVISOR;
+    uint64_t jitter_ms = check->target.interval_ms / PACE_JITTER_DIVISOR;
     uint64_t grid_ms = jitter_ms >= (uint64_t)2 * START_GRID_MS ? START_GRID_MS : 1;
     uint64_t first = (due_ms - jitter_ms + grid_ms - 1) / grid_ms;
     uint64_t last = (due_ms + jitter_ms) / grid_ms;

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "core/pace.h"
+
 void probe_debounce_init(struct probe_debounce *debounce, const struct probe_rule *rule) {
     assert(rule->rise >= 1 && rule->rise <= PROBE_RUN_MAX);
     assert(rule->fall >= 1 && rule->fall <= PROBE_RUN_MAX);
@@ -120,6 +122,12 @@ static void cite_failures(const struct probe_debounce *debounce, uint64_t *ret_f
     *ret_last_index = debounce->start_indexes[(count - 1) % PROBE_RUN_MAX];
 }
 
+static uint64_t evidence_until_ms(const struct probe_debounce *debounce) {
+    const struct probe_rule *rule = &debounce->rule;
+    return debounce->last_fail_start_ms + pace_results_ms(rule->interval_ms, rule->timeout_ms, 1) +
+           rule->slack_ms;
+}
+
 bool probe_debounce_evidence(const struct probe_debounce *debounce, uint64_t *ret_first_index,
                              uint64_t *ret_last_index) {
     uint32_t fall = debounce->rule.fall;
@@ -225,6 +233,7 @@ static void add_errors(const struct probe_opinion_check *checks, size_t count,
         debounce->fail_count >= debounce->rule.fall) {
         opinion->has_evidence = true;
         opinion->errors_evidence_ms = debounce->last_fail_start_ms;
+        opinion->evidence_until_ms = evidence_until_ms(debounce);
         cite_failures(debounce, &opinion->first_start_index, &opinion->last_start_index);
     }
 }
@@ -240,6 +249,7 @@ void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
         opinion.has_evidence = evidence.proven;
         opinion.first_start_index = evidence.first_index;
         opinion.last_start_index = evidence.last_index;
+        opinion.evidence_until_ms = evidence_until_ms(evidence.check->debounce);
         name_worst(&opinion, evidence.check);
     } else if (unknown != NULL) {
         opinion.value = OPINION_UNKNOWN;

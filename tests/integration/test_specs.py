@@ -28,7 +28,7 @@ MISTAKES = {
     "no unit": ("confirm: 1s", "confirm: 1", "confirm"),
     "wrong unit": ("confirm: 1s", "confirm: 1x", "confirm"),
     "interval is 0": ("interval: 200ms", "interval: 0s", "interval"),
-    "timeout over interval": ("timeout: 150ms", "timeout: 5s", "must be shorter than interval"),
+    "timeout too long": ("timeout: 150ms", "timeout: 31s", "50ms to 30s"),
     "fall is 0": ("fall: 3", "fall: 0", "fall"),
     "fall is negative": ("fall: 3", "fall: -1", "fall"),
     "fall is huge": ("fall: 3", "fall: 99999999999999999999", "fall"),

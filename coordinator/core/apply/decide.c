@@ -49,8 +49,8 @@ enum core_error apply_lapse(struct apply *a) {
 }
 
 /* A report proves "down" when its node's committed facts are not newer, nothing alive was committed
- * since SUSPECT, and all its probes started after SUSPECT was applied there, the last one after
- * LEADER and the last TICK. */
+ * since SUSPECT, all its probes started after SUSPECT was applied there, and the last one started
+ * after LEADER and the last TICK, or still stood after that TICK (struct report_opinion). */
 static enum core_error check_citation(const struct apply *a, const struct cited_report *cited,
                                       const struct suspect *suspect, uint32_t service) {
     const struct state *state = a->state;

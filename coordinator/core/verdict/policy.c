@@ -12,6 +12,9 @@
 #include "policy_private.h"
 
 #define TICK_FRESH_MS 2000 /* before SUSPECT and REPAIR */
+/* From feature level 4 on, DECIDE's TICK is no older. The rest of BEGIN_WITHIN_MS is enough to wait
+ * once for a hanging member of a replica set. */
+#define TICK_FOR_DECISION_MS 4000
 #define TICK_IN_EXECUTION_MS 1000
 #define TICK_FOR_EXPIRY_MS 10000 /* while something will end */
 #define TICK_AT_END_MS 1000      /* when it does, until committed time has got there */
@@ -262,6 +265,11 @@ static uint64_t tick_age_ms(const struct round *r) {
                : UINT64_MAX;
 }
 
+static bool tick_is_too_old_to_decide(const struct round *r) {
+    return tick_age_ms(r) >
+           (r->state->feature_level >= 4 ? TICK_FOR_DECISION_MS : TICK_IN_WINDOW_MS);
+}
+
 /* A TICK is the end of what rests on the one before: a move that is decided and not begun couldn't
  * begin any more. So it waits for the beginning, or for the lapse, at most BEGIN_WITHIN_MS. */
 static bool tick_must_wait(const struct round *r) {
@@ -304,14 +312,16 @@ static uint32_t longest_interval_ms(const struct spec_service *spec) {
     return longest;
 }
 
-/* The window ends within a check interval, and only probes after a TICK are missing, if that. */
+/* The window is about to end, and only evidence after a TICK is missing, if that. Such evidence
+ * takes one report; below feature level 4, one probe. */
 static bool window_is_ripe(const struct state *state, uint32_t service,
                            const struct citations *citations) {
-    const struct spec_service *spec = &state->spec.services[service];
+    uint64_t ahead_ms = state->feature_level >= 4
+                            ? REPORT_INTERVAL_MS
+                            : longest_interval_ms(&state->spec.services[service]);
     struct votes votes;
     votes_count(state, service, state->services[service].active, &votes);
-    return citations->majority_age_ms + longest_interval_ms(spec) >=
-               steady_confirm_ms(state, service) &&
+    return citations->majority_age_ms + ahead_ms >= steady_confirm_ms(state, service) &&
            citations->votes_but_tick >= votes.need;
 }
 
@@ -367,8 +377,8 @@ static bool has_come(const struct round *r, uint64_t end_ms) {
 }
 
 /* TICKs that something in committed state waits for. A steady group needs none. While a window is
- * ripe they come only as often as it needs them itself: each one asks for younger probes, and with
- * one a second the second service of a dead region would never be decided on. */
+ * ripe they come only as often as it needs them itself: each one asks for younger evidence, and
+ * with one a second the second service of a dead region might never be decided on. */
 static void want_due_tick(struct round *r) {
     const struct state *state = r->state;
     uint64_t age_ms = tick_age_ms(r);
@@ -387,7 +397,7 @@ static void want_due_tick(struct round *r) {
                (age_ms > TICK_AT_END_MS && has_undated_region(state)) ||
                (age_ms > TICK_FOR_EXPIRY_MS && end_ms != UINT64_MAX);
     bool ends = age_ms > TICK_AT_END_MS && has_come(r, end_ms);
-    r->wants_tick = r->wants_tick || ends || (due && (!ripe || age_ms > TICK_IN_WINDOW_MS));
+    r->wants_tick = r->wants_tick || ends || (due && (!ripe || tick_is_too_old_to_decide(r)));
 }
 
 static void propose_suspect(struct round *r, uint32_t s) {
@@ -495,8 +505,8 @@ static void propose_decide(struct round *r, uint32_t s, uint32_t to,
     }
 }
 
-/* An open window: one check interval before it can end a TICK, so that the last probes start after
- * it; then DECIDE, or what mode and gates make of it. */
+/* An open window: a TICK shortly before its end, which dates the evidence; then DECIDE, or what
+ * mode and gates make of it. */
 static void propose_in_window(struct round *r, uint32_t s) {
     const struct state *state = r->state;
     const struct spec_service *spec = &state->spec.services[s];
@@ -511,8 +521,7 @@ static void propose_in_window(struct round *r, uint32_t s) {
     if (!window_is_ripe(state, s, &citations)) {
         return;
     }
-    if (tick_age_ms(r) > TICK_IN_WINDOW_MS ||
-        state->tick_index < state->services[s].suspect.index) {
+    if (tick_is_too_old_to_decide(r) || state->tick_index < state->services[s].suspect.index) {
         if (others == 0) {
             r->wants_tick = true;
             return;

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "rows.h"
 #include "core/errors.h"
+#include "core/pace.h"
 #include "core/steady.h"
 #include "explain/document_parts.h"
 #include "explain/outage.h"
@@ -90,6 +91,29 @@ static void say_approval(const struct api_facts *facts, const struct outage *out
     concern_say(concern->sentence, ". %s moves when you approve: %s", name, concern->command);
 }
 
+/* Rounded up to whole seconds. */
+static uint64_t seconds_left_ms(uint64_t window_ms, uint64_t held_ms) {
+    return held_ms < window_ms ? (window_ms - held_ms + 999) / 1000 * 1000 : 0;
+}
+
+/* Probes that hang may outlast `confirm`, and probes that are refused don't. Whoever wants to veto
+ * the move needs the earlier time. */
+static void say_when(uint64_t soonest_ms, uint64_t latest_ms, char text[CONCERN_TEXT_SIZE]) {
+    char soonest[DURATION_TEXT_SIZE];
+    char latest[DURATION_TEXT_SIZE];
+    (void)document_duration(soonest_ms, soonest);
+    (void)document_duration(latest_ms, latest);
+    if (latest_ms == 0) {
+        concern_say(text, "once that is confirmed");
+    } else if (soonest_ms == 0) {
+        concern_say(text, "within %s", latest);
+    } else if (soonest_ms < latest_ms) {
+        concern_say(text, "in %s to %s", soonest, latest);
+    } else {
+        concern_say(text, "in %s", latest);
+    }
+}
+
 /* Nothing holds the move: says when it comes, and how to stop it. */
 static void say_next(const struct api_facts *facts, const struct outage *outage,
                      struct concern *concern) {
@@ -107,14 +131,9 @@ static void say_next(const struct api_facts *facts, const struct outage *outage,
         return;
     }
     char next[CONCERN_TEXT_SIZE] = "";
-    char left[DURATION_TEXT_SIZE];
     concern_say(next, "%s to %s ", asks ? "asks for approval to move" : "moves", to);
-    if (held_ms < confirm_ms) {
-        uint64_t left_ms = (confirm_ms - held_ms + 999) / 1000 * 1000;
-        concern_say(next, "in %s", document_duration(left_ms, left));
-    } else {
-        concern_say(next, "once that is confirmed");
-    }
+    say_when(seconds_left_ms(confirm_ms, held_ms),
+             seconds_left_ms(pace_window_ms(facts->state, outage->service), held_ms), next);
     concern_say(concern->text, "; the service %s", next);
     concern_advise(concern, ADVICE(explain, s->name));
     concern_say(concern->sentence, ". %s %s.", s->name, next);
@@ -148,11 +167,12 @@ static bool is_overdue(const struct api_facts *facts, const struct outage *outag
            held_ms >= steady_confirm_ms(facts->state, outage->service);
 }
 
-/* After false alarms the window is so long that people must hear of the outage before it ends. */
+/* After false alarms, or with slow probes, the window is longer than the spec's `confirm`. People
+ * must then hear of the outage before the window ends. */
 static bool is_drawn_out(const struct api_facts *facts, const struct outage *outage) {
     const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
     return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
-           steady_confirm_ms(facts->state, outage->service) > policy->confirm_ms;
+           pace_window_ms(facts->state, outage->service) > policy->confirm_ms;
 }
 
 /* Every outage that the group's own decision doesn't page about. */

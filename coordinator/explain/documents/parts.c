@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "core/steady.h"
 #include "explain/document_memory.h"
 
 void document_set(json_t *object, const char *key, json_t *value) {
@@ -210,15 +209,14 @@ bool document_waits_for_approval(const struct api_facts *facts, uint32_t service
 }
 
 uint64_t document_moves_in_ms(const struct api_facts *facts, uint32_t service,
-                              const struct move_preview *preview) {
+                              const struct move_preview *preview, uint64_t window_ms) {
     uint64_t confirming_ms = document_confirming_ms(facts, service);
-    uint64_t confirm_ms = steady_confirm_ms(facts->state, service);
     uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     bool held = (preview->failing & ~evidence) != 0;
     if (confirming_ms == UINT64_MAX || preview->to == NONE_INDEX || held) {
         return UINT64_MAX;
     }
-    return confirm_ms > confirming_ms ? confirm_ms - confirming_ms : 0;
+    return window_ms > confirming_ms ? window_ms - confirming_ms : 0;
 }
 
 static void count_text(const char *word, uint64_t count, char text[GATE_TEXT_SIZE]) {

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "dns.h"
 #include "explain/backups.h"
+#include "core/pace.h"
 #include "core/steady.h"
 #include "capacity.h"
 #include "core/capacity.h"
@@ -80,8 +81,8 @@ static json_t *regions_of(const struct api_facts *facts, uint32_t service) {
 
 /* By this node's wall clock; 0: not known, or not by itself. */
 static uint64_t moves_at_ms(const struct api_facts *facts, uint32_t service,
-                            const struct move_preview *preview) {
-    uint64_t in_ms = document_moves_in_ms(facts, service, preview);
+                            const struct move_preview *preview, uint64_t window_ms) {
+    uint64_t in_ms = document_moves_in_ms(facts, service, preview, window_ms);
     return in_ms == UINT64_MAX ? 0 : facts->wall_ms + in_ms;
 }
 
@@ -102,9 +103,11 @@ static json_t *suspect_object(const struct api_facts *facts, uint32_t service,
     document_set(object, "index", document_number(suspect->index));
     document_set(object, "since_at", document_time(suspect->since_wall_ms));
     document_set(object, "confirming_ms", document_known(document_confirming_ms(facts, service)));
-    document_set(object, "confirm_ms", document_number(steady_confirm_ms(state, service)));
+    uint64_t confirm_ms = steady_confirm_ms(state, service);
+    document_set(object, "confirm_ms", document_number(confirm_ms));
     document_set(object, "moves_to", document_region(state, preview->to));
-    document_set(object, "moves_at", document_time(moves_at_ms(facts, service, preview)));
+    document_set(object, "moves_at",
+                 document_time(moves_at_ms(facts, service, preview, confirm_ms)));
     document_set(object, "note", document_text(note_word(suspect->note)));
     document_set(object, "rejected", document_bool(suspect->rejected));
     document_set(object, "approved_by", document_text(suspect->approved_by));
@@ -131,8 +134,15 @@ static json_t *window_sentence(const struct api_facts *facts, uint32_t service,
     (void)document_duration(confirming_ms == UINT64_MAX ? 0 : confirming_ms, done);
     (void)document_duration(steady_confirm_ms(facts->state, service), whole);
     const char *known = confirming_ms == UINT64_MAX ? "?" : done;
-    uint64_t moves_ms = moves_at_ms(facts, service, preview);
+    uint64_t moves_ms = moves_at_ms(facts, service, preview, steady_confirm_ms(state, service));
+    uint64_t latest_ms = moves_at_ms(facts, service, preview, pace_window_ms(state, service));
     const char *to = document_region_name(state, preview->to);
+    if (latest_ms / 1000 > moves_ms / 1000) {
+        char latest[CLOCK_TEXT_SIZE];
+        return document_format("Confirming %s of %s. Moves to %s between %s and %s unless vetoed.",
+                               known, whole, to, document_clock(moves_ms, at),
+                               document_clock(latest_ms, latest));
+    }
     if (moves_ms != 0) {
         return document_format("Confirming %s of %s. Moves to %s at %s unless vetoed.", known,
                                whole, to, document_clock(moves_ms, at));

@@ -5,6 +5,7 @@
 #include "explain/rehearsal.h"
 #include "base/text.h"
 #include "core/errors.h"
+#include "core/pace.h"
 #include "core/steady.h"
 #include "concerns/cure.h"
 #include "errors.h"
@@ -78,30 +79,6 @@ const char *document_service_state(const struct api_facts *facts, uint32_t servi
     return document_lacks_quorum(facts) ? "unknown" : "ok";
 }
 
-/* The shortest time in which a critical check notices a dead region. */
-static uint64_t detection_ms(const struct spec_service *spec) {
-    uint64_t soonest_ms = UINT64_MAX;
-    for (uint32_t i = 0; i < spec->check_count; i++) {
-        const struct spec_check *check = &spec->checks[i];
-        uint64_t ms = (uint64_t)check->fall * check->interval_ms + check->timeout_ms;
-        if (spec_check_vouches(check) && ms < soonest_ms) {
-            soonest_ms = ms;
-        }
-    }
-    if (spec->mongo.used) {
-        uint64_t ms = (uint64_t)spec->mongo.fall * spec->mongo.interval_ms + spec->mongo.timeout_ms;
-        soonest_ms = ms < soonest_ms ? ms : soonest_ms;
-    }
-    return soonest_ms == UINT64_MAX ? 0 : soonest_ms;
-}
-
-/* Detection, then the window, in which every check is probed again; rounded up to 5 s. */
-static uint64_t expected_s(const struct spec_service *spec, uint64_t confirm_ms) {
-    uint64_t detect_ms = detection_ms(spec);
-    uint64_t window_ms = confirm_ms > detect_ms ? confirm_ms : detect_ms;
-    return (detect_ms + window_ms + 4999) / 5000 * 5;
-}
-
 /* If the region is already suspected: what the open window will lead to. */
 static json_t *if_window_ends(const struct api_facts *facts, uint32_t service) {
     struct move_preview preview;
@@ -109,7 +86,8 @@ static json_t *if_window_ends(const struct api_facts *facts, uint32_t service) {
     if (document_waits_for_approval(facts, service, &preview)) {
         return document_text("waits for approval");
     }
-    uint64_t in_ms = document_moves_in_ms(facts, service, &preview);
+    uint64_t in_ms =
+        document_moves_in_ms(facts, service, &preview, pace_window_ms(facts->state, service));
     return in_ms == UINT64_MAX
                ? NULL
                : document_format("moves in ~%llus", (unsigned long long)(in_ms + 999) / 1000);
@@ -151,7 +129,7 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
     }
     return document_format(
         spec->mode == MODE_AUTO ? "moves in ~%llus" : "asks for approval in ~%llus",
-        (unsigned long long)expected_s(spec, steady_confirm_ms(facts->state, service)));
+        (unsigned long long)(pace_decision_ms(facts->state, service) + 4999) / 5000 * 5);
 }
 
 static uint32_t choose_target(const struct api_facts *facts, uint32_t service) {

@@ -36,9 +36,14 @@ static const struct value_row check_rows[] = {
             "its `file:NAME` or `env:NAME`",
      .schema = "{\"type\": \"object\", \"additionalProperties\": " SCHEMA_TEXT "}"},
     {"interval", VALUE_DURATION, AT(interval_ms), .low = INTERVAL_MIN_MS, .high = INTERVAL_MAX_MS,
-     .standard = "2s", .doc = "time from the start of one probe to the start of the next"},
+     .standard = "2s",
+     .doc = "time from the start of one probe to the start of the next. A critical check may have "
+            "at most 30s, unless the mode is `observe`"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = TIMEOUT_MAX_MS,
-     .standard = "1s", .doc = "time limit of one probe"},
+     .standard = "1s",
+     .doc = "time limit of one probe. A probe that outlasts `interval` delays the next one. A long "
+            "limit also delays the move out of a region that hangs: [how "
+            "long](status.md#the-time-to-a-move)"},
     {"fall", VALUE_NUMBER, AT(fall), .low = 1, .high = CHECK_RUN_MAX, .standard = "3",
      .doc = "down after this many failures in a row"},
     {"rise", VALUE_NUMBER, AT(rise), .low = 1, .high = CHECK_RUN_MAX, .standard = "2",
@@ -240,33 +245,17 @@ static void check_scheme_keys(const struct service_reader *s, const struct spec_
 
 static void check_times(const struct spec_check *check, const struct yaml_node *node,
                         struct spec_findings *findings) {
-    char a[TEXT_DURATION_SIZE];
-    char b[TEXT_DURATION_SIZE];
-    const struct yaml_node *interval = yaml_find(node, "interval");
-    const struct yaml_node *timeout = yaml_find(node, "timeout");
+    char notice[TEXT_DURATION_SIZE];
+    bool by_timeout = check->timeout_ms > check->interval_ms;
+    const char *key = by_timeout ? "timeout" : "interval";
     const struct yaml_node *fall = yaml_find(node, "fall");
-    timeout = timeout != NULL ? timeout : interval;
-    if (check->timeout_ms >= check->interval_ms) {
-        find_error(findings, timeout, "timeout %s must be shorter than interval %s",
-                   text_from_duration_ms(check->timeout_ms, a),
-                   text_from_duration_ms(check->interval_ms, b));
-    }
-    if (!check->critical) {
-        return;
-    }
-    uint64_t notice_ms = (uint64_t)check->fall * check->interval_ms;
-    if (notice_ms > NOTICE_WARNING_MS) {
-        find_warning(findings, fall != NULL ? fall : interval,
-                     "fall x interval is %s: a failure is noticed only after that time",
-                     text_from_duration_ms(notice_ms, a));
-    }
-    uint64_t probe_ms = (uint64_t)check->interval_ms + check->timeout_ms;
-    if (check->interval_ms <= CRITICAL_INTERVAL_MAX_MS && probe_ms > INTERVAL_AND_TIMEOUT_MS) {
-        find_warning(findings, timeout,
-                     "interval and timeout are %s together: above %s, a move out of a region that "
-                     "never answers may take some seconds longer",
-                     text_from_duration_ms(probe_ms, a),
-                     text_from_duration_ms(INTERVAL_AND_TIMEOUT_MS, b));
+    uint64_t notice_ms =
+        (uint64_t)check->fall * (by_timeout ? check->timeout_ms : check->interval_ms);
+    if (check->critical && notice_ms > NOTICE_WARNING_MS) {
+        find_warning(findings, fall != NULL ? fall : yaml_find(node, key),
+                     "fall x %s is %s: %s is noticed only after that time", key,
+                     text_from_duration_ms(notice_ms, notice),
+                     by_timeout ? "a region that hangs" : "a failure");
     }
 }
 

@@ -254,7 +254,7 @@ static void check_capacity_owner(const struct spec_reader *reader, uint32_t serv
     }
 }
 
-/* A decision rests on probes that are seconds old (core/limits.h). */
+/* A decision rests on recent probes (core/limits.h). */
 static void check_intervals(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     for (uint32_t i = 0; i < s->check_count && s->mode != MODE_OBSERVE; i++) {
@@ -291,6 +291,12 @@ static void check_database_rto(const struct spec_reader *reader, uint32_t servic
     }
 }
 
+/* Of a region that hangs. A probe that outlasts its interval delays the next one. */
+static uint64_t time_to_notice_ms(uint64_t interval_ms, uint64_t timeout_ms, uint32_t fall) {
+    uint64_t between_ms = interval_ms > timeout_ms ? interval_ms : timeout_ms;
+    return interval_ms + (fall - 1) * between_ms + timeout_ms;
+}
+
 /* From the first failed probe to the last resolver that has the new answer. */
 static void check_critical_path(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
@@ -299,11 +305,11 @@ static void check_critical_path(const struct spec_reader *reader, uint32_t servi
     uint64_t ttl_ms = spec_longest_ttl_ms(s);
     for (uint32_t i = 0; i < s->check_count; i++) {
         const struct spec_check *check = &s->checks[i];
-        uint64_t ms = (uint64_t)check->fall * check->interval_ms + check->timeout_ms;
+        uint64_t ms = time_to_notice_ms(check->interval_ms, check->timeout_ms, check->fall);
         notice_ms = check->critical && ms > notice_ms ? ms : notice_ms;
     }
     if (s->mongo.used) {
-        uint64_t ms = (uint64_t)s->mongo.fall * s->mongo.interval_ms + s->mongo.timeout_ms;
+        uint64_t ms = time_to_notice_ms(s->mongo.interval_ms, s->mongo.timeout_ms, s->mongo.fall);
         notice_ms = ms > notice_ms ? ms : notice_ms;
     }
     uint64_t sum_ms = notice_ms + s->policy.confirm_ms + ttl_ms;

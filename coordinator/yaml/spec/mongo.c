@@ -55,9 +55,12 @@ static const struct value_row mongo_rows[] = {
             "`alarm.primary_elsewhere_after`. `follow`: Noctua accepts the new primary without a "
             "page, if the service may run in that region; clients and `/primary` follow it"},
     {"interval", VALUE_DURATION, AT(interval_ms), .low = INTERVAL_MIN_MS, .high = INTERVAL_MAX_MS,
-     .standard = "2s", .doc = "time from one round of queries to the next"},
+     .standard = "2s",
+     .doc = "time from one round of queries to the next; at most 5s, unless the mode is `observe`"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = TIMEOUT_MAX_MS,
-     .standard = "1s", .doc = "time limit for a member's answers in one round"},
+     .standard = "1s",
+     .doc = "time limit for a member's answers in one round; must be shorter than `interval`. Each "
+            "step of a move may wait this long for a member that hangs"},
     {"fall", VALUE_NUMBER, AT(fall), .low = 1, .high = CHECK_RUN_MAX, .standard = "3",
      .doc = "down after this many failures in a row"},
     {"rise", VALUE_NUMBER, AT(rise), .low = 1, .high = CHECK_RUN_MAX, .standard = "2",
@@ -159,10 +162,10 @@ static void check_times(const struct service_reader *s, const struct yaml_node *
                    "timeout %s must be shorter than interval %s",
                    text_from_duration_ms(mongo->timeout_ms, a),
                    text_from_duration_ms(mongo->interval_ms, b));
-    } else if (s->service->mode != MODE_OBSERVE && mongo->interval_ms > CRITICAL_INTERVAL_MAX_MS) {
+    } else if (s->service->mode != MODE_OBSERVE && mongo->interval_ms > QUICK_INTERVAL_MAX_MS) {
         find_error(s->reader->findings, interval,
                    "interval: a replica set may have at most %s; write that, or `mode: observe`",
-                   text_from_duration_ms(CRITICAL_INTERVAL_MAX_MS, a));
+                   text_from_duration_ms(QUICK_INTERVAL_MAX_MS, a));
     }
 }
 

@@ -25,6 +25,7 @@ foreach name : [
   'mongo_steer',
   'mongo_view',
   'move',
+  'pace',
   'people',
   'policy',
   'random',

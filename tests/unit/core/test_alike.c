@@ -51,7 +51,7 @@ static void test_limits(void **state) {
         LIMIT(LEASE_MAX_MS, 600000),
         LIMIT(TIME_MAX_MS, UINT64_C(1) << 53),
         LIMIT(BEGIN_WITHIN_MS, 10000),
-        LIMIT(CRITICAL_INTERVAL_MAX_MS, 5000),
+        LIMIT(QUICK_INTERVAL_MAX_MS, 5000),
         LIMIT(NONE_INDEX, 0xffffffff),
         LIMIT(MONGO_FORCE_JUMP, 110000),
     };

@@ -106,7 +106,7 @@ static void set_busy(struct spec *s) {
     add_set(s)->timeout_ms = 2000;
 }
 static void set_slow(struct spec *s) {
-    add_set(s)->interval_ms = CRITICAL_INTERVAL_MAX_MS + 1;
+    add_set(s)->interval_ms = QUICK_INTERVAL_MAX_MS + 1;
 }
 static void set_bad_word(struct spec *s) {
     add_set(s)->on_majority_lost = MONGO_LOST_COUNT;

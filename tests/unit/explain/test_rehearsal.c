@@ -118,7 +118,7 @@ static void test_a_good_group_gets_no_warning(void **state) {
     expect_no_doubt();
     expect_text("summary", "nocturnal could be moved to us-west-2 now.");
     expect_row("mongo_majority", "pass", "3");
-    expect_if_active_died("moves in ~35s");
+    expect_if_active_died("moves in ~40s");
 }
 
 static void test_the_plan_is_that_of_the_disaster(void **state) {

@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -25,13 +26,13 @@ static void test_status_well(void **state) {
     expect_text("services.0.active", "us-east-1");
     expect_text("services.0.state", "ok");
     expect_text("services.0.target", "us-west-2");
-    expect_text("services.0.if_active_died", "moves in ~35s");
+    expect_text("services.0.if_active_died", "moves in ~40s");
     expect_null("services.0.lag_ms");
     expect_null("services.0.confirming_ms");
     show(document_status, 0);
     assert_true(json_is_true(at("stale")));
     expect_number("age_ms", 20);
-    expect_text("services.0.if_active_died", "moves in ~35s");
+    expect_text("services.0.if_active_died", "moves in ~40s");
 }
 
 /* What `evacuate` goes by. */
@@ -135,6 +136,24 @@ static void test_status_of_a_suspicion(void **state) {
     expect_state("suspect");
 }
 
+/* Probes that hang outlast `confirm`; refused ones don't. */
+static void test_status_of_slow_probes(void **state) {
+    (void)state;
+    group.state->spec.services[0].checks[0].timeout_ms = 10000;
+    show(document_status, LEADER_PLACE);
+    expect_text("services.0.if_active_died", "moves in ~85s");
+    let_east_die(12000);
+    show(document_status, LEADER_PLACE);
+    expect_text("services.0.if_active_died", "moves in ~28s");
+    assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 in 18s to 28s."));
+    show_service(document_service, LEADER_PLACE);
+    expect_text("sentence", "Confirming 12s of 30s. Moves to us-west-2 between 22:13:54Z and "
+                            "22:14:04Z unless vetoed.");
+    group.state->spec.services[0].policy.confirm_ms = 10000;
+    show(document_status, LEADER_PLACE);
+    assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 within 28s."));
+}
+
 static void test_status_not_adopted(void **state) {
     (void)state;
     group_close(&group);
@@ -200,7 +219,7 @@ static void test_modes(void **state) {
     expect_text("services.0.if_active_died", "nothing: observe");
     set_mode(MODE_ADVISE);
     show(document_status, LEADER_PLACE);
-    expect_text("services.0.if_active_died", "asks for approval in ~35s");
+    expect_text("services.0.if_active_died", "asks for approval in ~40s");
     let_east_die(35000);
     show_service(document_service, LEADER_PLACE);
     expect_text("suspect.note", "approval-wanted");
@@ -287,6 +306,7 @@ int main(void) {
         SHOWN(test_status_words),
         SHOWN(test_status_of_a_suspicion),
         SHOWN(test_a_suspicion_comes_before_a_preparation),
+        SHOWN(test_status_of_slow_probes),
         SHOWN(test_status_not_adopted),
         SHOWN(test_service),
         SHOWN(test_unmade_checks),

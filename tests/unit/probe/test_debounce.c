@@ -413,6 +413,25 @@ static void test_control_rule(void **state) {
     }
 }
 
+static void test_a_failure_stands_until_the_next_result_is_overdue(void **state) {
+    static const struct {
+        uint32_t interval_ms;
+        uint64_t stands_ms;
+    } rows[] = {{5000, 5500 + TIMEOUT_MS + SLACK_MS}, {200, 2 * TIMEOUT_MS + SLACK_MS}};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        struct probe_debounce debounce = make(2, 1);
+        struct probe_opinion_check check = {"api", true, &debounce};
+        struct probe_opinion opinion;
+        debounce.rule.interval_ms = rows[i].interval_ms;
+        (void)feed(&debounce, PROBE_TIMEOUT, 7);
+        (void)feed(&debounce, PROBE_STALLED, 8); /* renews nothing */
+        probe_opinion_form(&check, 1, &opinion);
+        assert_true(opinion.has_evidence);
+        assert_int_equal(opinion.evidence_until_ms, 14000 + rows[i].stands_ms);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_runs),
@@ -421,6 +440,7 @@ int main(void) {
         cmocka_unit_test(test_evidence_slides),
         cmocka_unit_test(test_evidence_needs_a_whole_run),
         cmocka_unit_test(test_evidence_of_the_longest_run),
+        cmocka_unit_test(test_a_failure_stands_until_the_next_result_is_overdue),
         cmocka_unit_test(test_late_results_are_stalled),
         cmocka_unit_test(test_failing_since),
         cmocka_unit_test(test_opinion_table),

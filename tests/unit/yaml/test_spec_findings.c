@@ -189,11 +189,10 @@ static void each_mistake_is_told_once(void **state) {
         {"expect: 200", "inteval: 2s", 15, 9, "unknown key 'inteval'; did you mean 'interval'?"},
         {"expect: 200", "interval: 100ms", 15, 19, "interval: 100ms is out of range: 200ms to 10m"},
         {"expect: 200", "interval: 11m", 15, 19, "out of range"},
-        {"expect: 200", "interval: 6s", 15, 19, "interval: a critical check may have at most 5s"},
+        {"expect: 200", "interval: 31s\n        fall: 1", 15, 19,
+         "interval: a critical check may have at most 30s"},
         {"expect: 200", "timeout: 49ms", 15, 18, "timeout: 49ms is out of range: 50ms to 30s"},
-        {"expect: 200", "timeout: 2s", 15, 18, "timeout 2s must be shorter than interval 2s"},
-        {"expect: 200", "interval: 500ms", 15, 19,
-         "timeout 1s must be shorter than interval 500ms"},
+        {"expect: 200", "timeout: 31s", 15, 18, "timeout: 31s is out of range: 50ms to 30s"},
         {"expect: 200", "fall: 0", 15, 15, "fall: '0' is not a whole number from 1 to 20"},
         {"expect: 200", "rise: 21", 15, 15, "rise: '21' is not a whole number from 1 to 20"},
         {"expect: 200", "errors: 20%", 15, 17, "errors: a share from 1% to 100% and a time"},
@@ -382,8 +381,8 @@ static void each_doubt_is_told_once(void **state) {
         {"'\"ok\":true'", "\"ok\\n\"", 16, 16,
          "match: it ends with a line end, which the answer must have there, too"},
         {"expect: 200", "interval: 5s\n        fall: 13", 16, 15, "fall x interval is 65s"},
-        {"expect: 200", "interval: 4s\n        timeout: 2500ms", 16, 18,
-         "interval and timeout are 6500ms together: above 6s, a move out of a region"},
+        {"expect: 200", "timeout: 30s", 15, 18,
+         "fall x timeout is 90s: a region that hangs is noticed only after that time"},
         {"confirm: 30s", "confirm: 5s", 28, 16,
          "confirm: 5s is under 10s; a short network failure could cause a move"},
         {"    objectives:\n", SET "    objectives:\n      database: {rpo: 5s}\n", 36, 23,
@@ -408,6 +407,22 @@ static void each_doubt_is_told_once(void **state) {
     assert_int_equal(wrong, 0);
 }
 
+/* A health URL gets slow under load. */
+static void slow_checks_are_taken(void **state) {
+#define SLOW(pace)                                                                                 \
+    "version: 1\nregions: {us-east-1: {}, us-west-2: {}, eu-west-1: {role: witness}}\nservices: "  \
+    "{geo: {mode: auto, home: us-east-1, dns: none, checks: {api: {url: 'tcp://$region:1', " pace  \
+    "}}}}\n"
+    static const char *const texts[] = {SLOW("interval: 5s, timeout: 4800ms"),
+                                        SLOW("interval: 15s, timeout: 10s"), SLOW("timeout: 10s"),
+                                        SLOW("interval: 30s, timeout: 30s, fall: 2")};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
+        assert_int_equal(parse(texts[i]), ERROR_OK);
+        assert_int_equal(findings.count, 0);
+    }
+}
+
 /* Tools sort keys, so only `targets` says the order for sure. */
 static void the_order_of_regions_is_doubted(void **state) {
 #define WHOLE(eu_west_1, targets)                                                                  \
@@ -429,6 +444,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_mistake_is_told_once),
         cmocka_unit_test(each_doubt_is_told_once),
+        cmocka_unit_test(slow_checks_are_taken),
         cmocka_unit_test(the_order_of_regions_is_doubted),
     };
     return cmocka_run_group_tests_name("spec_findings", tests, make_spec, free_spec);

@@ -145,7 +145,7 @@ struct cited_report {
     uint32_t node;
     uint64_t boot, sequence;
     bool down;                        /* cites a down opinion, else only the age */
-    uint64_t first_index, last_index; /* applied when the first and last of `fall` probes started */
+    uint64_t first_index, last_index; /* as in struct report_opinion */
     bool knows_suspect;
     uint64_t suspect_age_ms; /* its own stopwatch since it applied SUSPECT */
 };

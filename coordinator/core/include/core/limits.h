@@ -81,10 +81,13 @@
 #define LEASE_MAX_MS 600000
 #define TIME_MAX_MS (UINT64_C(1) << 53) /* exact in JSON; the year 287396 */
 #define BEGIN_WITHIN_MS 10000           /* first intent after DECIDE's TICK */
-/* Votes rest on probes that started after a TICK which is younger than that at the beginning. */
-#define CRITICAL_INTERVAL_MAX_MS 5000
-#define TICK_IN_WINDOW_MS 7000       /* then another TICK, and other probes; leaves room to begin */
-#define INTERVAL_AND_TIMEOUT_MS 6000 /* a probe that ends so late after a TICK is still in time */
+#define TICK_IN_WINDOW_MS 7000          /* below feature level 4: DECIDE's TICK is no older */
+
+/* The interval of a critical check, unless the mode is `observe`, bounds the age of evidence. */
+#define CRITICAL_INTERVAL_MAX_MS 30000 /* from feature level 4 on */
+/* Below that level; and always for a replica set, whose time-out is shorter still: a move may have
+ * to wait for a hanging member once before it begins. */
+#define QUICK_INTERVAL_MAX_MS 5000
 
 /* A check's `errors` */
 #define ERRORS_WINDOW_MAX_MS 600000

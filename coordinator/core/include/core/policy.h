@@ -44,8 +44,10 @@ struct report_checks {
 
 struct report_opinion {
     enum opinion_value value;
-    uint64_t first_index,
-        last_index;      /* down: applied when the run's first and last probe started */
+    /* Down: what was applied when the first and the last of `fall` failed probes started. From
+     * feature level 4 on, last_index is what is applied now, while the last failure stands
+     * (main/reporting.c). */
+    uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the worst check has failed */
     char worst_check[NAME_SIZE];
     char worst_code[24]; /* of probe's table of results */

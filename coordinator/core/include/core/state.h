@@ -40,7 +40,9 @@
  *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
  *      `before_switch`, `after`; schedules by dates and time zones; missed runs are counted; a
  *      schedule counts anew as soon as the clocks go back
- *   4  corrected rules
+ *   4  a failed probe is evidence after a later TICK, too, until the next result is due
+ *      a critical check's `interval` up to 30 s; a check's `timeout` as long as its `interval`, or
+ *      longer
  *   5  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT

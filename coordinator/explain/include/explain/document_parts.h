@@ -66,10 +66,10 @@ void document_append_program_warnings(const struct api_facts *facts, const struc
  * suspicion leads to. */
 bool document_is_moving(const struct service *service);
 
-/* When the open window can end in a move by itself: from now; UINT64_MAX: not known, or not at all.
- */
+/* When the open window ends in a move by itself, if the window lasts window_ms: from now.
+ * UINT64_MAX: not known, or not at all. */
 uint64_t document_moves_in_ms(const struct api_facts *facts, uint32_t service,
-                              const struct move_preview *preview);
+                              const struct move_preview *preview, uint64_t window_ms);
 
 /* Mode advise: the window was confirmed, and only a person's approval is missing. `preview` is what
  * policy would do. */

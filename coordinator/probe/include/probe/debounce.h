@@ -11,7 +11,8 @@
  *
  * Evidence: a down opinion cites the log index that was applied when the first
  * of the last `fall` probes started, and when the last one did. It is of one check, and of bad
- * results in a row: after a good one there is none until `fall` bad ones have followed.
+ * results in a row: after a good one there is none until `fall` bad ones have followed. The last
+ * failure stands until the result of the next probe is overdue.
  *
  * What a check asks of a region may depend on whether the service is active there. Once it isn't
  * any more, failures that only say what the active one lacked are excused: the state is again what
@@ -38,7 +39,8 @@ struct probe_rule {
     uint32_t rise, fall; /* 1 .. PROBE_RUN_MAX */
     uint32_t timeout_ms;
     uint32_t slack_ms;
-    uint32_t interval_ms, errors_percent, errors_window_ms; /* of the share */
+    uint32_t interval_ms;
+    uint32_t errors_percent, errors_window_ms; /* of the share */
     bool is_source;
 };
 
@@ -87,11 +89,12 @@ struct probe_opinion {
     enum opinion_value value;
     bool has_evidence;                            /* only with DOWN or TOO_MANY errors */
     uint64_t first_start_index, last_start_index; /* 0 without evidence */
-    char worst_check[NAME_SIZE];                  /* "" with UP */
-    enum probe_result_code worst_code;            /* how it failed last; else its last result */
-    uint32_t worst_http_status;                   /* with PROBE_STATUS */
-    uint64_t failing_since_ms;                    /* CLOCK_BOOTTIME; 0: it has no run of failures */
-    uint64_t changed_at_ms;                       /* CLOCK_BOOTTIME of the last change of value */
+    uint64_t evidence_until_ms;        /* CLOCK_BOOTTIME: so long the last cited failure stands */
+    char worst_check[NAME_SIZE];       /* "" with UP */
+    enum probe_result_code worst_code; /* how it failed last; else its last result */
+    uint32_t worst_http_status;        /* with PROBE_STATUS */
+    uint64_t failing_since_ms;         /* CLOCK_BOOTTIME; 0: it has no run of failures */
+    uint64_t changed_at_ms;            /* CLOCK_BOOTTIME of the last change of value */
     /* Of the critical checks: */
     enum opinion_errors errors;
     char errors_check[NAME_SIZE]; /* with the worst errors, else the highest share; "": none */

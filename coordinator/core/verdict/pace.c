@@ -1,0 +1,41 @@
+#include "core/pace.h"
+
+#include "core/steady.h"
+
+#define ELECTION_MS                                                                                \
+    5000                /* the leader may die with the region; with the default `raft.election`    \
+                         */
+#define ENTRIES_MS 2000 /* for the entries from OPINION to DECIDE, and one report */
+
+static uint64_t larger(uint64_t a, uint64_t b) {
+    return a > b ? a : b;
+}
+
+uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t count) {
+    uint64_t longest_interval_ms = (uint64_t)interval_ms + interval_ms / PACE_JITTER_DIVISOR;
+    return count * larger(longest_interval_ms, timeout_ms) + timeout_ms;
+}
+
+/* Until `fall` new probes have failed. The slowest check counts: a region that hangs may still pass
+ * a quicker one, such as a TCP check. Sources don't count, because their data lags by an unknown
+ * time. */
+static uint64_t fall_ms(const struct spec_service *spec) {
+    const struct spec_mongo *mongo = &spec->mongo;
+    uint64_t slowest_ms =
+        mongo->used ? pace_results_ms(mongo->interval_ms, mongo->timeout_ms, mongo->fall) : 0;
+    for (uint32_t i = 0; i < spec->check_count; i++) {
+        const struct spec_check *check = &spec->checks[i];
+        uint64_t ms = pace_results_ms(check->interval_ms, check->timeout_ms, check->fall);
+        slowest_ms = larger(slowest_ms, spec_check_vouches(check) ? ms : 0);
+    }
+    return slowest_ms;
+}
+
+uint64_t pace_window_ms(const struct state *state, uint32_t service) {
+    return larger(steady_confirm_ms(state, service), fall_ms(&state->spec.services[service]));
+}
+
+uint64_t pace_decision_ms(const struct state *state, uint32_t service) {
+    uint64_t suspicion_ms = larger(fall_ms(&state->spec.services[service]), ELECTION_MS);
+    return suspicion_ms + pace_window_ms(state, service) + ENTRIES_MS;
+}
