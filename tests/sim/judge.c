@@ -188,16 +188,27 @@ void judge_restored(struct sim_node *node) {
 
 /* --- decisions --- */
 
-static bool saw_it_down(const struct sim *sim, const struct seen *seen, uint64_t suspect_us) {
-    bool errors_go_on =
-        sim->errors_percent != 0 && seen->last_bad_us >= suspect_us + sim->confirm_ms * 995;
-    return (seen->down_us >= suspect_us || errors_go_on) &&
-           seen->last_bad_us >= sim->judged->evidence_since_us;
+static bool saw_it_down(const struct sim_node *node, const struct state *state,
+                        const struct seen *seen, uint64_t suspect_us) {
+    const struct sim *sim = node->sim;
+    bool errors_go_on = false;
+    bool is_fresh = false;
+    for (uint32_t c = 0; c < WORLD_CHECK_MAX; c++) {
+        const struct seen_failure *last = &seen->last_bad[c];
+        bool stands = state->feature_level >= 4 &&
+                      last->start_us >= sim->judged->rejoined_us[node->place] &&
+                      last->until_us >= sim->judged->evidence_since_us;
+        is_fresh = is_fresh || stands || last->start_us >= sim->judged->evidence_since_us;
+        errors_go_on = errors_go_on || (sim->errors_percent != 0 &&
+                                        last->start_us >= suspect_us + sim->confirm_ms * 995);
+    }
+    return (seen->down_us >= suspect_us || errors_go_on) && is_fresh;
 }
 
-/* Invariant 5, by the truth: nodes in enough other regions have had WORLD_FALL bad probes in a row
- * that all began after the suspicion, the last one after LEADER and the last TICK. With `errors`, a
- * bad probe after `confirm` takes the place of the row. */
+/* Invariant 5, by the truth: nodes in enough other regions have had `fall` bad probes in a row that
+ * all began after the suspicion, the last one after LEADER and the last TICK. From feature level 4
+ * on, the last one may have begun before the TICK if the next result wasn't overdue at the TICK.
+ * With `errors`, a bad probe after `confirm` takes the place of the row. */
 static uint32_t regions_that_saw_it_down(struct sim *sim, const struct state *state,
                                          uint32_t service, uint32_t region, uint64_t suspect_us) {
     uint32_t regions = 0;
@@ -208,9 +219,11 @@ static uint32_t regions_that_saw_it_down(struct sim *sim, const struct state *st
             const struct sim_node *node = world_find_node(sim, state->nodes[n].id);
             if (text_equal(node->region, world_regions[r])) {
                 nodes++;
-                down += saw_it_down(sim, &sim->seen[node->place][service][region], suspect_us) ||
-                        (service == 0 &&
-                         saw_it_down(sim, &sim->seen_of_set[node->place][region], suspect_us));
+                down +=
+                    saw_it_down(node, state, &sim->seen[node->place][service][region],
+                                suspect_us) ||
+                    (service == 0 &&
+                     saw_it_down(node, state, &sim->seen_of_set[node->place][region], suspect_us));
             }
         }
         regions += r != region && down * 2 > nodes;
@@ -585,6 +598,13 @@ void judge_applied(struct sim_node *node) {
     judged->last_time_ms = state->time_ms;
     if (state->tick_index == state->applied_index || state->leader_index == state->applied_index) {
         judged->evidence_since_us = sim->now_us;
+    }
+    for (uint32_t i = 0; i < sim->node_count; i++) {
+        if (state->leader_index == state->applied_index ||
+            (command != NULL && command->kind == COMMAND_EXPIRE &&
+             command->expire.node_id == sim->nodes[i].id)) {
+            judged->rejoined_us[i] = sim->now_us;
+        }
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         judge_service(sim, state, s);

@@ -13,8 +13,8 @@
 
 #define LOOK_EVERY_US SIM_SECOND
 #define MONTH_LOOK_EVERY_US (5 * SIM_SECOND)
-#define PROBE_TIMEOUT_MS 500 /* people.c */
 #define PATIENCE_MS 60000
+#define DEFAULT_CONFIRM_MS 30000
 #define NO_PROGRESS_US (60 * SIM_SECOND)
 #define SHOWN_LATELY_US (6 * SIM_SECOND)
 
@@ -23,8 +23,8 @@
     (ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_APPROVAL_WANTED) |         \
      ALARM_BIT(ALARM_MOVE_STOPPED))
 
-uint64_t judge_outage_within_us(const struct sim *sim) {
-    return (WORLD_FALL * sim->interval_ms + PROBE_TIMEOUT_MS + PATIENCE_MS) * SIM_MS;
+uint64_t judge_outage_within_us(const struct sim *sim, uint32_t service) {
+    return (paces_notice_ms(sim, service) + PATIENCE_MS) * SIM_MS;
 }
 
 static bool is_down(const struct sim *sim, uint32_t region) {
@@ -78,8 +78,8 @@ static bool could_page(const struct sim_node *node, const struct state *newest, 
     return own != NULL && !node->stalled && node->wanted && is_paged_mode(own, s) &&
            own->services[s].active == newest->services[s].active &&
            state_find_node(own, node->id) != NONE_INDEX &&
-           node->sim->seen[node->place][s][region].failed_us[0][WORLD_FALL - 1] != 0 &&
-           world_reaches_control(node) && pages_are_reached(node);
+           node->sim->seen[node->place][s][region].is_failing && world_reaches_control(node) &&
+           pages_are_reached(node);
 }
 
 /* The node that has been able to page for the longest time; NULL: none is. */
@@ -123,12 +123,16 @@ static bool is_declined(const struct sim_outage *outage, const struct state *sta
 }
 
 /* Any page will do for an outage that a person has decided about. A failover waits for capacity no
- * longer than the spec says, so `moving` is the truth then. */
+ * longer than the spec says, so `moving` is the truth then. So is `suspect`, while a `confirm` runs
+ * that is longer than the default. */
 static bool was_paged(const struct sim *sim, const struct state *state, uint32_t s) {
     const struct sim_outage *outage = &sim->outages[s];
     uint64_t enough = CALLS_FOR_HELP;
     if (is_declined(outage, state, s)) {
         enough |= ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
+    }
+    if (sim->confirm_ms > DEFAULT_CONFIRM_MS) {
+        enough |= ALARM_BIT(ALARM_SUSPECT);
     }
     if (waits_for_capacity(&state->services[s].execution)) {
         enough |= ALARM_BIT(ALARM_MOVING);
@@ -192,7 +196,7 @@ static void judge_outage(struct sim *sim, const struct state *state, uint32_t s)
         return;
     }
     uint64_t seen_us = outage->seen_us[witness->place];
-    uint64_t due_us = seen_us + judge_outage_within_us(sim);
+    uint64_t due_us = seen_us + judge_outage_within_us(sim, s);
     if (due_us < outage->progress_us + NO_PROGRESS_US) {
         due_us = outage->progress_us + NO_PROGRESS_US;
     }

@@ -191,7 +191,8 @@ struct judged {
     uint64_t log_room;
     uint64_t committed; /* in the log, as far as anybody has applied */
     uint64_t last_index, last_time_ms;
-    uint64_t evidence_since_us; /* the last LEADER or TICK was applied first */
+    uint64_t evidence_since_us;         /* the last LEADER or TICK was applied first */
+    uint64_t rejoined_us[SIM_NODE_MAX]; /* likewise: the last LEADER, or EXPIRE of that node */
     struct applied_entry entry;
     struct override overrides[OVERRIDE_MAX]; /* in force, by the commands of the log */
     uint32_t override_count;

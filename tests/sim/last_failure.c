@@ -22,7 +22,6 @@
 #define ROUND_US (10 * SIM_SECOND)
 #define LOOK_US (100 * SIM_MS)
 #define DOWN_US (3600 * SIM_SECOND)
-#define PROBE_TIMEOUT_MS 500 /* people.c */
 /* A suspicion, a TICK and a decision are reported within a second and written to slow disks. */
 #define DECIDE_SLACK_MS 10000
 #define SWITCH_SLACK_MS 10000
@@ -221,10 +220,10 @@ static void skip(struct sim *sim, uint32_t s, uint32_t closed) {
 
 /* `fall` bad probes; again as many, after the suspicion, while `confirm` runs; one more after the
  * last TICK. Each may begin an interval late. */
-static uint64_t decide_within_us(const struct sim *sim) {
-    uint64_t fall_ms = WORLD_FALL * sim->interval_ms + PROBE_TIMEOUT_MS;
+static uint64_t decide_within_us(const struct sim *sim, uint32_t s) {
+    uint64_t fall_ms = paces_notice_ms(sim, s);
     uint64_t window_ms = sim->confirm_ms > fall_ms ? sim->confirm_ms : fall_ms;
-    uint64_t last_ms = sim->interval_ms + PROBE_TIMEOUT_MS;
+    uint64_t last_ms = sim->paces[s][0].interval_ms + sim->paces[s][0].timeout_ms;
     return (fall_ms + window_ms + last_ms + DECIDE_SLACK_MS) * SIM_MS;
 }
 
@@ -339,7 +338,7 @@ static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
     uint64_t slack_ms = frozen ? FROZEN_SLACK_MS : SET_SLACK_MS;
     if (awaits_decision && (is_blocked || was_blocked) &&
         sim->now_us < demand->since_us + slack_ms * SIM_MS) {
-        demand->end_us = sim->now_us + decide_within_us(sim);
+        demand->end_us = sim->now_us + decide_within_us(sim, s);
         return;
     }
     if (!awaits_decision || !is_blocked) {
@@ -360,7 +359,7 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
         const struct standing *standing = &before->services[s];
         bool demanded = standing->closed == DUE && standing->active == region;
         demands[s] = (struct demand){demanded ? AWAITS_DECISION : AWAITS_NOTHING, sim->now_us,
-                                     sim->now_us + decide_within_us(sim)};
+                                     sim->now_us + decide_within_us(sim, s)};
         sim->last_failure.demanded += demanded;
         left += demanded;
     }

@@ -164,7 +164,7 @@ void long_outage(struct sim *sim) {
     put_in_the_way(sim, obstacle, region);
     region_falls(sim, region, obstacle == OBSTACLE_NEW_VETO ? REGION_SERVICES : how,
                  sim->now_us + FOR_GOOD_US);
-    uint64_t end_us = sim->now_us + 3 * judge_outage_within_us(sim);
+    uint64_t end_us = sim->now_us + 3 * judge_outage_within_us(sim, s);
     if (obstacle == OBSTACLE_NEW_VETO) {
         veto_when_paged(sim, s, end_us);
     }

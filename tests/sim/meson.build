@@ -38,6 +38,7 @@ sim_sources = files(
   'month.c',
   'node.c',
   'old_records.c',
+  'paces.c',
   'pages.c',
   'parts.c',
   'people.c',

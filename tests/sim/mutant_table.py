@@ -403,6 +403,31 @@ MUTANTS = {
         [(CORE + "apply/decide.c", "cited->first_index >= suspect->index &&", ""),
          (CORE + "verdict/policy.c", "first_index", "last_index")],
     ),
+    "failure-stands-for-ever": Mutant(
+        "a failed probe is evidence although the next result is overdue",
+        ["verdict (5)"],
+        [("coordinator/main/reporting.c", "<= opinion->evidence_until_ms;", "<= opinion->evidence_until_ms + 600000;")],
+        options=("--story", "third"),
+    ),
+    "failure-from-before-rejoining": Mutant(
+        "a probe that failed before the election, or while its node was silent, is evidence",
+        ["verdict (5)"],
+        [("coordinator/main/reporting.c", "opinion->last_start_index >= node->reporting->rejoined_index &&", "")],
+    ),
+    "slow-probes-never-count": Mutant(
+        "a failed probe is evidence only if it began after the last TICK",
+        ["status keeps its promise (34)"],
+        [("coordinator/main/reporting.c", "feature_level >= 4 && opinion->has_evidence",
+          "feature_level >= 99 && opinion->has_evidence")],
+        options=("--story", "paces"),
+    ),
+    "promise-without-time-outs": Mutant(
+        "`status` forgets that a probe which hangs delays the next one",
+        ["status keeps its promise (34)"],
+        [(CORE + "verdict/pace.c", "pace_results_ms(check->interval_ms, check->timeout_ms, check->fall)",
+          "pace_results_ms(check->interval_ms, 0, check->fall) + check->timeout_ms")],
+        options=("--story", "paces"),
+    ),
     "silence-is-down": Mutant(
         "a region that says nothing votes down",
         ["verdict (5)"],

@@ -43,7 +43,7 @@ void judge_outages_begin(struct sim *sim);
 /* Somebody has been asked for help, and `status` says why. */
 bool judge_outage_is_told(struct sim *sim, uint32_t service);
 /* How long a node may see an outage before that must be so. */
-uint64_t judge_outage_within_us(const struct sim *sim);
+uint64_t judge_outage_within_us(const struct sim *sim, uint32_t service);
 
 /* --- long_outage.c --- */
 

@@ -47,9 +47,6 @@ static void fill_checks(const struct sim *sim, uint32_t feature_level,
         }
         check->expect[0] = (struct status_range){200, 399};
         check->expect_count = 1;
-        check->interval_ms = sim->interval_ms;
-        check->timeout_ms = 500;
-        check->fall = WORLD_FALL;
         check->rise = 2;
         check->critical = world_checks[c].critical;
         if (sim->errors_percent != 0 && feature_level >= 3) {
@@ -98,6 +95,7 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
         if (s == 0 && sim->set != NULL) {
             set_fill_spec(sim, &service->mongo);
         }
+        paces_fill_spec(sim, s, feature_level, service);
         if (sim->options.of_latch && feature_level >= 2) {
             service->latch.region = WEST;
             (void)TEXT_COPY(service->latch.bucket.id, LATCH_BUCKET);
@@ -473,7 +471,7 @@ static void act_later(struct sim *sim, enum people_wish wish, uint32_t service,
 void people_hear_of(struct sim *sim, uint32_t service) {
     static const enum people_wish wishes[] = {WISH_VETO,        WISH_VETO,   WISH_PAUSE,
                                               WISH_MAINTENANCE, WISH_REJECT, WISH_APPROVE};
-    uint64_t within_us = (sim->confirm_ms + 3 * sim->interval_ms + 2000) * SIM_MS;
+    uint64_t within_us = (sim->confirm_ms + paces_notice_ms(sim, service) + 1500) * SIM_MS;
     bool asked = sim->usual == MODE_ADVISE;
     enum people_wish wish = wishes[chance_below(&sim->chance, ARRAY_LENGTH(wishes))];
     if (sim->faults_on && (asked || chance_below(&sim->chance, 4) == 0)) {

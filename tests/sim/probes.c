@@ -30,6 +30,7 @@ struct probe_engine {
 struct probe {
     struct probe_engine *engine;
     uint64_t check_id, start_index, start_ms;
+    uint64_t start_us; /* true time */
     enum probe_result_code code;
 };
 
@@ -106,6 +107,7 @@ static void on_result(void *context) {
                                       .start_index = probe->start_index,
                                       .start_ms = probe->start_ms,
                                       .finish_ms = clock_boottime_ms(engine->clock)};
+        world_probed(engine->node, &check->target, probe->code, probe->start_us);
         (void)probe_debounce_feed(&check->debounce, &result);
         form_opinion(engine, check->target.service, check->target.region);
         struct probe_check_view view = {&check->target, &check->debounce, false};
@@ -149,6 +151,7 @@ static void start_probe(struct probe_engine *engine, const struct check *check) 
     probe->start_ms = clock_boottime_ms(engine->clock);
     probe->code = world_probe(node, target, &took_us);
     uint64_t now_us = sim_now(node->sim);
+    probe->start_us = now_us;
     sim_at_node(node, now_us + took_us, on_result, probe, true);
     uint64_t interval_us = target->interval_ms * SIM_MS;
     uint64_t next_us = chance_between(&node->chance, interval_us * 9 / 10, interval_us * 11 / 10);

@@ -145,6 +145,8 @@ static void write_story(void) {
         (void)add(HOME, 0, story.trouble_s, 50);
         (void)add(HOME, story.trouble_s, FOR_GOOD_S, 100);
         break;
+    case STORY_PACES: /* paces.c */
+        break;
     default:
         draw_chapters(HOME);
         draw_chapters(STANDBY);
@@ -299,6 +301,7 @@ static void judge_goal(struct sim *sim, uint64_t alarms) {
         expect(sim, story.errors_pages <= 1, "errors are one page");
         break;
     case STORY_DRAWN:
+    case STORY_PACES:
         break;
     default:
         expect(sim, stays, "nothing moves");
@@ -337,6 +340,9 @@ void story_run(struct sim *sim) {
     people_transfer_to(&sim->nodes[draw(0, 2)]);
     world_run_until(sim, sim->now_us + 5 * SIM_SECOND);
     story.begin_us = sim->now_us;
+    if (story.kind == STORY_PACES) {
+        story.moved_s = paces_run(sim);
+    }
     if (story.kind == STORY_DEAD) {
         region_falls(sim, HOME, draw(0, 1) == 0 ? REGION_KILLED : REGION_SERVICES,
                      sim->now_us + FOR_GOOD_S * SIM_SECOND);

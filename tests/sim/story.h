@@ -19,7 +19,8 @@
     X(SICK_STANDBY, "sick-standby", 480)                                                           \
     X(STANDBY_BLINKS, "standby-blinks", 180)                                                       \
     X(THEN_DEAD, "then-dead", 780)                                                                 \
-    X(DRAWN, "drawn", 1200)
+    X(DRAWN, "drawn", 1200)                                                                        \
+    X(PACES, "paces", 0)
 
 enum story_kind {
     STORY_NONE,

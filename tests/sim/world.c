@@ -207,21 +207,35 @@ static uint32_t check_place(const char *name) {
     return place;
 }
 
-static void note_bad(struct seen *seen, uint32_t check, uint64_t start_us) {
+static void note_bad(struct seen *seen, uint32_t check, const struct probe_target *target,
+                     uint64_t start_us) {
     uint64_t *failed_us = seen->failed_us[check];
-    memmove(failed_us, failed_us + 1, (WORLD_FALL - 1) * sizeof *failed_us);
-    failed_us[WORLD_FALL - 1] = start_us;
+    memmove(failed_us + 1, failed_us, (CHECK_RUN_MAX - 1) * sizeof *failed_us);
+    failed_us[0] = start_us;
     if (!world_checks[check].critical) {
         return;
     }
-    seen->last_bad_us = start_us > seen->last_bad_us ? start_us : seen->last_bad_us;
-    if (failed_us[0] != 0) {
-        seen->down_us = failed_us[0] > seen->down_us ? failed_us[0] : seen->down_us;
+    uint64_t next_ms = target->interval_ms * UINT64_C(11) / 10;
+    next_ms = next_ms > target->timeout_ms ? next_ms : target->timeout_ms;
+    uint64_t due_us = (next_ms + target->timeout_ms + 1000) * 1005; /* stopwatches may be slow */
+    seen->last_bad[check] = (struct seen_failure){start_us, start_us + due_us};
+    if (failed_us[target->fall - 1] > seen->down_us) {
+        seen->down_us = failed_us[target->fall - 1];
     }
 }
 
 static void note_good(struct seen *seen, uint32_t check) {
     memset(seen->failed_us[check], 0, sizeof seen->failed_us[check]);
+}
+
+void world_probed(struct sim_node *node, const struct probe_target *target,
+                  enum probe_result_code code, uint64_t start_us) {
+    struct seen *seen = &node->sim->seen[node->place][target->service][region_place(target->url)];
+    if (code == PROBE_OK) {
+        note_good(seen, check_place(target->check));
+    } else {
+        note_bad(seen, check_place(target->check), target, start_us);
+    }
 }
 
 void world_fed(struct sim_node *node, const struct probe_target *target,
@@ -234,7 +248,7 @@ void world_fed(struct sim_node *node, const struct probe_target *target,
         note_good(seen, 0);
         break;
     case PROBE_KIND_FAIL:
-        note_bad(seen, 0, node->sim->now_us - took_us);
+        note_bad(seen, 0, target, node->sim->now_us - took_us);
         break;
     default:
         break;
@@ -258,33 +272,35 @@ static uint64_t answer_us(struct sim *sim, uint32_t region, uint32_t check, uint
                 : chance_between(&sim->chance, 500, 20000);
 }
 
-enum probe_result_code world_probe(struct sim_node *node, const struct probe_target *target,
-                                   uint64_t *ret_took_us) {
+static enum probe_result_code answer(struct sim_node *node, uint32_t region, uint32_t check,
+                                     uint64_t timeout_us, uint64_t *ret_took_us) {
     struct sim *sim = node->sim;
-    uint32_t region = region_place(target->url);
-    uint32_t check = check_place(target->check);
-    struct seen *seen = &sim->seen[node->place][target->service][region];
-    uint64_t timeout_us = target->timeout_ms * SIM_MS;
     enum probe_result_code told = serves(node, region) ? story_probe(node, region) : PROBE_OK;
     if (told != PROBE_OK) {
-        note_bad(seen, check, sim->now_us);
         *ret_took_us = told == PROBE_TIMEOUT ? timeout_us : 1000;
         return told;
     }
     if (serves(node, region)) {
-        *ret_took_us = answer_us(sim, region, check, timeout_us);
-        if (*ret_took_us < timeout_us) {
-            note_good(seen, check);
-            return PROBE_OK;
-        }
-        note_bad(seen, check, sim->now_us);
-        *ret_took_us = timeout_us;
-        return PROBE_TIMEOUT;
+        uint64_t took_us = answer_us(sim, region, check, timeout_us);
+        *ret_took_us = took_us < timeout_us ? took_us : timeout_us;
+        return took_us < timeout_us ? PROBE_OK : PROBE_TIMEOUT;
     }
-    note_bad(seen, check, sim->now_us);
-    bool refused = chance_below(&sim->chance, 2) == 0;
+    bool refused = sim->failing == FAILING_BY_CHANCE ? chance_below(&sim->chance, 2) == 0
+                                                     : sim->failing == FAILING_AT_ONCE;
     *ret_took_us = refused ? 1000 : timeout_us;
     return refused ? PROBE_REFUSED : PROBE_TIMEOUT;
+}
+
+enum probe_result_code world_probe(struct sim_node *node, const struct probe_target *target,
+                                   uint64_t *ret_took_us) {
+    uint32_t region = region_place(target->url);
+    uint32_t check = check_place(target->check);
+    enum probe_result_code code =
+        answer(node, region, check, target->timeout_ms * SIM_MS, ret_took_us);
+    if (check == 0) {
+        node->sim->seen[node->place][target->service][region].is_failing = code != PROBE_OK;
+    }
+    return code;
 }
 
 bool world_reaches_control(const struct sim_node *node) {
@@ -460,6 +476,7 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     if (options->story != STORY_NONE) {
         story_draw(sim);
     }
+    paces_draw(sim);
     if (options->small) {
         sim->member_count = 3;
         sim->node_count = 3;

@@ -12,6 +12,7 @@
 #include "probe/engine.h"
 #include "queue.h"
 #include "ready.h"
+#include "paces.h"
 #include "runbooks.h"
 #include "story.h"
 #include "target.h"
@@ -133,8 +134,11 @@ struct sim {
     struct wish_count wishes[WISH_COUNT];
     uint32_t snapshot_threshold;
     uint32_t service_count, zone_count;
-    uint32_t check_count;    /* of each service: the first of world_checks */
-    uint64_t interval_ms;    /* of the checks */
+    uint32_t check_count; /* of each service: the first of world_checks */
+    uint64_t interval_ms; /* of the checks, unless paces are drawn */
+    struct world_pace paces[WORLD_SERVICE_MAX][WORLD_CHECK_MAX];
+    struct world_pace set_pace; /* all zero: the usual one */
+    enum world_failing failing;
     uint32_t errors_percent; /* of their `errors`, in 2 minutes; 0: they have none */
     enum service_mode usual; /* mode of the services, unless somebody changes it */
     uint64_t lease_ms, confirm_ms, cooldown_ms;
@@ -171,11 +175,16 @@ struct sim {
     uint32_t slow_percent[WORLD_REGION_MAX]; /* of the timeout: the fastest answer */
     uint64_t unseen_until_us[SIM_NODE_MAX][WORLD_REGION_MAX];
     struct seen { /* by one node of one service in one region */
-        /* of each check: starts of the last bad probes in a row; 0: fewer */
-        uint64_t failed_us[WORLD_CHECK_MAX][WORLD_FALL];
-        /* start of the first of the last WORLD_FALL of them, in any such run of a critical check */
+        /* of each check: starts of the last bad probes in a row, newest first; 0: fewer */
+        uint64_t failed_us[WORLD_CHECK_MAX][CHECK_RUN_MAX];
+        /* start of the first of the last `fall` of them, in any such run of a critical check */
         uint64_t down_us;
-        uint64_t last_bad_us; /* start of its last bad one, also when a good one has come since */
+        /* of each critical check: the last bad probe, also when a good one has come since */
+        struct seen_failure {
+            uint64_t start_us;
+            uint64_t until_us; /* the result of the next probe was due by then */
+        } last_bad[WORLD_CHECK_MAX];
+        bool is_failing; /* the newest probe of the first check has failed, or will */
     } seen[SIM_NODE_MAX][WORLD_SERVICE_MAX][WORLD_REGION_MAX];
     struct seen seen_of_set[SIM_NODE_MAX][WORLD_REGION_MAX]; /* of service 0's, by its own check */
     uint32_t crash_countdown[SIM_NODE_MAX]; /* crash points left; 0: none is armed */
@@ -215,6 +224,9 @@ bool world_loses_message(struct sim *sim, const struct sim_node *from, const str
 bool world_crashes_here(struct sim_node *node);
 enum probe_result_code world_probe(struct sim_node *node, const struct probe_target *target,
                                    uint64_t *ret_took_us);
+/* A probe that began at start_us has ended. */
+void world_probed(struct sim_node *node, const struct probe_target *target,
+                  enum probe_result_code code, uint64_t start_us);
 /* The replica set's own check was fed with this. */
 void world_fed(struct sim_node *node, const struct probe_target *target,
                const struct probe_result *result);
