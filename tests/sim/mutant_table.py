@@ -697,7 +697,7 @@ MUTANTS = {
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
         ["one state a command (19)"],
-        [(CORE + "apply/people.c", "    if (state->feature_level >= 4 && strnlen(", "    if (strnlen(")],
+        [(CORE + "apply/people.c", "    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&\n", "    if (\n")],
     ),
     "role-unchecked": Mutant(
         "anybody may command",

@@ -64,8 +64,8 @@ void paces_draw(struct sim *sim) {
     bool is_story = options->story == STORY_PACES;
     bool is_scripted = options->month || options->of_ready || options->story != STORY_NONE ||
                        options->staging != STAGING_NONE || sim->falls_often;
-    bool is_drawn =
-        is_story || (!is_scripted && sim->oldest_level >= SLOW_LEVEL && draw(0, 2) == 1);
+    bool is_drawn = is_story || (!is_scripted && sim->oldest_level >= SLOW_LEVEL &&
+                                 chance_below(&chance, 3) == 0);
     if (is_story) {
         draw_story(sim);
     }
