@@ -62,6 +62,14 @@ static void test_all_is_well(void **state) {
     expect_within("outlook", "No vote to spare");
 }
 
+/* The wait for `down` runs from the start, or the page would come a minute after the suspicion. */
+static void test_slow_probes_draw_the_window_out(void **state) {
+    (void)state;
+    group.state->spec.services[0].checks[0].timeout_ms = 30000;
+    let_east_die(12000);
+    expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_DOWN));
+}
+
 static void test_the_window_runs(void **state) {
     (void)state;
     let_east_die(12000);
@@ -398,6 +406,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_all_is_well),
         SHOWN(test_the_window_runs),
+        SHOWN(test_slow_probes_draw_the_window_out),
         SHOWN(test_a_clock_that_is_behind_pages_no_old_move),
         SHOWN(test_a_move_after_a_half_move),
         SHOWN(test_the_witness_is_away),
