@@ -40,7 +40,9 @@
  *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
  *      `before_switch`, `after`; schedules by dates and time zones; missed runs are counted; a
  *      schedule counts anew as soon as the clocks go back
- *   4  corrected rules
+ *   4  a failed probe is evidence after a later TICK, too, until the next result is due
+ *      a critical check's `interval` up to 30 s; a check's `timeout` as long as its `interval`, or
+ *      longer
  *      `outage` of a runbook's step
  *      ROSTER tells each member's horizons and region, and whether it can be elected
  *   5  only in the tests' build that plays the next version: a reason of eight characters */
