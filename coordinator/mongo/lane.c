@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/text.h"
+#include "closed_port.h"
 #include "yaml/mongo_uri.h"
 #include "yaml/secret.h"
 #include "mongo/reply.h"
@@ -442,6 +443,18 @@ static bool ask_without_login(struct mongo_lane *lane, const char *database, con
     return true;
 }
 
+/* Only for hello: a refusal would say of any other request that it was never sent. */
+static void find_refusal(const struct mongo_lane *lane, struct mongo_outcome *ret) {
+    struct mongo_outcome unused = {0};
+    mongoc_uri_t *uri = make_uri(lane, lane->target.timeout_ms, &unused);
+    const mongoc_host_list_t *member = uri == NULL ? NULL : mongoc_uri_get_hosts(uri);
+    if (member != NULL && mongoc_uri_get_tls(uri) &&
+        port_is_closed(member->host, member->port, lane->target.timeout_ms)) {
+        fail(ret, MONGO_RESULT_REFUSED, "connection refused");
+    }
+    mongoc_uri_destroy(uri);
+}
+
 static void ask_hello(struct mongo_lane *lane, const char *database, const bson_t *command,
                       struct mongo_outcome *ret) {
     bool was_anonymous = lane->is_anonymous;
@@ -453,6 +466,9 @@ static void ask_hello(struct mongo_lane *lane, const char *database, const bson_
     }
     if (ret->result == MONGO_RESULT_SERVER && ret->server_code == CODE_SHUTDOWN_IN_PROGRESS) {
         ret->result = MONGO_RESULT_SHUTTING_DOWN;
+    }
+    if (ret->result == MONGO_RESULT_RESET) {
+        find_refusal(lane, ret);
     }
 }
 

@@ -3,6 +3,7 @@ mongo_dep = declare_dependency(
     'mongo',
     'address_book.c',
     'client.c',
+    'closed_port.c',
     'field.c',
     'lane.c',
     'newly_added.c',

@@ -12,7 +12,6 @@ import subprocess
 import mongod
 import noctua
 import pytest
-from bson import json_util
 from conftest import running_group
 from test_mongo_forced import readmit
 from test_mongo_steer import wait_for_set
@@ -48,9 +47,10 @@ class SetWithHorizons(mongod.ReplicaSet):
         openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", folder / "key", "-out", self.ca,
                 "-subj", "/O=test/CN=db", "-addext", f"subjectAltName=IP:127.0.0.1,DNS:{INSIDE},DNS:{OUTSIDE}")
         (folder / "server.pem").write_text(self.ca.read_text() + (folder / "key").read_text())
-        super().__init__(folder / "set", version, ATLAS, connection={"tls": True, "tlsCAFile": str(self.ca)}, arguments=[
-            "--tlsMode", "requireTLS", "--tlsCertificateKeyFile", folder / "server.pem", "--tlsCAFile", self.ca,
-            "--tlsAllowConnectionsWithoutCertificates"], **options)
+        arguments = ["--tlsMode", "requireTLS", "--tlsCertificateKeyFile", folder / "server.pem",
+                     "--tlsCAFile", self.ca, "--tlsAllowConnectionsWithoutCertificates"]
+        super().__init__(folder / "set", version, ATLAS, arguments=arguments,
+                         connection={"tls": True, "tlsCAFile": str(self.ca)}, **options)
         for member in self.members:
             member.host = f"{INSIDE}:{member.port}"
             member.process.arguments = [*knowing(folder, INSIDE), *member.process.arguments]
@@ -106,18 +106,17 @@ def switchover(group, region):
     assert group.wait_for_end()["result"] == "done"
 
 
-def answering(node):
-    line = next((line for line in node.get("/metrics")[1].splitlines() if line.startswith("noctua_mongo_members_answering{")), "0")
-    return int(line.split()[-1])
+def reaches_all(node):
+    return 'noctua_mongo_members_answering{service="nocturnal"} 3' in node.get("/metrics")[1]
 
 
 def heir_of_script(group, member, folder):
-    """Whom `plan --shell` would ask to step up, when mongosh runs outside. Node.js plays mongosh with the server's replies."""
+    """Whom `plan --shell` asks to step up, if mongosh runs outside. Node.js plays mongosh."""
     replies = {"config": member.command("replSetGetConfig")["config"], "status": member.command("replSetGetStatus"),
                "hello": {"me": outside(member)}}
     mongosh = folder / "mongosh"
     mongosh.write_text(f"""#!{shutil.which("node")}
-const replies = {json.dumps(json.loads(json_util.dumps(replies, json_options=json_util.RELAXED_JSON_OPTIONS)))};
+const replies = {json.dumps(replies, default=str)};
 const rs = {{conf: () => replies.config, status: () => replies.status}}, db = {{adminCommand: () => replies.hello}};
 if (process.env.HEIR) eval(require("fs").readFileSync(process.argv.at(-1), "utf8")); else console.log(process.argv[2]);
 """)
@@ -133,7 +132,7 @@ def test_a_config_is_steered_from_both_sides(tmp_path, world, version):
         east, west, eu = replica_set.members
         shown = group.detail()["mongo"]["members"]
         assert [(row["host"], row["region"]) for row in shown] == [(east.host, EAST), (west.host, WEST), (eu.host, EU)]
-        noctua.wait_until(lambda: [answering(node) for node in group.nodes.values()] == [3, 3, 3], 20, "every node reaches all")
+        noctua.wait_until(lambda: all(map(reaches_all, group.nodes.values())), 20, "every node reaches all members")
         let_lead(group, "n3")
         switchover(group, WEST)
         assert west.says_writable()
@@ -156,15 +155,16 @@ def test_a_config_is_steered_from_both_sides(tmp_path, world, version):
         let_lead(group, "n1")
         readmit(group, replica_set, eu)
         config = east.command("replSetGetConfig")["config"]
-        assert [(m["host"], m["horizons"]) for m in config["members"]] == [(m.host, {"outside": outside(m)}) for m in (east, eu)]
+        assert [(m["host"], m["horizons"]) for m in config["members"]] == [
+            (m.host, {"outside": outside(m)}) for m in (east, eu)]
 
 
 def test_a_failover_from_outside_after_a_restart(tmp_path, world, version):
-    """With the east, the only member of the `uri` dies. The roster that a leader inside stored serves the nodes outside."""
+    """The only member of the `uri` dies with the east, so the nodes outside need the horizons in the roster."""
     with on_both_sides(tmp_path, world, version, "primary", priorities=[2, 1, 0]) as (group, replica_set):
         east, west, _ = replica_set.members
-        let_lead(group, "n3")
-        noctua.wait_until(lambda: any(node.logged("mongo_members_stored") for node in group.nodes.values()), 20, "the roster")
+        noctua.wait_until(lambda: any(node.logged("mongo_members_stored") for node in group.nodes.values()), 20,
+                          "the roster is stored")
         if shutil.which("node"):
             assert heir_of_script(group, east, tmp_path) == outside(west)
         for node in group.nodes.values():
@@ -174,8 +174,8 @@ def test_a_failover_from_outside_after_a_restart(tmp_path, world, version):
         group.nodes["n1"].start()
         group.nodes["n2"].start()
         group.wait_for_leader()
-        noctua.wait_until(lambda: group.ctl("failover", "nocturnal", "--to", WEST, "--skip", "replication_lag", "--reason", "INC-1",
-                                            "--yes", check=False).returncode == 0, 60, "the gates are open")
+        words = ("nocturnal", "--to", WEST, "--skip", "replication_lag", "--reason", "INC-1", "--yes")
+        noctua.wait_until(lambda: group.ctl("failover", *words, check=False).returncode == 0, 60, "the gates are open")
         assert group.wait_for_end(60)["result"] == "done" and west.says_writable()
-        assert len(group.detail()["mongo"]["members"]) == 3
+        assert [row["trouble"] for row in group.detail()["mongo"]["members"]] == ["refused", None, None]
         group.revive()

@@ -246,8 +246,12 @@ def test_a_node_that_starts_beside_a_dead_set_votes(bare_group, tmp_path):
         for dying in replica_set.members:
             dying.kill()
         node.start()
-        noctua.wait_until(lambda: [group.votes(region)["opinions"][place] for region in (EAST, WEST)] == ["down", "down"],
-                          20, "the restarted node votes")
+
+        def votes_down(region):
+            opinions = group.votes(region).get("opinions")
+            return opinions and opinions[place] == "down"
+
+        noctua.wait_until(lambda: votes_down(EAST) and votes_down(WEST), 20, "the restarted node votes")
 
 
 def openssl(*arguments):

@@ -11,7 +11,7 @@
 
 #include "config_rewrite.h"
 
-#define REGION(text) (&(const struct mongo_region){.name = text})
+#define REGION(...) (&(const struct mongo_region){.name = __VA_ARGS__})
 
 #define FENCE "prod/nocturnal/5.1/0"
 

@@ -12,7 +12,7 @@
 #include "driver/mongo.h"
 #include "mongo_config.h"
 
-#define REGION(text) (&(const struct mongo_region){.name = text})
+#define REGION(...) (&(const struct mongo_region){.name = __VA_ARGS__})
 
 /* Two in the east, of which one is hidden, two in the west, an arbiter in the eu. */
 #define CONFIG                                                                                     \

@@ -109,6 +109,27 @@ static void a_refused_connection_is_told_at_once(void **state) {
     mongo_link_destroy(link);
 }
 
+/* libmongoc has one text for a closed port and for a server that hangs up in the TLS handshake. */
+static void a_refusal_is_told_under_tls_too(void **state) {
+    struct mongo_target target = {.uri = "mongodb://a/?replicaSet=rs0&tls=true",
+                                  .timeout_ms = 20000};
+    struct answer hung_up = {0};
+    struct answer refused = {0};
+    (void)state;
+    int listener = open_silent(target.host);
+    struct mongo_link *link = mongo_link_create(client, &target);
+    assert_non_null(link);
+    ask(link, 20000, &hung_up);
+    (void)close(accept(listener, NULL, NULL));
+    wait_for(&hung_up);
+    assert_true(hung_up.result == MONGO_RESULT_RESET || hung_up.result == MONGO_RESULT_TLS);
+    (void)close(listener);
+    ask(link, 20000, &refused);
+    wait_for(&refused);
+    assert_int_equal(refused.result, MONGO_RESULT_REFUSED);
+    mongo_link_destroy(link);
+}
+
 /* Answers the first question that comes, a hello, as a MongoDB 2.6 does. */
 static void *answer_as_26(void *context) {
     int fd = accept(*(const int *)context, NULL, NULL);
@@ -468,6 +489,7 @@ static void a_member_is_spoken_to_as_the_uri_says(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(a_refused_connection_is_told_at_once),
+        TEST(a_refusal_is_told_under_tls_too),
         TEST(a_server_that_is_too_old_is_told),
         TEST(what_is_sent_once_has_its_own_time),
         TEST(who_hangs_delays_nobody),
