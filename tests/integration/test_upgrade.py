@@ -223,6 +223,14 @@ def released_group(release, tmp_path, world, monkeypatch):
         yield group
 
 
+def beyond(release):
+    """A change of the spec that the release can't read: the old and the new text, and how this version and the
+    release name the change."""
+    if release.name == "0.4.0.3":
+        return "timeout: 150ms", "timeout: 200ms", "isn't shorter than its `interval`", "timeout"
+    return "expect: 200", "expect: 200\n        errors: 50% in 2m", "`services.nocturnal.checks.api.errors`", "'errors'"
+
+
 @pytest.mark.slow
 def test_from_a_release(release, released_group, tmp_path, world):
     """With a replica set, and moves that leaders of both versions carry out."""
@@ -245,11 +253,11 @@ def test_from_a_release(release, released_group, tmp_path, world):
             move(group, load, HOME)
             assert {level(n) for n in group.nodes.values()} == before
             spec = group.directory / "spec.yaml"
-            spec.write_text(spec.read_text().replace(
-                "        expect: 200\n", "        expect: 200\n        errors: 50% in 2m\n"))
-            is_refused(group, spec, 3, "`services.nocturnal.checks.api.errors` needs a newer version on n2 (")
+            old, new, ours, theirs = beyond(release)
+            spec.write_text(spec.read_text().replace(old, new, 1))
+            is_refused(group, spec, 3, f"{ours} needs a newer version on n2 (")
             lead(group, "n2")
-            is_refused(group, spec, 2, "the leader n2 can't read this spec", "'errors'")
+            is_refused(group, spec, 2, "the leader n2 can't read this spec", theirs)
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")
             group.ctl("spec", "apply", spec)
@@ -263,9 +271,9 @@ def test_from_a_release(release, released_group, tmp_path, world):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("release", [released.LAST], ids=lambda release: release.name)
+@pytest.mark.parametrize("release", released.ALL[1:2], ids=lambda release: release.name)
 def test_an_old_spec_from_a_released_node_is_marked(released_group):
-    """Only the reply's flag says that such a node answers without the leader."""
+    """Of feature level 2. Only the reply's flag says that such a node answers without the leader."""
     group = released_group
     group.apply_spec()
     survivor = group.wait_for_leader()
