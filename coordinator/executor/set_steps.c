@@ -87,8 +87,17 @@ static void on_acted(void *context, const struct driver_sent *sent) {
               LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
         task->acted_ms = 0; /* looked at, and asked for again, after the back-off */
-        task->delay_ms = sent->retry_after_ms != 0 ? sent->retry_after_ms : task->delay_ms;
-        task_end_in_trouble(task, sent->message);
+        task->delay_ms = sent->retry_now ? 0 : task->delay_ms;
+        if (sent->asked_step_down) {
+            uint32_t doublings = task->failed_handovers < 2 ? task->failed_handovers : 2;
+            task->next_handover_ms =
+                executor_now(task->executor) + (HANDOVER_PAUSE_MS << doublings);
+            task->failed_handovers++;
+        }
+        if (sent->message[0] != '\0') {
+            (void)snprintf(task->obstacle, sizeof task->obstacle, "%s", sent->message);
+        }
+        task_end_in_trouble(task, task->obstacle);
         return;
     }
     TEST_POINT("after-reply");
@@ -107,6 +116,7 @@ static void act_towards(struct task *task, uint32_t service, enum driver_aim aim
         return;
     }
     step_eid(state, service, task->step, eid);
+    target.pauses_step_down = executor_now(task->executor) < task->next_handover_ms;
     driver_act(task_driver(task, service), &target, aim, eid, task_send_until_ms(from_ms, &target),
                on_sent, task);
 }

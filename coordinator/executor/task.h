@@ -12,6 +12,9 @@
 #define TASK_FIRST_DELAY_MS 100
 #define TASK_LONGEST_DELAY_MS 8000
 #define TASK_ACT_AGAIN_MS 5000 /* an election takes its time: not asked for twice at once */
+/* A handover that fails has stopped the writes. They run so long before the next one begins; twice
+ * and then four times as long after further failures. */
+#define HANDOVER_PAUSE_MS 10000
 #define FORCE_SHOWS_MS 60000   /* a forced config is seen by then, or a person must look */
 #define READMIT_TRIES_MS 30000 /* a readmission holds a failover up for no longer than that */
 #define SET_WAITS_MS 30000     /* for what keeps a replica set from taking a config to pass */
@@ -45,7 +48,10 @@ struct task {
     uint64_t proposed_ms;       /* when the ATTEMPT under way was proposed */
     char zone[NAME_SIZE];       /* ... that changes this zone; "": another kind of target */
     uint32_t waited_ms;         /* for its change to be in sync */
-    uint64_t acted_ms;     /* when the last act on the replica set was sent; 0: none this term */
+    uint64_t acted_ms; /* when the last act on the replica set was sent; 0: none this term */
+    char obstacle[REASON_SIZE]; /* why the last act failed; an act that only pauses keeps it */
+    uint32_t failed_handovers;
+    uint64_t next_handover_ms; /* no primary is asked to step down before */
     uint64_t resolving_ms; /* force, readmit: when it was first looked for after it was sent; 0: not
                               yet */
     bool force_failed;     /* ... and nobody said yes */

@@ -122,8 +122,9 @@ def test_forced_and_back(moving, replica_set, writer, world):
     assert len({m["tags"]["noctua"] for m in config_of(primary)["members"]}) == 1
     writer.wait_for_more()
     # What only the lost region had is lost, and nothing else: the end of what it acknowledged.
-    gone = [number for number in writer.lost() if isinstance(number, int)]  # without those of the load
-    assert gone and gone == writer.acknowledged[acknowledged - len(gone):acknowledged]
+    gone = writer.lost()
+    own = [number for number in gone if isinstance(number, int)]  # without those of the load
+    assert own and own == writer.acknowledged[acknowledged - len(own):acknowledged]
     print(f"{len(gone)} writes are lost; history says {row['lost']}")
     # They come back: out of the set, and in again by name, one voter at a time.
     for member in lost(replica_set):

@@ -77,6 +77,7 @@ def test_a_switchover_loses_no_write(bare_group, tmp_path, version, steer):
                 assert steer == "primary" or to == EAST or replica_set.primary() is replica_set.members[3]
             load.wait_for_more()
             assert load.lost(concern=None) == []
+            assert load.rates()[-1] >= 200  # a busy machine may not keep that rate all the time
             print(f"{load.rate()} writes a second; longest gap {load.longest_gap()[0]:.1f} s")
 
 
@@ -93,7 +94,7 @@ def test_the_set_elects_by_itself_when_the_candidate_dies(bare_group, tmp_path):
         candidate.kill()
         for node in bare_group.nodes.values():
             node.stop()
-        noctua.wait_until(lambda: replica_set.primary([candidate]), 15, "the set has a primary")
+        noctua.wait_until(lambda: replica_set.primary([candidate]), 8, "the set has a primary")
         for node in bare_group.nodes.values():
             node.resume()
 

@@ -185,7 +185,6 @@ def priorities(replica_set):
 
 
 @pytest.mark.slow
-@pytest.mark.real
 def test_handover_and_back(moving, replica_set, writer):
     """Case a: both regions are well."""
     assert len(set(tags(replica_set))) == 1 and tags(replica_set)[0] is not None

@@ -228,7 +228,7 @@ def test_an_upgrade_takes_the_old_keys_back(tmp_path, world, receiver, monkeypat
 
     with contextlib.ExitStack() as stack:
         with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad())
+            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.ALL[1]))  # the last with the old keys
             group = stack.enter_context(running_group(tmp_path / "group", world, prepare, inspect="200ms"))
         serve(group, mode="advise")
         world.region(HOME, "refuse")

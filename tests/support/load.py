@@ -2,7 +2,6 @@
 
 import collections
 import itertools
-import random
 import statistics
 import threading
 import time
@@ -15,7 +14,7 @@ import pymongo.errors
 ALONE, MAJORITY = "w:1", "w:majority"
 # Threads, and the seconds from one write of a thread to its next one: 160 and 80 writes a second. A thread waits
 # for each answer, so its period is longer than a write takes over distance.
-WRITERS = {ALONE: (40, 0.25), MAJORITY: (40, 0.5)}
+WRITERS = {ALONE: (48, 0.3), MAJORITY: (48, 0.6)}
 COLLECTIONS = (f"load{number}" for number in itertools.count())  # one for each Load
 
 
@@ -34,6 +33,7 @@ class Load:
                                           socketTimeoutMS=4000, retryWrites=False, **options)
         self.name = next(COLLECTIONS)
         self.writes = []  # the acknowledged ones
+        self.begun = time.monotonic()
         self.numbers = itertools.count()
         self.over = threading.Event()
         self.threads = [threading.Thread(target=self.run, args=(concern, period_s, i / count), daemon=True)
@@ -59,12 +59,14 @@ class Load:
     def run(self, concern, period_s, phase):
         """The threads' phases spread the writes evenly, so that the primary is never idle."""
         collection = self.collection(concern)
-        while not self.over.wait(period_s - (time.monotonic() + phase * period_s) % period_s):
+        due = self.begun + phase * period_s
+        while not self.over.wait(due - time.monotonic()):
+            # A thread that is late writes again at once, but makes up for no more than one period.
+            due += period_s * max(1, (time.monotonic() - due) // period_s)
             name, sent = f"{concern} {next(self.numbers)}", time.monotonic()
             try:
                 collection.insert_one({"_id": name})
             except pymongo.errors.PyMongoError:
-                self.over.wait(random.uniform(0, period_s))
                 continue
             self.writes.append(Write(name, concern, sent, time.monotonic()))
 

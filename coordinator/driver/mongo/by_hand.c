@@ -41,6 +41,9 @@ static const char choose_lines[] =
  * waits for the secondaries first, and may stand again before the set would elect by itself. */
 static const char step_down_lines[] =
     "if (!isIn(1)(heir)) {\n"
+    "  const lag = states.find((s) => s.state === 1).optimeDate -\n"
+    "              states.find((s) => s._id === heir._id).optimeDate;\n"
+    "  if (lag > 10000) throw new Error(`${heir.host} lags by ${lag} ms: run this step again`);\n"
     "  try {\n"
     "    db.adminCommand({replSetStepDown: 10, secondaryCatchUpPeriodSecs: 5, force: true});\n"
     "  } catch (error) { print(error.message); }\n"
@@ -48,13 +51,15 @@ static const char step_down_lines[] =
 
 static const char elect_lines[] =
     "for (let tries = 0; ; tries++) {\n"
+    "  let answer = {};\n"
     "  try {\n"
-    "    const answer = db.adminCommand({isMaster: 1});\n"
+    "    answer = db.adminCommand({isMaster: 1});\n"
     "    if (answer.ismaster) { print(`${answer.me} is primary`); break; }\n"
     "    if (tries === 0) db.adminCommand({replSetFreeze: 0});\n"
     "    if (answer.primary !== answer.me) db.adminCommand({replSetStepUp: 1});\n"
     "  } catch (error) { print(error.message); }\n"
-    "  if (tries === 120) throw new Error('the member is not primary: run this step again');\n"
+    "  if (tries === 120 || (tries >= 10 && answer.primary && answer.primary !== answer.me))\n"
+    "    throw new Error(`the primary is ${answer.primary ?? 'missing'}: run this step again`);\n"
     "  sleep(500);\n"
     "}\n";
 

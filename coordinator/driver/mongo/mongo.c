@@ -60,6 +60,7 @@ void mongo_op_answer(struct mongo_op *op, struct driver_sent *sent) {
     if (sent->reply == DRIVER_REPLY_ACCEPTED) {
         (void)snprintf(sent->change_id, sizeof sent->change_id, "version %" PRIu64, op->version);
     }
+    sent->asked_step_down = op->election.asked_step_down;
     leave(op);
     op->on_sent(op->context, sent);
 }

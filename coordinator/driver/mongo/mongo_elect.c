@@ -24,8 +24,6 @@
 #define READ_AGAIN_MS 100
 /* How long one attempt tries in a set that had no primary. The next attempt chooses anew. */
 #define ELECTION_TRIES_MS 2000
-/* A handover that fails has stopped the writes for a while. Let them run before the next one. */
-#define HANDOVER_AGAIN_MS 10000
 /* A member with a higher priority takes over by itself if it lags by no more than this
  * (MongoDB's priorityTakeoverFreshnessWindowSeconds). */
 #define TAKEOVER_LAG_MS 2000
@@ -49,9 +47,10 @@ __attribute__((format(printf, 2, 3))) static void note_obstacle(struct mongo_op 
     va_end(arguments);
 }
 
-/* retry_after_ms 0: after the executor's usual back-off. */
-static void give_up(struct mongo_op *op, uint32_t retry_after_ms) {
-    struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_after_ms = retry_after_ms};
+enum retry { RETRY_AFTER_BACK_OFF, RETRY_NOW };
+
+static void give_up(struct mongo_op *op, enum retry retry) {
+    struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_now = retry == RETRY_NOW};
     (void)TEXT_COPY(sent.message, op->election.obstacle);
     mongo_op_answer(op, &sent);
 }
@@ -75,12 +74,13 @@ static bool would_be_elected(const struct mongo_view *view, const struct mongo_m
     return votes >= mongo_vote_majority(voters);
 }
 
-/* Whether a new primary can still fetch writes from a member that is alive. */
+/* Whether a new primary may still fetch writes from a member that is alive. Of a member that
+ * answers only the primary's heartbeats, the newest write isn't known. */
 static bool can_catch_up(const struct mongo_view *view, const struct mongo_member *primary) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
-        bool is_alive = member->answers || (primary->unheard >> i & 1) == 0;
-        if (is_alive && is_ahead(member, primary)) {
+        bool is_heard = !member->arbiter && (primary->unheard >> i & 1) == 0;
+        if (member->answers ? is_ahead(member, primary) : is_heard) {
             return true;
         }
     }
@@ -114,11 +114,22 @@ static const struct mongo_member *choose_candidate(const struct mongo_op *op,
     return chosen;
 }
 
-/* A member that is elected, or still stepping down, may take writes at any moment. */
-static const struct mongo_member *find_primary_in_transition(const struct mongo_view *view) {
+/* A member that may take writes at any moment, although the view has no writable primary: the
+ * member is just elected, or still stepping down, or answers the other members but not this node.
+ */
+static const struct mongo_member *find_possible_primary(const struct mongo_op *op,
+                                                        const struct mongo_view *view) {
+    uint32_t heard = 0; /* bits of places */
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
-        if (view->facts.members[i].state == MONGO_PRIMARY) {
-            return &view->facts.members[i];
+        const struct mongo_member *member = &view->facts.members[i];
+        heard |= mongo_member_has_data(member) ? ~member->unheard : 0;
+    }
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        bool is_said =
+            (heard >> i & 1) != 0 && op->scan.set.members[i].heard_state == MONGO_PRIMARY;
+        if (member->answers ? member->state == MONGO_PRIMARY : is_said) {
+            return member;
         }
     }
     return NULL;
@@ -160,7 +171,8 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
     mongo_refusal_explain(op->host, reply, &sent);
     note_obstacle(op, "%s", sent.message);
     if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
-        give_up(op, 0); /* a missing right, for example: asking again at once won't help */
+        give_up(op, RETRY_AFTER_BACK_OFF); /* a missing right, for example: asking again at once
+                                              won't help */
         return;
     }
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
@@ -192,8 +204,7 @@ static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *prim
         if (!has_stayed) {
             note_obstacle(op, "the set has elected %.120s instead", primary->host);
         }
-        bool pauses = election->old_term != 0 && !op->target.may_depose;
-        give_up(op, pauses ? HANDOVER_AGAIN_MS : READ_AGAIN_MS);
+        give_up(op, RETRY_AFTER_BACK_OFF);
     }
     return true;
 }
@@ -209,10 +220,10 @@ static void continue_election(void *context) {
     const struct mongo_member *candidate = find_member(&view, election->candidate);
     if (candidate == NULL || !mongo_member_has_data(candidate)) {
         note_obstacle(op, "%.120s can't be promoted any more", election->candidate);
-        give_up(op, READ_AGAIN_MS);
+        give_up(op, RETRY_NOW);
         return;
     }
-    const struct mongo_member *other = find_primary_in_transition(&view);
+    const struct mongo_member *other = find_possible_primary(op, &view);
     bool has_time = now_ms(op) < election->until_ms;
     if (candidate->state == MONGO_PRIMARY) {
         note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
@@ -224,7 +235,8 @@ static void continue_election(void *context) {
             return;
         }
     } else if (other != NULL && !op->target.may_depose) {
-        note_obstacle(op, "%.120s is primary, and takes no writes", other->host);
+        note_obstacle(op, "%.120s is primary, and %s", other->host,
+                      other->answers ? "takes no writes" : "doesn't answer the leader");
     } else if (!would_be_elected(&view, candidate)) {
         note_obstacle(op, "%.120s lacks writes that the voters have", candidate->host);
     } else if (has_time || !election->has_stood) {
@@ -235,7 +247,7 @@ static void continue_election(void *context) {
     if (has_time) {
         (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
     } else {
-        give_up(op, READ_AGAIN_MS);
+        give_up(op, other == NULL || other == candidate ? RETRY_NOW : RETRY_AFTER_BACK_OFF);
     }
 }
 
@@ -260,6 +272,7 @@ static void step_down(struct mongo_op *op) {
         BSON_APPEND_BOOL(&command, "force", true);
     }
     note_obstacle(op, "%.120s hasn't stepped down", primary);
+    op->election.asked_step_down = true;
     if (mongo_op_open_sender(op, primary)) {
         mongo_op_send_once(op, "admin", &command, 1000 * wait_s + 3 * op->scan.target.timeout_ms,
                            on_request_answered);
@@ -285,13 +298,16 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
     uint64_t hold_ms = UINT64_C(1000) * hold_s(view);
     bool has_primary = view->primary != NONE_INDEX;
     /* A step-down for a candidate that can't catch up in time would stop the writes in vain. */
-    bool hands_over = has_primary && mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
+    bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
+    bool hands_over = has_primary && is_near && !op->target.pauses_step_down;
     if (has_primary && !hands_over && !op->target.may_depose) {
-        note_obstacle(op,
-                      "%.120s is more than %u s behind the primary, which goes on taking writes "
-                      "until that member has caught up",
-                      candidate->host, hold_s(view));
-        give_up(op, ELECTION_TRIES_MS);
+        if (!is_near) { /* otherwise the executor keeps the obstacle of the last handover */
+            note_obstacle(op,
+                          "%.120s is more than %u s behind the primary, which goes on taking "
+                          "writes until that member has caught up",
+                          candidate->host, hold_s(view));
+        }
+        give_up(op, RETRY_AFTER_BACK_OFF);
         return;
     }
     (void)TEXT_COPY(op->election.candidate, candidate->host);

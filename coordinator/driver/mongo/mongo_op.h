@@ -18,7 +18,7 @@ struct election_try {
     char candidate[MONGO_HOST_SIZE];
     uint64_t old_term; /* of the primary that is to hand over; 0: the set had no primary */
     uint64_t until_ms; /* the attempt then ends, and the next one begins anew */
-    bool has_stood, has_ended_catch_up;
+    bool asked_step_down, has_stood, has_ended_catch_up;
     char obstacle[256]; /* for people: why the candidate isn't primary yet */
 };
 

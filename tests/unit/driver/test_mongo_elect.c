@@ -20,6 +20,7 @@ struct played {
     int32_t priority;
     uint32_t behind_s;
     bool is_silent; /* its packets vanish, and the others have noticed */
+    bool is_slow;   /* it answers the other members, and this node too late */
 };
 
 struct mongo_client {
@@ -31,6 +32,7 @@ struct mongo_client {
     int32_t step_down_refusal; /* the server's code; 0: the primary steps down */
     uint32_t heir;             /* to whom the primary hands over in spite of a freeze */
     uint32_t elections_to_lose;
+    bool pauses_step_down;
     char requests[512];
 };
 
@@ -85,7 +87,8 @@ static void append_member(bson_t *list, uint32_t i, uint32_t self) {
     const struct played *member = &set.members[i];
     BCON_APPEND(list, key, "{", "_id", BCON_INT32((int32_t)i), "host", BCON_UTF8(host), "priority",
                 BCON_INT32(member->priority), "tags", "{", "region", BCON_UTF8(regions[i]), "}",
-                "name", BCON_UTF8(host), "self", BCON_BOOL(i == self), "health",
+                "name", BCON_UTF8(host), "self", BCON_BOOL(i == self), "state",
+                BCON_INT32(set.primary == i ? 1 : 2), "lastHeartbeat", BCON_DATE_TIME(1), "health",
                 BCON_INT32(!member->is_silent), "optime", "{", "ts",
                 BCON_TIMESTAMP(NEWEST_S - member->behind_s, 1), "t", BCON_INT64(1), "}", "}");
 }
@@ -99,10 +102,11 @@ static bson_t *describe(uint32_t self) {
     bool is_primary = set.primary == self;
     bson_t *document = BCON_NEW(
         "setName", BCON_UTF8("rs0"), "isWritablePrimary", BCON_BOOL(is_primary && set.is_writable),
-        "set", BCON_UTF8("rs0"), "myState", BCON_INT32(is_primary ? 1 : 2), "term",
-        BCON_INT64(set.term), "members", BCON_ARRAY(&members), "config", "{", "_id",
-        BCON_UTF8("rs0"), "version", BCON_INT32(1), "members", BCON_ARRAY(&members), "settings",
-        "{", "electionTimeoutMillis", BCON_INT32(set.election_timeout_ms), "}", "}");
+        "date", BCON_DATE_TIME(2), "set", BCON_UTF8("rs0"), "myState",
+        BCON_INT32(is_primary ? 1 : 2), "term", BCON_INT64(set.term), "members",
+        BCON_ARRAY(&members), "config", "{", "_id", BCON_UTF8("rs0"), "version", BCON_INT32(1),
+        "members", BCON_ARRAY(&members), "settings", "{", "electionTimeoutMillis",
+        BCON_INT32(set.election_timeout_ms), "}", "}");
     bson_destroy(&members);
     return document;
 }
@@ -152,6 +156,11 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
     if (set.members[link->member].is_silent) {
         return; /* an operation that waits for this member never ends */
     }
+    if (set.members[link->member].is_slow) {
+        callback(context,
+                 &(const struct mongo_reply){.result = MONGO_RESULT_TIMEOUT, .detail = ""});
+        return;
+    }
     if (text_equal(name, "hello") || text_starts_with(name, "replSetGet")) {
         time_ms += 30;
         answer(callback, context, 0, describe(link->member));
@@ -185,6 +194,7 @@ static const char *promote(bool may_depose) {
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(mongo_driver_create(&options, &driver, NULL), ERROR_OK);
     target.may_depose = may_depose;
+    target.pauses_step_down = set.pauses_step_down;
     set.requests[0] = '\0';
     sent = (struct driver_sent){.reply = DRIVER_REPLY_UNKNOWN};
     driver_act(driver, &target, DRIVER_PROMOTED, "svc/1.2/1", UINT64_MAX, on_sent, NULL);
@@ -254,8 +264,26 @@ static void test_a_switchover_deposes_no_primary(void **state) {
     set.step_down_refusal = 262;
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0");
     assert_string_equal(sent.message, "m0:1: refused (262)");
-    assert_true(sent.retry_after_ms >= 10000);
+    assert_true(sent.asked_step_down && !sent.retry_now);
     assert_string_equal(promote(true), FREEZES "StepDown 10 m0, StepUp 1 m2");
+}
+
+static void test_a_switchover_deposes_no_primary_that_only_the_members_hear(void **state) {
+    (void)state;
+    set.members[0].is_slow = true;
+    assert_string_equal(promote(false), "Freeze 0 m2");
+    assert_string_equal(sent.message, "m0:1 is primary, and doesn't answer the leader");
+    /* A failover does, and lets the new primary fetch that member's last writes. */
+    set.members[1].is_silent = true;
+    assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
+}
+
+static void test_no_step_down_in_the_pause_after_a_failed_one(void **state) {
+    (void)state;
+    set.pauses_step_down = true;
+    assert_string_equal(promote(false), "");
+    assert_false(sent.asked_step_down || sent.retry_now);
+    assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
 }
 
 static void test_a_switchover_deposes_no_heir(void **state) {
@@ -288,7 +316,7 @@ static void test_a_lost_election_is_repeated_at_once(void **state) {
     set.elections_to_lose = 1000;
     (void)promote(true);
     assert_int_equal(sent.reply, DRIVER_REPLY_REFUSED);
-    assert_in_range(sent.retry_after_ms, 1, 100);
+    assert_true(sent.retry_now);
 }
 
 static void test_a_stale_candidate_does_not_stand(void **state) {
@@ -316,6 +344,9 @@ int main(void) {
         cmocka_unit_test_setup(test_rivals_are_frozen_only_behind_a_new_primary, set_up),
         cmocka_unit_test_setup(test_a_handover_prefers_the_higher_priority, set_up),
         cmocka_unit_test_setup(test_a_switchover_deposes_no_primary, set_up),
+        cmocka_unit_test_setup(test_a_switchover_deposes_no_primary_that_only_the_members_hear,
+                               set_up),
+        cmocka_unit_test_setup(test_no_step_down_in_the_pause_after_a_failed_one, set_up),
         cmocka_unit_test_setup(test_a_switchover_deposes_no_heir, set_up),
         cmocka_unit_test_setup(test_writes_go_on_while_the_candidate_is_far_behind, set_up),
         cmocka_unit_test_setup(test_dead_members_delay_nothing, set_up),

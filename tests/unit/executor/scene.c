@@ -173,6 +173,7 @@ static void driver_acts(struct driver *driver, const struct driver_target *targe
     struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
     struct played_request *request = ask(driver, target, context);
     request->aim = aim;
+    request->pauses_step_down = target->pauses_step_down;
     request->is_send = true;
     (void)TEXT_COPY(request->comment, eid);
     request->deadline_ms = deadline_boottime_ms;
@@ -295,6 +296,7 @@ bool scene_land(struct scene *scene, const struct played_request *request) {
 void scene_reply(struct scene *scene, struct played_request *request, enum driver_reply reply,
                  const char *words) {
     struct driver_sent sent = {.reply = reply};
+    sent.asked_step_down = scene->asks_step_down && !request->pauses_step_down;
     sent.for_good = reply == DRIVER_REPLY_REFUSED && scene->refuses_for_good;
     take_out(scene, request);
     (void)TEXT_COPY(sent.message, words);

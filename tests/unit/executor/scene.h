@@ -31,6 +31,7 @@ struct played_target {
 struct played_request {
     bool is_send;        /* or an act */
     enum driver_aim aim; /* of an act */
+    bool pauses_step_down;
     struct played_target *target;
     char change_id[DRIVER_CHANGE_ID_MAX]; /* read: whose sync is asked */
     bool expects_fence, leaves_fence, has_state;
@@ -80,6 +81,7 @@ struct scene {
     enum driver_sync changes[SCENE_CHANGE_MAX]; /* "C<place>" */
     uint32_t change_count;
     uint32_t reads, sends; /* ever asked for */
+    bool asks_step_down;   /* an act that is refused has asked a primary to step down */
     bool refuses_for_good; /* what is refused, is for what it says */
 };
 

@@ -43,9 +43,6 @@ static void open_intended(struct scene *scene, enum step_kind kind, uint32_t tim
     }
     assert_int_equal(step->phase, STEP_INTENDED);
     scene_turn(scene);
-    if (step_is(kind, CLASS_REPEATABLE)) {
-        scene_show(scene, scene_read(scene), false);
-    }
 }
 
 static void expect_deadline(const struct played_request *request, uint64_t deadline_ms) {
@@ -90,22 +87,72 @@ static void test_a_config_after_a_look(void **state) {
     expect_attempts(STEP_PREFER, LOOK_TIMEOUTS);
 }
 
-/* Over is it once those elsewhere may stand again, whom the move may have frozen: they are all that
- * the set could elect, should the new region fall. Who can't be told holds nothing up. */
+/* The config is accepted, and the promotion behind it is sent. Two requests are open: the read of
+ * the config, and the promotion. */
+static void promote_behind_a_config(struct scene *scene) {
+    open_intended(scene, STEP_PREFER, 1000);
+    scene_commit(scene, COMMAND_ATTEMPT);
+    scene_accept(scene, scene_send(scene));
+    scene_commit(scene, COMMAND_ACCEPTED);
+    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_commit(scene, COMMAND_INTENT);
+    scene_commit(scene, COMMAND_ATTEMPT);
+    assert_int_equal(scene->request_count, 2);
+}
+
+static void test_no_thaw_spoils_a_handover(void **state) {
+    static struct scene scene;
+    (void)state;
+    promote_behind_a_config(&scene);
+    scene_answer(&scene, scene_read(&scene));
+    assert_int_equal(scene_proposal(&scene, COMMAND_OUTCOME)->command.step.outcome, STEP_DONE);
+    assert_int_equal(scene_send(&scene)->aim, DRIVER_PROMOTED);
+    assert_int_equal(scene.request_count, 1);
+    scene_close(&scene);
+}
+
+/* Each failed handover has stopped the writes. In the pause, `status` keeps the reason. */
+static void test_handovers_that_fail_become_rarer(void **state) {
+    static const uint64_t pauses_ms[] = {10000, 20000, 40000, 40000};
+    static struct scene scene;
+    (void)state;
+    open_intended(&scene, STEP_PROMOTE, 1000);
+    scene.asks_step_down = true;
+    scene_commit(&scene, COMMAND_ATTEMPT);
+    for (size_t i = 0; i < ARRAY_LENGTH(pauses_ms); i++) {
+        assert_false(scene_send(&scene)->pauses_step_down);
+        scene_reply(&scene, scene_send(&scene), DRIVER_REPLY_REFUSED, "no step-down");
+        scene_pass_ms(&scene, pauses_ms[i] - 1);
+        scene_show(&scene, scene_read(&scene), false);
+        scene_commit(&scene, COMMAND_ATTEMPT);
+        assert_true(scene_send(&scene)->pauses_step_down);
+        scene_reply(&scene, scene_send(&scene), DRIVER_REPLY_REFUSED, "");
+        assert_string_equal(executor_trouble(scene.executor, scene.group.state->services[0].name,
+                                             place_of(&scene, STEP_PROMOTE)),
+                            "no step-down");
+        scene_pass_ms(&scene, 8000);
+        scene_show(&scene, scene_read(&scene), false);
+        scene_commit(&scene, COMMAND_ATTEMPT);
+    }
+    scene_close(&scene);
+}
+
+/* `prefer` ends once the members elsewhere may stand again: the set has no others to elect, should
+ * the new region fail. A member that can't be told holds nothing up. */
 static void test_the_others_are_unfrozen_behind_a_config(void **state) {
     static const enum driver_reply replies[] = {DRIVER_REPLY_ACCEPTED, DRIVER_REPLY_NOT_SENT};
     static struct scene scene;
     (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(replies); i++) {
-        open_intended(&scene, STEP_PREFER, 1000);
+        promote_behind_a_config(&scene);
+        scene_reply(&scene, scene.requests[1], DRIVER_REPLY_ACCEPTED, "");
+        scene_show(&scene, scene.requests[1], true);
+        scene_commit(&scene, COMMAND_OUTCOME);
+        scene_commit(&scene, COMMAND_INTENT); /* of the write */
         scene_commit(&scene, COMMAND_ATTEMPT);
-        scene_accept(&scene, scene_send(&scene));
-        scene_commit(&scene, COMMAND_ACCEPTED);
-        scene_set_sync(&scene, DRIVER_SYNC_INSYNC);
         scene_answer(&scene, scene_read(&scene));
-        scene_commit(&scene, COMMAND_INTENT); /* the promotion's; nothing else is proposed */
         assert_int_equal(scene.proposal_count, 0);
-        struct played_request *thaw = scene_send(&scene);
+        struct played_request *thaw = scene.requests[1];
         assert_int_equal(thaw->aim, DRIVER_UNFROZEN);
         expect_deadline(thaw, scene.group.now_ms + LOG_MS + LOOK_TIMEOUTS * 1000);
         scene_reply(&scene, thaw, replies[i], "");
@@ -183,6 +230,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_forced_config_after_a_look),
         cmocka_unit_test(test_a_config_after_a_look),
+        cmocka_unit_test(test_no_thaw_spoils_a_handover),
+        cmocka_unit_test(test_handovers_that_fail_become_rarer),
         cmocka_unit_test(test_the_others_are_unfrozen_behind_a_config),
         cmocka_unit_test(test_a_promotion_and_a_write_after_a_look),
         cmocka_unit_test(test_records_without_one),

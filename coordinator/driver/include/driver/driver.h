@@ -122,9 +122,10 @@ struct driver_sent {
     enum driver_reply reply;
     char change_id[DRIVER_CHANGE_ID_MAX]; /* only with ACCEPTED */
     bool retry_later;                     /* throttled, or another change is or was under way */
-    bool for_good; /* REFUSED for what the change says: the same again would be refused again */
-    uint32_t retry_after_ms; /* of `act` at a replica set; 0: after the usual back-off */
-    char message[256];       /* for people; the target's own words where it gave any */
+    bool for_good;  /* REFUSED for what the change says: the same again would be refused again */
+    bool retry_now; /* of a promotion: an election was lost, and the next one may be won */
+    bool asked_step_down; /* of a promotion: the attempt may have stopped the writes for a while */
+    char message[256];    /* for people; the target's own words where it gave any */
 };
 
 struct driver_change {
@@ -179,6 +180,7 @@ struct driver_target {
     /* Call an election even if the primary doesn't step down. That rolls its last w:1 writes back.
      */
     bool may_depose;
+    bool pauses_step_down; /* a handover has just failed: let the primary take writes for now */
     /* Of the latch, whose bucket is `zone`, and `fence_name` its host: */
     char home[NAME_SIZE]; /* the region that its word names */
     bool evicts;          /* wanted: traffic leaves it */

@@ -16,10 +16,10 @@
  * side that has elected a primary in a newer term imposes its own config (4.4 and later).
  *
  * A change goes to the primary, on a connection of its own, once. The requests of a promotion
- * (mongo_elect.c) and the write of `write_check` have no condition at the target. Sent twice or late
- * they lose no majority write: the set elects only a member that has all of those, and the
- * priorities bring the primary back. With `steer: primary` the priorities are somebody else's, and a
- * late step-down or step-up may move the primary for good.
+ * (mongo_elect.c) and the write of `write_check` have no condition at the target. Sent twice or
+ * late they lose no majority write: the set elects only a member that has all of those, and the
+ * priorities bring the primary back. With `steer: primary` the priorities are somebody else's, and
+ * a late step-down or step-up may move the primary for good.
  *
  * A second voter with data beside an arbiter gets its vote in one config, and its priority in the
  * next. The first config carries the step's fence; the second one is a touch of that fence.
@@ -30,8 +30,8 @@
  * reconfiguration; members that hang only after a move was decided hold up its `prefer`, and so its
  * `promote`, for 31 s each.
  *
- * Source: MongoDB's replSetGetConfig, replSetReconfig, replSetStepDown, replSetStepUp, replSetFreeze; what 3.6 and
- * 4.4 do was recorded from real servers. */
+ * Source: MongoDB's replSetGetConfig, replSetReconfig, replSetStepDown, replSetStepUp,
+ * replSetFreeze; what 3.6 and 4.4 do was recorded from real servers. */
 #ifndef DRIVER_MONGO_H
 #define DRIVER_MONGO_H
 
