@@ -7,6 +7,7 @@
 
 #include "explain/documents.h"
 #include "base/text.h"
+#include "judge_private.h"
 #include "pages.h"
 #include "parts.h"
 #include "world.h"
@@ -15,6 +16,7 @@
 #define MONTH_LOOK_EVERY_US (5 * SIM_SECOND)
 #define PATIENCE_MS 60000
 #define DEFAULT_CONFIRM_MS 30000
+#define DECISION_MS 5000 /* from the end of `confirm` to the decision and its page */
 #define NO_PROGRESS_US (60 * SIM_SECOND)
 #define SHOWN_LATELY_US (6 * SIM_SECOND)
 
@@ -131,7 +133,9 @@ static bool was_paged(const struct sim *sim, const struct state *state, uint32_t
     if (is_declined(outage, state, s)) {
         enough |= ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
     }
-    if (sim->confirm_ms > DEFAULT_CONFIRM_MS) {
+    if (sim->confirm_ms > DEFAULT_CONFIRM_MS && state->services[s].suspect.open &&
+        sim->now_us - sim->judged->services[s].suspect_us <
+            (sim->confirm_ms + DECISION_MS) * SIM_MS) {
         enough |= ALARM_BIT(ALARM_SUSPECT);
     }
     if (waits_for_capacity(&state->services[s].execution)) {
