@@ -64,6 +64,24 @@ static bool failure_stands(const struct noctuad *node, const struct probe_opinio
            clock_boottime_ms(node->clock) <= opinion->evidence_until_ms;
 }
 
+/* A node that is cut off from everything outside can't tell, and neither can one whose probes are
+ * about other checks. Its probes go on meanwhile. */
+static void note_mask(struct noctuad *node, uint64_t now_ms) {
+    struct reporting *reporting = node->reporting;
+    bool is_masked = !probe_control_reaches(node->control) ||
+                     node->probing->spec_index != replica_state(node->replica)->spec_index;
+    if (reporting->is_masked && !is_masked) {
+        reporting->unmasked_ms = now_ms;
+    }
+    reporting->is_masked = is_masked;
+}
+
+/* Invariant 5. What failed while the node didn't trust its probes is no evidence afterwards. */
+static bool failed_under_mask(const struct noctuad *node, const struct probe_opinion *opinion) {
+    return replica_state(node->replica)->feature_level >= 4 &&
+           opinion->evidence_start_ms < node->reporting->unmasked_ms;
+}
+
 /* Failures that aren't in a row are evidence only if they go on after `confirm` (invariant 5). */
 static bool has_outlasted_window(const struct noctuad *node, uint32_t service, uint64_t failed_ms) {
     const struct seen_window *seen = &node->reporting->windows[service];
@@ -76,7 +94,7 @@ static void fill_errors(const struct noctuad *node, uint32_t service,
     const struct state *state = replica_state(node->replica);
     const struct spec_service *spec = &state->spec.services[service];
     if (opinion->value != OPINION_DOWN &&
-        !has_outlasted_window(node, service, opinion->errors_evidence_ms)) {
+        !has_outlasted_window(node, service, opinion->evidence_start_ms)) {
         ret->first_index = ret->last_index = 0;
     }
     if (state->feature_level < 3 || opinion->errors_check[0] == '\0') {
@@ -120,6 +138,9 @@ static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region
     ret->first_index = opinion.first_start_index;
     ret->last_index = failure_stands(node, &opinion) ? replica_state(node->replica)->applied_index
                                                      : opinion.last_start_index;
+    if (failed_under_mask(node, &opinion)) {
+        ret->first_index = ret->last_index = 0;
+    }
     fill_errors(node, service, &opinion, ret);
     uint64_t now_ms = clock_boottime_ms(node->clock);
     bool failing = opinion.failing_since_ms != 0 && opinion.failing_since_ms < now_ms;
@@ -208,7 +229,7 @@ void node_build_report(struct noctuad *node) {
     (void)TEXT_COPY(report->region, node->config.region);
     memcpy(report->storage, status.storage, sizeof report->storage);
     (void)snprintf(report->version, sizeof report->version, "%s", NOCTUA_VERSION);
-    bool reachable = probe_control_reaches(node->control);
+    note_mask(node, now_ms);
     report->control_reachable = probe_control_reached_count(node->control);
     report->control_total = probe_control_total_count(node->control);
     int64_t days = tls_identity_days_left(node->identity, report->wall_ms);
@@ -233,8 +254,7 @@ void node_build_report(struct noctuad *node) {
             seen->suspect_index, seen->suspect_index == 0 ? 0 : now_ms - seen->seen_ms};
         for (uint32_t r = 0; r < report->region_count; r++) {
             fill_opinion(node, s, r, &report->opinions[s][r]);
-            if (!reachable || node->probing->spec_index != state->spec_index) {
-                /* Cut off from everything outside, or about other checks: it can't tell. */
+            if (node->reporting->is_masked) {
                 report->opinions[s][r].value = OPINION_UNKNOWN;
             }
         }

@@ -16,6 +16,8 @@ struct reporting {
     /* The last entry that shows that this node may have been cut off: LEADER, its own EXPIRE, or
      * the end of a snapshot. */
     uint64_t rejoined_index;
+    bool is_masked;       /* the last report gave all opinions as unknown */
+    uint64_t unmasked_ms; /* CLOCK_BOOTTIME when that last ended; 0: never */
 };
 
 void node_build_report(struct noctuad *node);

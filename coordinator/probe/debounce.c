@@ -232,7 +232,7 @@ static void add_errors(const struct probe_opinion_check *checks, size_t count,
     if (opinion->errors == ERRORS_TOO_MANY && debounce->share.is_at_limit &&
         debounce->fail_count >= debounce->rule.fall) {
         opinion->has_evidence = true;
-        opinion->errors_evidence_ms = debounce->last_fail_start_ms;
+        opinion->evidence_start_ms = debounce->last_fail_start_ms;
         opinion->evidence_until_ms = evidence_until_ms(debounce);
         cite_failures(debounce, &opinion->first_start_index, &opinion->last_start_index);
     }
@@ -249,6 +249,7 @@ void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
         opinion.has_evidence = evidence.proven;
         opinion.first_start_index = evidence.first_index;
         opinion.last_start_index = evidence.last_index;
+        opinion.evidence_start_ms = evidence.check->debounce->last_fail_start_ms;
         opinion.evidence_until_ms = evidence_until_ms(evidence.check->debounce);
         name_worst(&opinion, evidence.check);
     } else if (unknown != NULL) {

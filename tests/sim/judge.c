@@ -197,6 +197,7 @@ static bool saw_it_down(const struct sim_node *node, const struct state *state,
         const struct seen_failure *last = &seen->last_bad[c];
         bool stands = state->feature_level >= 4 &&
                       last->start_us >= sim->judged->rejoined_us[node->place] &&
+                      last->start_us >= sim->control_lost_until_us[node->place] &&
                       last->until_us >= sim->judged->evidence_since_us;
         is_fresh = is_fresh || stands || last->start_us >= sim->judged->evidence_since_us;
         errors_go_on = errors_go_on || (sim->errors_percent != 0 &&

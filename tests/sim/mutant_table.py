@@ -414,6 +414,12 @@ MUTANTS = {
         ["verdict (5)"],
         [("coordinator/main/reporting.c", "opinion->last_start_index >= node->reporting->rejoined_index &&", "")],
     ),
+    "failure-from-own-outage": Mutant(
+        "a probe that failed while its node didn't reach its control hosts is evidence afterwards",
+        ["verdict (5)"],
+        [("coordinator/main/reporting.c", "reporting->unmasked_ms = now_ms;", "(void)now_ms;")],
+        options=("--story", "way-out"),
+    ),
     "slow-probes-never-count": Mutant(
         "a failed probe is evidence only if it began after the last TICK",
         ["status keeps its promise (34)"],

@@ -76,6 +76,10 @@ void paces_draw(struct sim *sim) {
                                                               USUAL_TIMEOUT_MS, WORLD_FALL};
         }
     }
+    if (options->story ==
+        STORY_WAY_OUT) { /* suspects before `control` notices, and is slower after */
+        sim->paces[0][0] = (struct world_pace){4000, USUAL_TIMEOUT_MS, 1};
+    }
 }
 
 void paces_fill_spec(const struct sim *sim, uint32_t service, uint32_t feature_level,

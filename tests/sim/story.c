@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "clusters.h"
+#include "probe/control.h"
 #include "world.h"
 
 #define HOME 0
@@ -145,7 +146,8 @@ static void write_story(void) {
         (void)add(HOME, 0, story.trouble_s, 50);
         (void)add(HOME, story.trouble_s, FOR_GOOD_S, 100);
         break;
-    case STORY_PACES: /* paces.c */
+    case STORY_PACES:   /* paces.c */
+    case STORY_WAY_OUT: /* cut_way_out */
         break;
     default:
         draw_chapters(HOME);
@@ -335,6 +337,25 @@ static bool is_told(uint32_t second) {
            (ends_early && story.moved_s != 0 && second >= story.moved_s + CONFIRM_S);
 }
 
+/* The nodes outside home reach their peers, but neither home nor their control hosts. `control`
+ * notices the cut as late as it can, and the healing at its next try. */
+static void cut_way_out(struct sim *sim) {
+    uint32_t noticed_ms =
+        PROBE_CONTROL_TRIES * PROBE_CONTROL_INTERVAL_MS + PROBE_CONTROL_TIMEOUT_MS;
+    uint64_t healed_us = sim->now_us + draw(10, 3 * CONFIRM_S) * SIM_SECOND;
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        sim->unseen_until_us[n][HOME] = world_region_of(&sim->nodes[n]) == HOME ? 0 : healed_us;
+    }
+    world_run_until(sim, sim->now_us + noticed_ms * SIM_MS);
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        if (world_region_of(&sim->nodes[n]) != HOME) {
+            sim->control_lost_until_us[n] = healed_us + draw(0, PROBE_CONTROL_INTERVAL_MS) * SIM_MS;
+        }
+    }
+    world_run_until(sim, healed_us);
+    sim_say(sim, "story", "the way out is open again");
+}
+
 void story_run(struct sim *sim) {
     ready_adopt(sim);
     people_transfer_to(&sim->nodes[draw(0, 2)]);
@@ -342,6 +363,9 @@ void story_run(struct sim *sim) {
     story.begin_us = sim->now_us;
     if (story.kind == STORY_PACES) {
         story.moved_s = paces_run(sim);
+    }
+    if (story.kind == STORY_WAY_OUT) {
+        cut_way_out(sim);
     }
     if (story.kind == STORY_DEAD) {
         region_falls(sim, HOME, draw(0, 1) == 0 ? REGION_KILLED : REGION_SERVICES,

@@ -20,7 +20,8 @@
     X(STANDBY_BLINKS, "standby-blinks", 180)                                                       \
     X(THEN_DEAD, "then-dead", 780)                                                                 \
     X(DRAWN, "drawn", 1200)                                                                        \
-    X(PACES, "paces", 0)
+    X(PACES, "paces", 0)                                                                           \
+    X(WAY_OUT, "way-out", 60)
 
 enum story_kind {
     STORY_NONE,

@@ -305,13 +305,14 @@ enum probe_result_code world_probe(struct sim_node *node, const struct probe_tar
 
 bool world_reaches_control(const struct sim_node *node) {
     const struct sim *sim = node->sim;
-    bool apart = sim->now_us < sim->region_cut_until_us[world_region_of(node)];
+    bool apart = sim->now_us < sim->region_cut_until_us[world_region_of(node)] ||
+                 sim->now_us < sim->control_lost_until_us[node->place];
     for (uint32_t i = 0; i < sim->node_count && !apart; i++) {
         if (i != node->place && sim->nodes[i].wanted && !world_is_cut(sim, node, &sim->nodes[i])) {
             return true;
         }
     }
-    return false; /* its region is cut off, or it is from everybody */
+    return false; /* its region or its way out is cut off, or it is from everybody */
 }
 
 static void on_restart(void *context) {

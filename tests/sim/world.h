@@ -174,7 +174,8 @@ struct sim {
     uint32_t slow_checks[WORLD_REGION_MAX];  /* a bit a check */
     uint32_t slow_percent[WORLD_REGION_MAX]; /* of the timeout: the fastest answer */
     uint64_t unseen_until_us[SIM_NODE_MAX][WORLD_REGION_MAX];
-    struct seen { /* by one node of one service in one region */
+    uint64_t control_lost_until_us[SIM_NODE_MAX]; /* although its links to its peers work */
+    struct seen {                                 /* by one node of one service in one region */
         /* of each check: starts of the last bad probes in a row, newest first; 0: fewer */
         uint64_t failed_us[WORLD_CHECK_MAX][CHECK_RUN_MAX];
         /* start of the first of the last `fall` of them, in any such run of a critical check */

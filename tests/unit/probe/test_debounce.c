@@ -428,6 +428,7 @@ static void test_a_failure_stands_until_the_next_result_is_overdue(void **state)
         (void)feed(&debounce, PROBE_STALLED, 8); /* renews nothing */
         probe_opinion_form(&check, 1, &opinion);
         assert_true(opinion.has_evidence);
+        assert_int_equal(opinion.evidence_start_ms, 14000);
         assert_int_equal(opinion.evidence_until_ms, 14000 + rows[i].stands_ms);
     }
 }

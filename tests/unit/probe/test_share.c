@@ -87,7 +87,7 @@ static void test_the_last_failures_are_cited_while_the_share_lasts(void **state)
     assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
     assert_int_equal(opinion().first_start_index, 53);
     assert_int_equal(opinion().last_start_index, 59);
-    assert_int_equal(opinion().errors_evidence_ms, 59 * INTERVAL_MS);
+    assert_int_equal(opinion().evidence_start_ms, 59 * INTERVAL_MS);
     feed("+", 30);
     assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
     assert_false(opinion().has_evidence);

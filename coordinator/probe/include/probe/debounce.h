@@ -89,7 +89,8 @@ struct probe_opinion {
     enum opinion_value value;
     bool has_evidence;                            /* only with DOWN or TOO_MANY errors */
     uint64_t first_start_index, last_start_index; /* 0 without evidence */
-    uint64_t evidence_until_ms;        /* CLOCK_BOOTTIME: so long the last cited failure stands */
+    uint64_t evidence_start_ms;        /* CLOCK_BOOTTIME: the start of the last cited failure */
+    uint64_t evidence_until_ms;        /* CLOCK_BOOTTIME: so long that failure stands */
     char worst_check[NAME_SIZE];       /* "" with UP */
     enum probe_result_code worst_code; /* how it failed last; else its last result */
     uint32_t worst_http_status;        /* with PROBE_STATUS */
@@ -99,7 +100,6 @@ struct probe_opinion {
     enum opinion_errors errors;
     char errors_check[NAME_SIZE]; /* with the worst errors, else the highest share; "": none */
     uint32_t errors_percent, errors_day_percent;
-    uint64_t errors_evidence_ms; /* start of the last cited failure, unless the value is DOWN */
 };
 
 /* Sources that aren't down are left out. Then the first rule that holds:
