@@ -10,12 +10,13 @@
 
 struct watched_set;
 
-/* What a question under one of a member's names has shown. The highest speaks for the member. */
+/* What a question under one of a member's names has shown. The highest speaks for the member,
+ * but among failures the name that answered last goes first. */
 enum contact {
-    CONTACT_NO_ADDRESS,
-    CONTACT_SILENCE,   /* nothing listens, or nothing answers in time */
-    CONTACT_MISFIT,    /* something is there, and doesn't fit this node's settings */
-    CONTACT_OWN_FAULT, /* this node can't log in, or can't ask */
+    CONTACT_NO_ADDRESS, /* or the name leads to another member */
+    CONTACT_SILENCE,    /* nothing listens, or nothing answers in time */
+    CONTACT_MISFIT,     /* something is there, and doesn't fit this node's settings */
+    CONTACT_OWN_FAULT,  /* this node can't log in, or can't ask */
     CONTACT_ANSWER,
 };
 
@@ -53,6 +54,7 @@ struct watched_set {
     uint64_t start_ms, start_index; /* of the round; the last one when none is open */
     uint64_t start_loop_ms;
     char primary[MONGO_HOST_SIZE]; /* as it was last told; "": none */
+    bool is_reconfigured; /* the round has found a config that differs in more than its term */
     uint32_t primary_region;
     uint64_t oplog_ms; /* when its start was last asked for */
     struct mongo_link *writer;

@@ -158,8 +158,8 @@ static bool note_primary(struct watched_set *set, uint32_t primary) {
 static void end_round(struct watched_set *set) {
     struct probe_mongo *watch = set->watch;
     uint32_t primary = replica_set_primary(&set->state, set->start_ms);
-    bool members_changed = set->is_changed;
-    bool changed = note_primary(set, primary) || members_changed;
+    bool members_changed = set->is_reconfigured;
+    bool changed = note_primary(set, primary) || set->is_changed;
     set->is_open = false;
     plan_next(set, members_changed);
     mongo_canary_look(set, primary);
@@ -207,13 +207,39 @@ static enum contact contact_of(const struct watched_link *link) {
     }
 }
 
+/* A name in a horizon may lead to another member: `localhost`, or a port that all members share.
+ * The name then has no address of its member. */
+static void check_identity(struct watched_link *link) {
+    const struct address_book *book = &link->set->book;
+    const struct address_entry *entry = address_book_find(book, link->address);
+    const char *me = link->answer.hello.me;
+    if (link->contact == CONTACT_ANSWER && entry != NULL && me[0] != '\0' &&
+        address_book_find(book, me) != entry) {
+        link->contact = CONTACT_NO_ADDRESS;
+        link->answer.result = MONGO_RESULT_DNS;
+        (void)snprintf(link->why, sizeof link->why, "the name leads to another member, %.100s", me);
+    }
+}
+
+/* An answer goes first, then a failure under the name that answered last: this node's settings may
+ * never have fitted the other names. */
+static uint32_t rank_of(const struct watched_link *link) {
+    const struct address_entry *entry = address_book_find(&link->set->book, link->address);
+    bool has_worked = entry != NULL && entry->choice.is_made &&
+                      strcasecmp(entry->names[entry->choice.side], link->address) == 0;
+    if (link->contact == CONTACT_ANSWER) {
+        return CONTACT_ANSWER + 1;
+    }
+    return has_worked ? CONTACT_ANSWER : link->contact;
+}
+
 /* Among equals the member's own host wins: that way needs no load balancer. */
 const struct watched_link *mongo_round_best_link(const struct watched_set *set, const char *host) {
     const struct watched_link *best = NULL;
     for (const struct watched_link *link = set->links; link != NULL; link = link->next) {
         if (!link->is_pending && leads_to(link, host) &&
-            (best == NULL || link->contact > best->contact ||
-             (link->contact == best->contact && strcasecmp(link->address, host) == 0))) {
+            (best == NULL || rank_of(link) > rank_of(best) ||
+             (rank_of(link) == rank_of(best) && strcasecmp(link->address, host) == 0))) {
             best = link;
         }
     }
@@ -248,9 +274,12 @@ static void note_trouble(const struct watched_link *link, const char *host) {
 
 static void take_link(const struct watched_link *link, const char *host) {
     struct watched_set *set = link->set;
+    bool was_known = set->state.is_known;
+    uint64_t content = set->state.config.content;
     if (replica_set_take(&set->state, host, &link->answer)) {
         address_book_learn(&set->book, &set->state.config);
         set->is_changed = true;
+        set->is_reconfigured |= !was_known || set->state.config.content != content;
     }
     if (link->contact == CONTACT_ANSWER) {
         address_book_choose(&set->book, link->address);
@@ -266,6 +295,7 @@ static void finish_member(struct watched_link *link) {
     (void)TEXT_COPY(host, address_book_host(&set->book, link->address));
     link->is_pending = false;
     link->contact = contact_of(link);
+    check_identity(link);
     const struct watched_link *best = mongo_round_best_link(set, host);
     assert(best != NULL);
     if (best->contact == CONTACT_ANSWER ? best == link : !is_pending(set, host)) {
@@ -481,7 +511,7 @@ void mongo_round_on_timer(uv_timer_t *timer) {
     uv_update_time(watch->loop);
     set->start_loop_ms = uv_now(watch->loop);
     set->is_open = true;
-    set->is_changed = false;
+    set->is_changed = set->is_reconfigured = false;
     set->pending_count = 1;
     bool stale = !any_answered(set) && set->start_ms - set->seeds_ms >= PROBE_MONGO_CONFIG_MS;
     if (set->seeds.count > 0 && !stale) {

@@ -86,9 +86,12 @@ void mongo_link_destroy(struct mongo_link *link) {
 static const struct fake_member *find(const char *name) {
     for (uint32_t i = 0; i < fake.member_count; i++) {
         const char *outside = fake.members[i].outside;
-        if (text_equal(fake.members[i].host, name) ||
-            (outside != NULL && text_equal(outside, name))) {
+        const struct fake_member *other = fake.members[i].outside_leads_to;
+        if (text_equal(fake.members[i].host, name)) {
             return &fake.members[i];
+        }
+        if (outside != NULL && text_equal(outside, name)) {
+            return other != NULL ? other : &fake.members[i];
         }
     }
     return NULL;
@@ -96,6 +99,7 @@ static const struct fake_member *find(const char *name) {
 
 static void fill_hello(const struct fake_member *member, bson_t *reply) {
     BSON_APPEND_UTF8(reply, "setName", "rs0");
+    BSON_APPEND_UTF8(reply, "me", member->host);
     BSON_APPEND_BOOL(reply, member->legacy ? "ismaster" : "isWritablePrimary", member->writable);
     BSON_APPEND_BOOL(reply, "secondary", member->state == 2);
     BSON_APPEND_INT32(reply, "maxWireVersion", member->legacy ? 6 : 9);

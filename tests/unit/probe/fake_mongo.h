@@ -28,6 +28,7 @@ struct fake_member {
     const char *outside; /* its name in the horizon; NULL: it has none */
     /* How questions under each name end, whatever its mode; TIMEOUT: they hang. */
     enum mongo_result by_host, by_outside;
+    const struct fake_member *outside_leads_to; /* NULL: to itself */
     const char *region;
     enum fake_mode mode;
     int state; /* of replSetGetStatus */

@@ -90,6 +90,50 @@ static void a_name_that_hangs_undoes_no_answer(void **state) {
     assert_int_equal(scene.last[EAST].code, PROBE_OK);
 }
 
+static void another_member_answers_for_nobody(void **state) {
+    (void)state;
+    add_horizons(MONGO_RESULT_OK, MONGO_RESULT_OK);
+    fake.members[1].outside_leads_to = &fake.members[2];
+    configure();
+    run_rounds(2);
+    fake.members[1].mode = FAKE_REFUSED;
+    run_rounds(3);
+    const struct address_book *book = probe_mongo_addresses(scene.watch, "nocturnal");
+    assert_int_equal(count_answering(), 2);
+    assert_int_equal(scene.last[WEST].code, PROBE_REFUSED);
+    assert_string_equal(address_book_address(book, "db-2:27017"), "db-2:27017");
+}
+
+static void the_name_that_worked_speaks_for_a_failed_member(void **state) {
+    (void)state;
+    add_horizons(MONGO_RESULT_OK, MONGO_RESULT_AUTH);
+    fake.members[2].by_host = MONGO_RESULT_REFUSED;
+    configure();
+    run_rounds(2);
+    fake.members[1].by_host = MONGO_RESULT_REFUSED;
+    run_rounds(3);
+    assert_int_equal(scene.last[WEST].code, PROBE_REFUSED);
+    assert_int_equal(scene.last[EU].code, PROBE_AUTH); /* no name has worked: it may be well */
+}
+
+/* From MongoDB 4.4 on, each election raises the config's term. */
+static void a_new_term_of_the_config_costs_no_round(void **state) {
+    (void)state;
+    for (uint32_t i = 0; i < fake.member_count; i++) {
+        fake.members[i].config_term = 7;
+    }
+    configure();
+    run_rounds(2);
+    uint32_t hellos = fake.hello_count;
+    fake.members[0].mode = FAKE_REFUSED;
+    fake.members[2].config_term = 8;
+    run_rounds(1);
+    assert_int_equal(fake.hello_count - hellos, 3);
+    assert_int_equal(scene.last[EAST].code, PROBE_REFUSED);
+    assert_int_equal(scene.last[WEST].code, PROBE_OK);
+    assert_int_equal(scene.last[EU].code, PROBE_OK);
+}
+
 /* A leader inside stored the roster. The only member of the `uri` is dead. */
 static void the_roster_serves_the_other_side(void **state) {
     (void)state;
@@ -166,6 +210,9 @@ int main(void) {
         TEST(members_are_reached_by_their_outside_names),
         TEST(each_member_has_its_own_side),
         TEST(a_name_that_hangs_undoes_no_answer),
+        TEST(another_member_answers_for_nobody),
+        TEST(the_name_that_worked_speaks_for_a_failed_member),
+        TEST(a_new_term_of_the_config_costs_no_round),
         TEST(the_roster_serves_the_other_side),
         TEST(silence_counts_by_the_roster),
         TEST(a_wrong_setup_counts_against_nobody),
