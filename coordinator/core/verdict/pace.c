@@ -6,6 +6,7 @@
     5000                /* the leader may die with the region; with the default `raft.election`    \
                          */
 #define ENTRIES_MS 2000 /* for the entries from OPINION to DECIDE, and one report */
+#define ROUNDING_MS 5000
 
 static uint64_t larger(uint64_t a, uint64_t b) {
     return a > b ? a : b;
@@ -35,7 +36,11 @@ uint64_t pace_window_ms(const struct state *state, uint32_t service) {
     return larger(steady_confirm_ms(state, service), fall_ms(&state->spec.services[service]));
 }
 
-uint64_t pace_decision_ms(const struct state *state, uint32_t service) {
-    uint64_t suspicion_ms = larger(fall_ms(&state->spec.services[service]), ELECTION_MS);
-    return suspicion_ms + pace_window_ms(state, service) + ENTRIES_MS;
+uint64_t pace_decision_ms(const struct spec_service *spec, uint64_t confirm_ms) {
+    uint64_t run_ms = fall_ms(spec);
+    return larger(run_ms, ELECTION_MS) + larger(run_ms, confirm_ms) + ENTRIES_MS;
+}
+
+uint64_t pace_promise_ms(const struct spec_service *spec, uint64_t confirm_ms) {
+    return (pace_decision_ms(spec, confirm_ms) + ROUNDING_MS - 1) / ROUNDING_MS * ROUNDING_MS;
 }

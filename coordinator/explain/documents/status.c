@@ -129,7 +129,7 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
     }
     return document_format(
         spec->mode == MODE_AUTO ? "moves in ~%llus" : "asks for approval in ~%llus",
-        (unsigned long long)(pace_decision_ms(facts->state, service) + 4999) / 5000 * 5);
+        (unsigned long long)pace_promise_ms(spec, steady_confirm_ms(facts->state, service)) / 1000);
 }
 
 static uint32_t choose_target(const struct api_facts *facts, uint32_t service) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/pace.h"
 #include "yaml/spec.h"
 
 /* A check that follows the moved name tests whichever region is active, never the one it names. */
@@ -278,55 +279,27 @@ static void check_rpo(const struct spec_reader *reader, uint32_t service) {
     }
 }
 
-/* Writes don't wait for DNS. */
-static void check_database_rto(const struct spec_reader *reader, uint32_t service,
-                               uint64_t notice_ms) {
-    const struct spec_service *s = &reader->spec->services[service];
-    uint64_t sum_ms = notice_ms + s->policy.confirm_ms;
-    char sum[TEXT_DURATION_SIZE];
-    if (s->database_rto_ms != 0 && sum_ms > s->database_rto_ms) {
-        find_warning(reader->findings, reader->services[service].database_rto,
-                     "rto: checks and `confirm` take %s at least before a promotion begins",
-                     text_from_duration_ms(sum_ms, sum));
-    }
-}
-
-/* Of a region that hangs. A probe that outlasts its interval delays the next one. */
-static uint64_t time_to_notice_ms(uint64_t interval_ms, uint64_t timeout_ms, uint32_t fall) {
-    uint64_t between_ms = interval_ms > timeout_ms ? interval_ms : timeout_ms;
-    return interval_ms + (fall - 1) * between_ms + timeout_ms;
-}
-
-/* From the first failed probe to the last resolver that has the new answer. */
-static void check_critical_path(const struct spec_reader *reader, uint32_t service) {
+/* Users wait until the last resolver has the new answer. Writes don't wait for DNS. */
+static void check_rto(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     const struct service_places *places = &reader->services[service];
-    uint64_t notice_ms = 0;
+    uint64_t decision_ms = pace_promise_ms(s, s->policy.confirm_ms);
     uint64_t ttl_ms = spec_longest_ttl_ms(s);
-    for (uint32_t i = 0; i < s->check_count; i++) {
-        const struct spec_check *check = &s->checks[i];
-        uint64_t ms = time_to_notice_ms(check->interval_ms, check->timeout_ms, check->fall);
-        notice_ms = check->critical && ms > notice_ms ? ms : notice_ms;
-    }
-    if (s->mongo.used) {
-        uint64_t ms = time_to_notice_ms(s->mongo.interval_ms, s->mongo.timeout_ms, s->mongo.fall);
-        notice_ms = ms > notice_ms ? ms : notice_ms;
-    }
-    uint64_t sum_ms = notice_ms + s->policy.confirm_ms + ttl_ms;
-    check_rpo(reader, service);
-    check_database_rto(reader, service, notice_ms);
-    if (s->rto_ms == 0 || sum_ms <= s->rto_ms) {
-        return;
-    }
+    char decision[TEXT_DURATION_SIZE];
     char sum[TEXT_DURATION_SIZE];
-    char notice[TEXT_DURATION_SIZE];
-    char confirm[TEXT_DURATION_SIZE];
     char ttl[TEXT_DURATION_SIZE];
-    find_warning(reader->findings, places->rto,
-                 "rto: a move takes %s at least: %s until the checks notice, %s confirm, %s TTL",
-                 text_from_duration_ms(sum_ms, sum), text_from_duration_ms(notice_ms, notice),
-                 text_from_duration_ms(s->policy.confirm_ms, confirm),
-                 text_from_duration_ms(ttl_ms, ttl));
+    if (s->database_rto_ms != 0 && decision_ms > s->database_rto_ms) {
+        find_warning(reader->findings, places->database_rto,
+                     "rto: checks and `confirm` can take %s before a promotion begins",
+                     text_from_duration_ms(decision_ms, decision));
+    }
+    if (s->rto_ms != 0 && decision_ms + ttl_ms > s->rto_ms) {
+        find_warning(reader->findings, places->rto,
+                     "rto: a move can take more than %s: %s for checks and `confirm`, %s TTL",
+                     text_from_duration_ms(decision_ms + ttl_ms, sum),
+                     text_from_duration_ms(decision_ms, decision),
+                     text_from_duration_ms(ttl_ms, ttl));
+    }
 }
 
 /* A move between two values that are the same changes nothing for users. */
@@ -368,7 +341,8 @@ void check_spec(const struct spec_reader *reader) {
             check_urls_differ(reader, service);
             check_values_differ(reader, service);
             check_steering(reader, service);
-            check_critical_path(reader, service);
+            check_rpo(reader, service);
+            check_rto(reader, service);
         }
     }
 }

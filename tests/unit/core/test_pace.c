@@ -26,7 +26,7 @@ static void test_time_to_a_decision(void **state) {
         spec->checks[0].fall = rows[i].fall;
         spec->policy.confirm_ms = rows[i].confirm_ms;
         assert_int_equal(pace_window_ms(group->state, 0), rows[i].window_ms);
-        assert_int_equal(pace_decision_ms(group->state, 0), rows[i].decision_ms);
+        assert_int_equal(pace_decision_ms(spec, rows[i].confirm_ms), rows[i].decision_ms);
     }
 }
 

@@ -387,10 +387,10 @@ static void each_doubt_is_told_once(void **state) {
          "confirm: 5s is under 10s; a short network failure could cause a move"},
         {"    objectives:\n", SET "    objectives:\n      database: {rpo: 5s}\n", 36, 23,
          "rpo: max_lag is 10s, so a move that passes the gate may lose more"},
-        {"    objectives:\n", SET "    objectives:\n      database: {rto: 36s}\n", 36, 23,
-         "rto: checks and `confirm` take 37s at least before a promotion begins"},
+        {"    objectives:\n", SET "    objectives:\n      database: {rto: 39s}\n", 36, 23,
+         "rto: checks and `confirm` can take 40s before a promotion begins"},
         {"rto: 15m", "rto: 60s", 35, 18,
-         "rto: a move takes 97s at least: 7s until the checks notice, 30s confirm, 1m TTL"},
+         "rto: a move can take more than 100s: 40s for checks and `confirm`, 1m TTL"},
         {ALIAS, "          cname: {us-east-1: a.b, us-west-2: b.b}\n          ttl: 5m\n", 25, 16,
          "ttl: resolvers keep the old answer for 300 s"},
         {ALIAS, "          cname: {us-east-1: a.b, us-west-2: a.b}\n", 23, 9,
@@ -423,6 +423,21 @@ static void slow_checks_are_taken(void **state) {
     }
 }
 
+/* `fall` probes must fail twice: for the suspicion, and for the decision. */
+static void the_rto_is_held_against_what_status_promises(void **state) {
+#define WITH_RTO(rto)                                                                              \
+    "version: 1\nregions: {us-east-1: {}, us-west-2: {}, eu-west-1: {role: witness}}\nservices: "  \
+    "{geo: {mode: auto, home: us-east-1, dns: none, objectives: {api: {rto: " rto "}}, checks: "   \
+    "{api: {url: 'tcp://$region:1', interval: 2s, timeout: 15s}}}}\n"
+    char text[FINDING_TEXT_SIZE];
+    (void)state;
+    assert_int_equal(parse(WITH_RTO("125s")), ERROR_OK);
+    assert_int_equal(findings.count, 0);
+    assert_int_equal(parse(WITH_RTO("100s")), ERROR_OK);
+    assert_int_equal(findings.count, 1);
+    assert_non_null(strstr(finding_text(&findings.items[0], text), "125s for checks"));
+}
+
 /* Tools sort keys, so only `targets` says the order for sure. */
 static void the_order_of_regions_is_doubted(void **state) {
 #define WHOLE(eu_west_1, targets)                                                                  \
@@ -445,6 +460,7 @@ int main(void) {
         cmocka_unit_test(each_mistake_is_told_once),
         cmocka_unit_test(each_doubt_is_told_once),
         cmocka_unit_test(slow_checks_are_taken),
+        cmocka_unit_test(the_rto_is_held_against_what_status_promises),
         cmocka_unit_test(the_order_of_regions_is_doubted),
     };
     return cmocka_run_group_tests_name("spec_findings", tests, make_spec, free_spec);

@@ -16,6 +16,9 @@ uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t cou
 uint64_t pace_window_ms(const struct state *state, uint32_t service);
 
 /* The longest time from the death of the active region to the decision (invariant 34). */
-uint64_t pace_decision_ms(const struct state *state, uint32_t service);
+uint64_t pace_decision_ms(const struct spec_service *spec, uint64_t confirm_ms);
+
+/* That time as people are told it: rounded up to 5 s. */
+uint64_t pace_promise_ms(const struct spec_service *spec, uint64_t confirm_ms);
 
 #endif
