@@ -404,6 +404,11 @@ void view_plan(const json_t *document, FILE *out) {
         (void)fprintf(out, "  RTO %s", cell_duration(json_object_get(document, "rto_ms"), rto));
     }
     (void)fputc('\n', out);
+    if (field_u64(document, "rto_ms") != 0 && field_u64(document, "decision_ms") != 0) {
+        (void)fprintf(
+            out, "An automatic failover takes up to %s more, to detect and confirm the outage.\n",
+            text_from_duration_ms(field_u64(document, "decision_ms"), rto));
+    }
     struct table table;
     table_init(&table, 4);
     table_add(&table, (const char *const[]){"STEP", "TARGET", "NOW -> THEN", "NEEDS"});

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/pace.h"
+#include "core/steady.h"
 #include "dns.h"
 #include "capacity.h"
 #include "forced.h"
@@ -104,6 +106,15 @@ static uint64_t expected_ms(const struct api_facts *facts, const struct move_pre
     return sum_ms;
 }
 
+/* What an outage takes before the steps, if the group decides by itself; else NULL. */
+static json_t *decision_ms(const struct state *state, const struct move_preview *preview) {
+    const struct spec_service *spec = &state->spec.services[preview->service];
+    if (spec->mode != MODE_AUTO || !execution_kind_moves(preview->kind)) {
+        return NULL;
+    }
+    return document_number(pace_promise_ms(spec, steady_confirm_ms(state, preview->service)));
+}
+
 json_t *document_plan(const struct api_facts *facts, const struct move_preview *preview) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[preview->service];
@@ -120,6 +131,7 @@ json_t *document_plan(const struct api_facts *facts, const struct move_preview *
     document_set(object, "epoch", epoch);
     document_set(object, "plan", document_text(preview->hash));
     document_set(object, "expected_ms", document_number(expected_ms(facts, preview)));
+    document_set(object, "decision_ms", decision_ms(state, preview));
     document_set(object, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
     document_set(object, "steps", plan_steps(facts, preview));
     document_set(object, "gates", document_gates(preview->gates, &passing, &total));

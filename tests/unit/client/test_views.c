@@ -227,22 +227,23 @@ static void test_explain(void **state) {
 
 static void test_plan(void **state) {
     (void)state;
-    shows(
-        view_plan,
-        "{\"from\": \"us-east-1\", \"to\": \"us-west-2\", \"epoch\": {\"old\": 7, \"new\": 8},"
-        " \"plan\": \"9f3c21\", \"rto_ms\": 900000, \"steps\": [{\"name\": \"switch\", \"target\":"
-        " \"nocturnal\", \"now\": \"east\", \"then\": \"west\", \"needs\": []}, {\"name\":"
-        " \"dns\", \"target\": \"Z1\", \"now\": \"east\", \"then\": \"west\", \"needs\":"
-        " [\"switch\", \"settle\"]}], \"loss\": {\"text\": \"none acked\"}, \"passing\": 13, "
-        "\"total\": 14, \"gates\": [{\"gate\":"
-        " \"paused\", \"result\": \"pass\"}, {\"gate\": \"cooldown\", \"result\": \"FAIL\","
-        " \"value\": \"2m\", \"limit\": \"30m\", \"doc\": \"too soon\"}]}",
-        "us-east-1 -> us-west-2  epoch 7 -> 8  plan 9f3c21  RTO 15m00s\n"
-        "STEP    TARGET     NOW -> THEN   NEEDS\n"
-        "switch  nocturnal  east -> west  -\n"
-        "dns     Z1         east -> west  switch settle\n"
-        "Gates: 13 of 14 pass. Loss: none acked.\n"
-        "  cooldown FAIL: 2m (limit 30m); too soon\n");
+    shows(view_plan,
+          "{\"from\": \"us-east-1\", \"to\": \"us-west-2\", \"epoch\": {\"old\": 7, \"new\": 8},"
+          " \"plan\": \"9f3c21\", \"rto_ms\": 900000, \"decision_ms\": 40000,"
+          " \"steps\": [{\"name\": \"switch\", \"target\":"
+          " \"nocturnal\", \"now\": \"east\", \"then\": \"west\", \"needs\": []}, {\"name\":"
+          " \"dns\", \"target\": \"Z1\", \"now\": \"east\", \"then\": \"west\", \"needs\":"
+          " [\"switch\", \"settle\"]}], \"loss\": {\"text\": \"none acked\"}, \"passing\": 13, "
+          "\"total\": 14, \"gates\": [{\"gate\":"
+          " \"paused\", \"result\": \"pass\"}, {\"gate\": \"cooldown\", \"result\": \"FAIL\","
+          " \"value\": \"2m\", \"limit\": \"30m\", \"doc\": \"too soon\"}]}",
+          "us-east-1 -> us-west-2  epoch 7 -> 8  plan 9f3c21  RTO 15m00s\n"
+          "An automatic failover takes up to 40s more, to detect and confirm the outage.\n"
+          "STEP    TARGET     NOW -> THEN   NEEDS\n"
+          "switch  nocturnal  east -> west  -\n"
+          "dns     Z1         east -> west  switch settle\n"
+          "Gates: 13 of 14 pass. Loss: none acked.\n"
+          "  cooldown FAIL: 2m (limit 30m); too soon\n");
 }
 
 /* The last thing that is read before the name is typed. */

@@ -118,6 +118,10 @@ static void test_plan(void **state) {
     expect_text("steps.1.needs.0", "switch");
     expect_number("passing", 7);
     expect_number("total", 7);
+    expect_number("decision_ms", 40000);
+    group.state->spec.services[0].mode = MODE_ADVISE;
+    keep(document_plan(&facts, &move));
+    expect_null("decision_ms");
 }
 
 /* The hash is of everything that a "yes" is about. */

@@ -50,10 +50,12 @@
  *           cited [{node, boot, sequence, down, first_index, last_index, suspect_age_ms}],
  *           choices [command], execution, sent, loss, unmade_checks [text],
  *           plan (of the move asked for)}
- * plan      {service, kind, from, to, epoch {old, new}, plan, rto_ms, expected_ms,
+ * plan      {service, kind, from, to, epoch {old, new}, plan, rto_ms, expected_ms, decision_ms,
  *           steps [{name, target, now, then, needs []}], gates [..], passing, total, failing [],
  *           skipped [], choices [], forced {asked, left_out [{host, region}], lag_ms,
  *           primary_age_ms, sentences [text]}, loss}
+ *           expected_ms: of the steps. decision_ms: the longest time from an outage to an automatic
+ *           decision, as in status; null unless the plan is a move and the mode is `auto`.
  *           forced: null unless members were declared dead.
  *           may_not: of a dry run, why the user who asks couldn't carry it out; null: he could
  *           loss {case, acked, lag_ms, age_ms, writes, text}: of the set's writes; null: nobody is
