@@ -141,7 +141,9 @@ static bool was_paged(const struct sim *sim, const struct state *state, uint32_t
     if (waits_for_capacity(&state->services[s].execution)) {
         enough |= ALARM_BIT(ALARM_MOVING);
     }
-    return (pages_about(sim->pages, state->services[s].name, outage->since_us) & enough) != 0;
+    /* The outage began after the look before, and a quick check pages before the next look. */
+    uint64_t since_us = outage->since_us - LOOK_EVERY_US;
+    return (pages_about(sim->pages, state->services[s].name, since_us) & enough) != 0;
 }
 
 static const char *text_of(const json_t *object, const char *key) {

@@ -123,6 +123,7 @@ static void test_handovers_that_fail_become_rarer(void **state) {
         assert_false(scene_send(&scene)->pauses_step_down);
         scene_reply(&scene, scene_send(&scene), DRIVER_REPLY_REFUSED, "no step-down");
         scene_pass_ms(&scene, pauses_ms[i] - 1);
+        scene_turn(&scene);
         scene_show(&scene, scene_read(&scene), false);
         scene_commit(&scene, COMMAND_ATTEMPT);
         assert_true(scene_send(&scene)->pauses_step_down);
@@ -130,7 +131,7 @@ static void test_handovers_that_fail_become_rarer(void **state) {
         assert_string_equal(executor_trouble(scene.executor, scene.group.state->services[0].name,
                                              place_of(&scene, STEP_PROMOTE)),
                             "no step-down");
-        scene_pass_ms(&scene, 8000);
+        pass_back_off(&scene);
         scene_show(&scene, scene_read(&scene), false);
         scene_commit(&scene, COMMAND_ATTEMPT);
     }
