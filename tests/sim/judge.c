@@ -476,6 +476,7 @@ static void judge_window(struct sim *sim, const struct service *service,
     if (kept->suspect_index != suspect->index) {
         kept->suspect_index = suspect->index;
         kept->suspect_us = sim->now_us;
+        kept->window_count++;
         if (suspect->approved) {
             sim_broken(sim, "one approval a window (7)", "%s is suspect and approved at once",
                        service->name);
@@ -721,4 +722,8 @@ void judge_end(struct sim *sim) {
             (unsigned long long)sim->judged->decisions,
             (unsigned long long)sim->judged->effect_count,
             (unsigned long long)node_state(people_leader(sim))->applied_index);
+}
+
+uint32_t judged_window_count(const struct judged *judged, uint32_t s) {
+    return judged->services[s].window_count;
 }

@@ -129,6 +129,7 @@ struct judged_copies {
 struct judged_service {
     uint64_t repairs_us[4]; /* when its last automatic repairs began, newest first; 0: fewer did */
     uint64_t suspect_index, suspect_us; /* the last suspicion, and when it was applied first */
+    uint32_t window_count;              /* that have opened so far */
     uint64_t decide_leader_term;
     uint64_t last_epoch;
     uint64_t switched_epoch; /* newest one that has switched, all debts settled before */

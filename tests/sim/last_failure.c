@@ -7,6 +7,7 @@
 
 #include "explain/preview.h"
 #include "base/text.h"
+#include "core/steady.h"
 #include "core/pending.h"
 #include "parts.h"
 #include "runbooks.h"
@@ -218,11 +219,20 @@ static void skip(struct sim *sim, uint32_t s, uint32_t closed) {
     sim_say(sim, "world", "svc%u needn't move: %s", s + 1, reason(closed));
 }
 
+/* After five false alarms a window is four times as long. The judge counts only the windows, and
+ * leaves it to the state which of them were false alarms. */
+static uint64_t window_of_ms(struct sim *sim, uint32_t s) {
+    const struct state *state = world_newest_state(sim);
+    bool is_longer = judged_window_count(sim->judged, s) >= 5 && state != NULL &&
+                     steady_confirm_ms(state, s) > sim->confirm_ms;
+    return is_longer ? 4 * sim->confirm_ms : sim->confirm_ms;
+}
+
 /* `fall` bad probes; again as many, after the suspicion, while `confirm` runs; one more after the
  * last TICK. Each may begin an interval late. */
-static uint64_t decide_within_us(const struct sim *sim, uint32_t s) {
+static uint64_t decide_within_us(struct sim *sim, uint32_t s) {
     uint64_t fall_ms = paces_notice_ms(sim, s);
-    uint64_t window_ms = sim->confirm_ms > fall_ms ? sim->confirm_ms : fall_ms;
+    uint64_t window_ms = window_of_ms(sim, s) > fall_ms ? window_of_ms(sim, s) : fall_ms;
     uint64_t last_ms = sim->paces[s][0].interval_ms + sim->paces[s][0].timeout_ms;
     return (fall_ms + window_ms + last_ms + DECIDE_SLACK_MS) * SIM_MS;
 }

@@ -139,11 +139,16 @@ static void veto_when_paged(struct sim *sim, uint32_t s, uint64_t end_us) {
         state_override(state, OVERRIDE_VETO, name, NULL) == NULL) {
         return;
     }
+    uint64_t vetoed_window = state->services[s].suspect.index;
     world_run_until(sim, sim->now_us + COMMITTED_US);
     since_us = sim->now_us;
     world_run_until(sim, sim->now_us + 35 * SIM_SECOND); /* `down` pages after 30 s */
     uint64_t again = ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_SUSPECT);
-    if ((pages_about(sim->pages, name, since_us) & again) != 0) {
+    /* The window may have been one of the trouble before. Then the veto is older than the outage.
+     */
+    state = world_newest_state(sim);
+    bool is_same = state != NULL && state->services[s].suspect.index == vetoed_window;
+    if (is_same && (pages_about(sim->pages, name, since_us) & again) != 0) {
         sim_broken(sim, "a vetoed outage is told once (30)", "%s is still paged", name);
     }
 }

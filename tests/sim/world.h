@@ -360,6 +360,7 @@ struct judged *judged_create(void);
 void judged_destroy(struct judged *judged);
 void judge_applied(struct sim_node *node);
 /* Whether a service's last automatic move holds the next one up. */
+uint32_t judged_window_count(const struct judged *judged, uint32_t s);
 bool judged_is_cooling(const struct judged *judged, const struct state *state, uint32_t service);
 /* What it hears from another node, before it does; and what it says to one. */
 void judge_heard(struct sim_node *node, const struct sim_node *from, const uint8_t *bytes,
