@@ -2,9 +2,8 @@
 
 #include "core/steady.h"
 
-#define ELECTION_MS                                                                                \
-    5000                /* the leader may die with the region; with the default `raft.election`    \
-                         */
+/* The leader may die with the region. Enough for the default `raft.election`. */
+#define ELECTION_MS 5000
 #define ENTRIES_MS 2000 /* for the entries from OPINION to DECIDE, and one report */
 #define ROUNDING_MS 5000
 

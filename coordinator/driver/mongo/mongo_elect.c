@@ -171,8 +171,8 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
     mongo_refusal_explain(op->host, reply, &sent);
     note_obstacle(op, "%s", sent.message);
     if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
-        give_up(op, RETRY_AFTER_BACK_OFF); /* a missing right, for example: asking again at once
-                                              won't help */
+        /* A missing right, for example. Asking again at once won't help. */
+        give_up(op, RETRY_AFTER_BACK_OFF);
         return;
     }
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
