@@ -31,7 +31,7 @@ demo: ## three regions on loopback, one dies, the service and its replica set mo
 	@$(NINJA) -C '$(DEMO_BUILD)' demo
 	@$(if $(filter 1,$(REAL)),deploy/bootstrap/servers mongodb kubernetes --) tests/demo/run
 
-bench: ## durable writes and failover of the log, etcd beside it; real replica sets' moves; half an hour
+bench: ## durable writes and failover of the log, etcd beside it; real replica sets' moves; about an hour
 	@deploy/bootstrap/install bench
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release bench
