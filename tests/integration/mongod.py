@@ -10,6 +10,7 @@ import itertools
 import os
 import shutil
 import signal
+import socket
 import sys
 from pathlib import Path
 
@@ -83,8 +84,14 @@ class Member:
                               port, self.port, ROUND_TRIP_MS], self.directory.parent / f"{self.port}-proxy.log")
 
     def start(self):
+        def proxy_listens():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", int(self.host.split(":")[1]))) == 0
+
         if self.proxy is not None and not self.proxy.running():
             self.proxy.start()
+            # A server finds itself in its config by connecting to each name there, once.
+            noctua.wait_until(proxy_listens, 30, f"{self.proxy.name} listens")
         self.process.start()
 
     def start_and_wait(self):
