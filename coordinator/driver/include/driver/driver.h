@@ -177,8 +177,7 @@ struct driver_target {
     char pinned[MONGO_HOST_SIZE]; /* FORCE: who is asked */
     struct left_out left_out;     /* READMIT: of that member; no bytes: it is in the config */
     bool writes_alone;            /* DRIVER_WRITTEN: w:1 is enough (mongo_writes_alone) */
-    /* Call an election even if the primary doesn't step down. That rolls its last w:1 writes back.
-     */
+    /* Elect even if the primary doesn't step down. That rolls its last w:1 writes back. */
     bool may_depose;
     bool pauses_step_down; /* a handover has just failed: let the primary take writes for now */
     /* Of the latch, whose bucket is `zone`, and `fence_name` its host: */
@@ -189,8 +188,8 @@ struct driver_target {
     char settings[CAPACITY_SETTINGS_SIZE]; /* the spec's; $region is to be expanded */
     char region[NAME_SIZE];
     uint32_t number;
-    uint64_t asked_ms_ago;  /* RESTARTED: by a person or a schedule */
     enum run_outage outage; /* RESTARTED */
+    uint64_t asked_ms_ago;  /* RESTARTED: by a person or a schedule */
 };
 
 /* error: NULL when it went well; reading: NULL otherwise. Neither outlives the call.
