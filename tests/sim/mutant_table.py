@@ -607,7 +607,7 @@ MUTANTS = {
         "a member is stepped up while the old primary takes writes",
         ["a failure is followed by a move (22)", "every execution ends"],
         [("coordinator/driver/mongo/mongo_elect.c", "bool hands_over = has_primary &&",
-          "bool hands_over = !has_primary &&"),
+          "bool hands_over = view->facts.member_count == 0 && has_primary &&"),
          ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER;", "true;")],
         options=("--set",),
     ),
