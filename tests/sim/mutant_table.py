@@ -605,11 +605,12 @@ MUTANTS = {
     ),
     "step-up-alone": Mutant(
         "a member is stepped up while the old primary takes writes",
-        ["a failure is followed by a move (22)", "every execution ends"],
+        ["a failure is followed by a move (22)", "liveness (16, 22)"],
         [("coordinator/driver/mongo/mongo_elect.c", "bool hands_over = has_primary &&",
           "bool hands_over = view->facts.member_count == 0 && has_primary &&"),
          ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER;", "true;")],
-        options=("--set",),
+        world=(22, 150),
+        options=("--steer", "--set"),
     ),
     "long-step-down": Mutant(
         "a handover keeps members out of elections for a minute",
@@ -617,6 +618,7 @@ MUTANTS = {
         [("coordinator/driver/mongo/mongo_elect.c", '"replSetStepDown", (int32_t)hold_s(&view));',
           '"replSetStepDown", 60);'),
          ("coordinator/driver/mongo/mongo_elect.c", "member->host, hold_s(view));", "member->host, 60);")],
+        world=(118, 150),
         options=("--set",),
     ),
     "one-member-config": Mutant(
