@@ -32,8 +32,8 @@ def final(what, value):
     return op(f"final-{what}", 999, value=value)
 
 
-def load(majority="a", alone="b", kept="ab", rate=200):
-    return [final("load", {"w:majority": list(majority), "w:1": list(alone), "kept": list(kept), "rates": [1, rate]})]
+def load(majority="a", alone="b", kept="ab", rates=(1, 200)):
+    return [final("load", {"w:majority": list(majority), "w:1": list(alone), "kept": list(kept), "rates": rates})]
 
 
 def event(kind, epoch=2):
@@ -138,7 +138,7 @@ BAD = {
     "load": {
         "a lost write": (load(kept="b"), "1 writes are lost"),
         "no majority write": (load(majority=""), "never succeeded"),
-        "too little load": (load(rate=199), "never reached"),
+        "too little load": (load(rates=[199] * 9 + [300]), "fewer than 200"),
     },
     "effects": {
         "twice": ([final("ledger", [effect(1, 2), effect(2, 3), effect(3, 2)]), ATTEMPTS], "applied twice"),
