@@ -4,10 +4,9 @@ import time
 
 import mongod
 import noctua
-import pymongo.errors
 import pytest
 from load import Load
-from test_mongo_move import EAST, FIVE, WEST, knows_all, region_of_primary, section
+from test_mongo_move import EAST, FIVE, WEST, knows_all, region_of_primary, section, wins_election
 
 THREE = noctua.REGIONS
 VERSIONS = ["world-4.4", mongod.VERSIONS[-1]]
@@ -20,15 +19,6 @@ def adopt_far(group, replica_set, more):
     noctua.wait_until(lambda: knows_all(group, len(replica_set.members)), 60, "the set is known")
     group.adopt()
     group.wait_for_health()
-
-
-def wins_election(member):
-    try:
-        member.command("replSetStepUp")
-        return True
-    except pymongo.errors.OperationFailure as error:
-        assert error.code == 125, error
-        return False
 
 
 def term_of(replica_set):

@@ -134,17 +134,18 @@ def region_of_primary(replica_set, besides=()):
     return replica_set.regions[replica_set.members.index(primary)]
 
 
+def wins_election(member):
+    try:
+        member.command("replSetStepUp")
+        return True
+    except pymongo.errors.OperationFailure as error:
+        assert error.code == 125, error
+        return False
+
+
 def step_up_by_hand(member):
     """Refused while it hasn't caught up, or has no votes: then once more, as a person would."""
-    def is_elected():
-        try:
-            member.command("replSetStepUp")
-            return True
-        except pymongo.errors.OperationFailure as error:
-            assert error.code == 125, error
-            return False
-
-    noctua.wait_until(is_elected, 30, f"{member.host} steps up")
+    noctua.wait_until(lambda: wins_election(member), 30, f"{member.host} steps up")
 
 
 @contextlib.contextmanager
