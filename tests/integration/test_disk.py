@@ -104,7 +104,7 @@ def test_full_disk(tmp_path, world, who):
             if not node.running():
                 node.start()
             noctua.wait_until(lambda: caught_up(group, node), 30, "caught up after the restart")
-            assert node.get("/services/nocturnal/regions/us-west-2/active")[0] == 200
+            node.wait_to_route_to("us-west-2")
 
 
 def caught_up(group, node):

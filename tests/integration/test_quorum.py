@@ -82,4 +82,4 @@ def test_rejoins_by_snapshot(tmp_path, world):
             lambda: (victim.status() or {}).get("applied_index", 0) >= index, 30, "caught up"
         )
         victim.wait_for_log("snapshot_restored")
-        assert victim.get(f"/services/nocturnal/regions/{DEAD}/active")[0] == 200
+        victim.wait_to_route_to(DEAD)

@@ -399,6 +399,11 @@ log: {{level: info, format: json}}
         """These lines, once there is one. A node may log an effect after others have seen that effect."""
         return wait_until(lambda: self.logged(event, **fields), 20, f"{self.name} logs {event} {fields}")
 
+    def wait_to_route_to(self, region):
+        """A node shows a routing answer only when its entry is on the node's own disk."""
+        path = f"/services/nocturnal/regions/{region}/active"
+        wait_until(lambda: self.get(path)[0] == 200, 20, f"{self.name} routes to {region}")
+
 
 def faketime_library():
     """Preloaded without the program `faketime`, which fails where an ended process of the same pid
