@@ -10,10 +10,7 @@
 #include "kubernetes/cluster.h"
 #include "world.h"
 
-/* "copies": worlds without capacity draw what they always did. What stands before it makes all of
- * the seeds in `regressions` such worlds. */
 #define CAPACITY_SALT UINT64_C(0x3213636f70696573)
-#define CLUSTER_COUNT 2
 #define CAPACITY_COUNT_MAX 2
 #define COPIES_ACTIVE 6 /* in the first region, at the beginning */
 #define COPIES_STANDBY 2
@@ -42,13 +39,14 @@ struct sim_cluster {
 struct sim_clusters {
     struct sim *sim;
     struct chance chance;
-    struct sim_cluster regions[CLUSTER_COUNT];
+    struct sim_cluster regions[WORLD_SERVING_MAX];
     uint32_t count; /* capacities of each service */
     bool scaled;    /* by an autoscaler, too */
     bool has_more;  /* the second region has more copies than the first */
     bool is_cold;   /* the standby goes down to 0, and no check looks at it */
     uint32_t replicas, enough_percent;
     uint64_t ready_within_ms;
+    int ready_ms; /* that a copy takes to start while the faults last */
     uint64_t fault_every_us, people_every_us;
     uint32_t per_million; /* requests that something befalls */
 };
@@ -122,10 +120,10 @@ static void create_cluster(struct sim_clusters *clusters, uint32_t region) {
 /* --- what this world is like --- */
 
 struct sim_clusters *clusters_create(struct sim *sim) {
-    static const uint64_t withins_ms[] = {5000, 20000, 60000};
+    static const uint64_t withins_ms[] = {5000, 10000, 20000, 20000, 90000};
     struct chance chance;
     chance_seed(&chance, sim->options.seed ^ CAPACITY_SALT);
-    if (chance_below(&chance, 4) != 0 && !sim->options.of_capacity) {
+    if (!world_with(sim, WITH_CAPACITY)) {
         return NULL;
     }
     struct sim_clusters *clusters = calloc(1, sizeof *clusters);
@@ -144,15 +142,23 @@ struct sim_clusters *clusters_create(struct sim *sim) {
     clusters->per_million =
         chance_below(&chance, 2) == 0 ? (uint32_t)chance_between(&chance, 20000, 300000) : 0;
     chance_seed(&clusters->chance, chance_next(&chance) ^ sim->options.salt);
-    clusters->is_cold = sim->set == NULL && chance_below(&chance, 3) == 0;
-    for (uint32_t r = 0; r < CLUSTER_COUNT; r++) {
+    clusters->is_cold = world_with(sim, WITH_COLD);
+    clusters->ready_ms = sim->is_calm && chance_below(&chance, 2) == 0
+                             ? (int)chance_between(&chance, 3000, 30000)
+                             : READY_MS;
+    if (sim->is_calm) {
+        clusters->fault_every_us *= 8;
+        clusters->people_every_us *= 4;
+        clusters->per_million = 0;
+    }
+    for (uint32_t r = 0; r < world_serving_count(clusters->sim); r++) {
         create_cluster(clusters, r);
     }
     return clusters;
 }
 
 void clusters_destroy(struct sim_clusters *clusters) {
-    for (uint32_t r = 0; clusters != NULL && r < CLUSTER_COUNT; r++) {
+    for (uint32_t r = 0; clusters != NULL && r < world_serving_count(clusters->sim); r++) {
         cluster_destroy(clusters->regions[r].cluster);
     }
     free(clusters);
@@ -389,8 +395,10 @@ void clusters_send(struct sim_clusters *clusters, struct sim_node *node,
     if (wire == NULL) {
         abort();
     }
-    bool first = text_starts_with(region, world_regions[0]);
-    wire->cluster = &clusters->regions[first ? 0 : 1];
+    wire->cluster = clusters->regions;
+    while (!text_starts_with(region, world_regions[wire->cluster->region])) {
+        wire->cluster++;
+    }
     wire->node = node;
     wire->life = judge_life(node);
     wire->function = function;
@@ -414,8 +422,9 @@ void clusters_send(struct sim_clusters *clusters, struct sim_node *node,
 /* --- what befalls a cluster, one thing at a time --- */
 
 static void recover(struct sim_cluster *own) {
-    change(own, json_pack("{s:i,s:i,s:i,s:s}", "ready_ms", READY_MS, "room", PLENTY, "quota",
-                          PLENTY, "denied", ""));
+    change(own, json_pack("{s:i,s:i,s:i,s:s}", "ready_ms",
+                          own->clusters->sim->faults_on ? own->clusters->ready_ms : READY_MS,
+                          "room", PLENTY, "quota", PLENTY, "denied", ""));
     for (uint32_t s = 0; s < own->clusters->sim->service_count; s++) {
         for (uint32_t c = 0; c < own->clusters->count; c++) {
             change(own, json_pack("{s:o,s:{}}", "object",
@@ -510,42 +519,64 @@ static void on_people(void *context) {
         return;
     }
     people_ask_for(sim, likely_wish(clusters, service, &soon), service);
-    uint64_t every_us = soon ? 8 * SIM_SECOND : clusters->people_every_us;
+    uint64_t every_us = soon && !sim->is_calm ? 8 * SIM_SECOND : clusters->people_every_us;
     sim_at(sim, sim_now(sim) + chance_between(chance, every_us / 8, every_us * 7 / 4), on_people,
            clusters);
 }
 
 void clusters_begin(struct sim_clusters *clusters) {
-    for (uint32_t r = 0; r < CLUSTER_COUNT; r++) {
-        on_fault(&clusters->regions[r]);
+    struct sim *sim = clusters->sim;
+    for (uint32_t r = 0; r < world_serving_count(clusters->sim); r++) {
+        struct sim_cluster *own = &clusters->regions[r];
+        recover(own);
+        sim_at(sim,
+               sim->now_us +
+                   (sim->is_calm ? chance_below(&clusters->chance, clusters->fault_every_us) : 0),
+               on_fault, own);
     }
-    on_people(clusters);
+    sim_at(sim,
+           sim->now_us +
+               (sim->is_calm ? chance_below(&clusters->chance, clusters->people_every_us) : 0),
+           on_people, clusters);
 }
 
 void clusters_refuse(struct sim_clusters *clusters, uint32_t region) {
     begin_fault(&clusters->regions[region], SIM_CLUSTER_REFUSES);
 }
 
+static uint32_t count_ready(struct sim_cluster *own, uint32_t service, uint32_t capacity) {
+    char path[128];
+    (void)snprintf(path, sizeof path, "/apis/apps/v1/namespaces/svc%u/deployments/%s", service + 1,
+                   names[capacity]);
+    struct cluster_request request = {
+        .method = "GET", .path = path, .query = "", .content_type = "", .user_agent = "judge"};
+    struct cluster_reply reply;
+    cluster_handle(run(own), &request, &reply);
+    const json_t *status = json_object_get(reply.body, "status");
+    uint32_t ready = (uint32_t)json_integer_value(json_object_get(status, "availableReplicas"));
+    json_decref(reply.body);
+    return ready;
+}
+
 bool clusters_serve_all_users(struct sim_clusters *clusters, uint32_t service, uint32_t region) {
     bool all = true;
     for (uint32_t c = 0; c < clusters->count; c++) {
-        char path[128];
-        (void)snprintf(path, sizeof path, "/apis/apps/v1/namespaces/svc%u/deployments/%s",
-                       service + 1, names[c]);
-        struct cluster_request request = {
-            .method = "GET", .path = path, .query = "", .content_type = "", .user_agent = "judge"};
-        struct cluster_reply reply;
-        cluster_handle(run(&clusters->regions[region]), &request, &reply);
-        const json_t *status = json_object_get(reply.body, "status");
-        all = all &&
-              json_integer_value(json_object_get(status, "availableReplicas")) >= COPIES_ACTIVE;
-        json_decref(reply.body);
+        all = all && count_ready(&clusters->regions[region], service, c) >= COPIES_ACTIVE;
     }
     return all;
 }
 
+bool clusters_have_copies(struct sim_clusters *clusters, uint32_t service, uint32_t region) {
+    return count_ready(&clusters->regions[region], service, 0) > 0;
+}
+
+bool clusters_are_well(const struct sim_clusters *clusters, uint32_t region) {
+    return clusters == NULL || (clusters->regions[region].fault == SIM_FAULT_COUNT &&
+                                (clusters->per_million == 0 || !clusters->sim->faults_on));
+}
+
 void clusters_heal(struct sim_clusters *clusters) {
-    for (uint32_t r = 0; r < CLUSTER_COUNT; r++) {
+    for (uint32_t r = 0; r < world_serving_count(clusters->sim); r++) {
         recover(&clusters->regions[r]);
     }
 }

@@ -29,6 +29,10 @@ void clusters_begin(struct sim_clusters *clusters);
 void clusters_refuse(struct sim_clusters *clusters, uint32_t region);
 /* As many copies of the service are ready there as its users had at the beginning. */
 bool clusters_serve_all_users(struct sim_clusters *clusters, uint32_t service, uint32_t region);
+/* At least one copy that answers users is ready there. */
+bool clusters_have_copies(struct sim_clusters *clusters, uint32_t service, uint32_t region);
+/* Nothing befalls the region's cluster or its requests. NULL is fine. */
+bool clusters_are_well(const struct sim_clusters *clusters, uint32_t region);
 /* All is well again, but for copies that are starting. */
 void clusters_heal(struct sim_clusters *clusters);
 /* The last failure is near, and the region is to take over: its API is dead or refuses, or no more

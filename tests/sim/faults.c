@@ -1,6 +1,7 @@
 /* Faults by swarm: each world has its own mix and rates (Groce et al. 2012, "Swarm Testing"). */
 #include <string.h>
 
+#include "base/text.h"
 #include "programs.h"
 #include "replica_private.h"
 #include "set.h"
@@ -293,7 +294,7 @@ void faults_at_suspicion(struct sim *sim) {
 
 static bool hide_region(struct sim *sim) {
     struct sim_node *node = any_node(sim);
-    uint32_t region = (uint32_t)chance_below(&sim->chance, 2);
+    uint32_t region = (uint32_t)chance_below(&sim->chance, world_serving_count(sim));
     uint64_t *until_us = &sim->unseen_until_us[node->place][region];
     extend(until_us, later_us(sim, 5000, 60000));
     sim_say(sim, node->name, "doesn't reach %s until %.1f s", world_regions[region],
@@ -302,7 +303,7 @@ static bool hide_region(struct sim *sim) {
 }
 
 static bool kill_target(struct sim *sim) {
-    sim->target_dead_until_us = later_us(sim, 2000, 120000);
+    extend(&sim->target_dead_until_us, later_us(sim, 2000, 120000));
     sim_say(sim, "route53", "is dead for a while");
     return true;
 }
@@ -368,6 +369,8 @@ static const struct {
     {regions_kill_two, SIM_TWO_REGIONS},
     {regions_flap_one, SIM_REGION_FLAP},
     {regions_slow_one, SIM_REGION_SLOW},
+    {regions_sicken_one, SIM_REGION_SICK},
+    {regions_break_standby, SIM_STANDBY_BROKEN},
     {hide_region, SIM_REGION_UNSEEN},
     {kill_target, SIM_TARGET_DEAD},
     {foreign_change, SIM_FOREIGN_CHANGE},
@@ -392,11 +395,9 @@ static void make_rare(struct sim *sim) {
     sim->every_us[SIM_TWO_REGIONS] = 0;
 }
 
-/* Moves that follow each other: the active region falls again and again, and little else happens.
- */
+/* Moves that follow each other: the active region falls again and again. */
 static void draw_falling_regions(struct sim *sim) {
     struct chance *chance = &sim->chance;
-    make_rare(sim);
     sim->falls_often = true;
     sim->every_us[SIM_REGION_DOWN] = chance_between(chance, 15, 25) * SIM_SECOND;
     sim->interval_ms = 1000;
@@ -405,32 +406,83 @@ static void draw_falling_regions(struct sim *sim) {
     sim->max_moves = chance_below(chance, 2) == 0 ? (uint32_t)chance_between(chance, 1, 2) : 16;
 }
 
-void faults_draw(struct sim *sim) {
+/* Regions fail, and little else does. In half of these worlds people only ask for switchovers and
+ * approve. */
+static void draw_calm(struct sim *sim) {
     struct chance *chance = &sim->chance;
-    sim->member_count = chance_below(chance, 4) == 0 ? 5 : 3;
+    bool has_people = chance_below(chance, 2) == 0;
+    make_rare(sim);
+    sim->disk_most_us = sim->disk_most_us > 30000 ? 2500 : sim->disk_most_us;
+    sim->every_us[SIM_REGION_DOWN] = chance_between(chance, 30, 90) * SIM_SECOND;
+    sim->every_us[SIM_OPERATOR] = chance_between(chance, 4, has_people ? 15 : 60) * SIM_SECOND;
+    if (!has_people) {
+        sim->unwished = ~(UINT32_C(1) << WISH_SWITCHOVER | UINT32_C(1) << WISH_APPROVE |
+                          UINT32_C(1) << WISH_STANDBY | UINT32_C(1) << WISH_END);
+    }
+}
+
+/* What befalls the health of regions and the course of moves, in calm and wild worlds alike. */
+static void draw_health(struct sim *sim) {
+    static const enum sim_fault at_moments[] = {SIM_DIES_IN_PREPARATION, SIM_DIES_IN_CUT_OVER,
+                                                SIM_DIES_IN_REDIRECT, SIM_TARGET_DEAD_LONG,
+                                                SIM_OLD_RECORDS};
+    struct chance *chance = &sim->chance;
+    for (size_t i = 0; i < ARRAY_LENGTH(at_moments); i++) {
+        bool wanted = chance_below(chance, 5) < 2;
+        sim->per_million[at_moments[i]] =
+            wanted ? (uint32_t)chance_between(chance, 300000, 900000) : 0;
+    }
+    bool is_sick = chance_below(chance, 4) < (world_with(sim, WITH_ERRORS) ? 3 : 1);
+    bool is_broken = chance_below(chance, 4) < (world_with(sim, WITH_COLD) ? 2 : 1);
+    bool flaps = chance_below(chance, 3) == 0;
+    sim->every_us[SIM_REGION_SICK] = is_sick ? chance_between(chance, 10, 60) * SIM_SECOND : 0;
+    sim->every_us[SIM_STANDBY_BROKEN] =
+        is_broken ? chance_between(chance, 30, 120) * SIM_SECOND : 0;
+    sim->every_us[SIM_REGION_FLAP] = flaps ? chance_between(chance, 10, 60) * SIM_SECOND : 0;
+    if (is_sick && sim->is_calm) {
+        sim->every_us[SIM_REGION_DOWN] *= 4; /* a share of errors takes its time to show */
+    }
+}
+
+static void draw_settings(struct sim *sim) {
+    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST, USERS_LEVEL};
+    static const uint64_t intervals_ms[] = {1000, 1000, 2000, 5000};
+    static const uint64_t disks_us[] = {2500, 2500, 2500, 2500, 30000, 30000, 120000, 400000};
+    struct chance *chance = &sim->chance;
+    sim->member_count = world_with(sim, WITH_FIVE_NODES) ? 5 : 3;
     sim->node_count = sim->member_count + (uint32_t)chance_below(chance, 5);
     sim->node_count = sim->node_count > SIM_NODE_MAX ? SIM_NODE_MAX : sim->node_count;
-    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST,     FEATURE_LEVEL_FIRST,
-                                      FEATURE_LEVEL_NEWEST,     FEATURE_LEVEL_NEWEST - 1,
-                                      FEATURE_LEVEL_NEWEST,     FEATURE_LEVEL_NEWEST - 2,
-                                      FEATURE_LEVEL_NEWEST - 3, FEATURE_LEVEL_NEWEST - 1};
-    sim->oldest_level = levels[chance_below(chance, sizeof levels / sizeof *levels)];
-    sim->service_count = chance_below(chance, 3) == 0 ? 2 : 1;
-    sim->zone_count = chance_below(chance, 3) == 0 ? 2 : 1;
-    static const uint64_t intervals_ms[] = {1000, 1000, 2000, 5000};
-    sim->interval_ms = intervals_ms[chance_below(chance, 4)];
-    static const uint64_t disks_us[] = {2500, 2500, 2500, 2500, 30000, 30000, 120000, 400000};
-    sim->disk_most_us = disks_us[chance_below(chance, 8)];
-    sim->usual = chance_below(chance, 6) == 0 ? MODE_ADVISE : MODE_AUTO;
+    /* A service can't get another `steer` later: the world's replica set would not know of it. */
+    bool is_old = !sim->is_calm && chance_below(chance, 5) < 2 &&
+                  (sim->features & (WITH(STEER_NONE) | WITH(STEER_PRIMARY))) == 0;
+    sim->oldest_level = is_old
+                            ? (uint32_t)chance_between(chance, FEATURE_LEVEL_FIRST, USERS_LEVEL - 1)
+                            : levels[chance_below(chance, ARRAY_LENGTH(levels))];
+    sim->service_count = world_with(sim, WITH_TWO_SERVICES) ? 2 : 1;
+    sim->zone_count = world_with(sim, WITH_TWO_ZONES) ? 2 : 1;
+    sim->check_count = (uint32_t)chance_between(chance, 1, WORLD_CHECK_MAX);
+    sim->interval_ms = intervals_ms[chance_below(chance, ARRAY_LENGTH(intervals_ms))];
+    sim->errors_percent = world_with(sim, WITH_ERRORS) ? 20 : 0;
+    sim->disk_most_us = disks_us[chance_below(chance, ARRAY_LENGTH(disks_us))];
+    sim->distance_us = world_with(sim, WITH_DISTANCE) ? chance_between(chance, 30, 40) * SIM_MS : 0;
+    sim->usual = world_with(sim, WITH_ADVISE) ? MODE_ADVISE : MODE_AUTO;
     sim->snapshot_threshold = (uint32_t)chance_between(chance, 8, 200);
-    sim->lease_ms = chance_below(chance, 3) == 0 ? 5000 : 0;
+    sim->lease_ms = world_with(sim, WITH_LEASE) ? 5000 : 0;
     sim->confirm_ms = chance_between(chance, 3, 10) * 1000;
-    sim->cooldown_ms = chance_between(chance, 0, 20) * 1000;
+    sim->cooldown_ms = chance_between(chance, 0, chance_below(chance, 3) == 0 ? 300 : 20) * 1000;
     sim->max_moves = chance_below(chance, 3) == 0 ? (uint32_t)chance_between(chance, 1, 2) : 16;
-    /* Some worlds are calm, so that moves get far; in others hardly anything works. */
-    uint64_t calm = UINT64_C(1) << chance_below(chance, 6);
-    for (size_t i = 0; i < sizeof happenings / sizeof happenings[0]; i++) {
-        uint64_t every_ms = chance_between(chance, 3000, 40000) * calm;
+}
+
+void faults_draw(struct sim *sim) {
+    const struct sim_options *options = &sim->options;
+    struct chance *chance = &sim->chance;
+    bool is_plain = !options->of_set && options->staging == STAGING_NONE;
+    sim->is_calm = chance_below(chance, 2) == 0 && is_plain;
+    draw_settings(sim);
+    /* In some worlds faults are far apart; in others hardly anything works. */
+    uint64_t apart = UINT64_C(1) << chance_below(chance, 6);
+    for (size_t i = 0; i < ARRAY_LENGTH(happenings); i++) {
+        uint64_t every_ms = chance_between(chance, 3000, 40000) * apart;
         bool wanted = chance_below(chance, 2) == 0;
         sim->every_us[happenings[i].fault] = wanted ? every_ms * SIM_MS : 0;
     }
@@ -440,18 +492,23 @@ void faults_draw(struct sim *sim) {
     sim->every_us[SIM_OPERATOR] = chance_between(chance, 1, 10) * absent * SIM_SECOND;
     sim->every_us[SIM_SPEC_CHANGE] *= absent;
     sim->every_us[SIM_REGION_DOWN] = chance_between(chance, 20, 80) * SIM_SECOND;
-    sim->check_count = (uint32_t)chance_between(chance, 1, WORLD_CHECK_MAX);
     uint64_t draw = chance_next(chance);
     sim->unwished = (uint32_t)(draw & draw >> 32); /* a quarter of all */
     sim->lateness_ms = chance_below(chance, 2) == 0 ? 20000 : 240000;
-    for (size_t i = 0; i < sizeof of_requests / sizeof of_requests[0]; i++) {
+    for (size_t i = 0; i < ARRAY_LENGTH(of_requests); i++) {
         bool wanted = chance_below(chance, 2) == 0;
         sim->per_million[of_requests[i]] =
             wanted ? (uint32_t)chance_between(chance, 20000, 600000) : 0;
     }
-    if (sim->options.of_set) {
+    if (options->of_set) {
         make_rare(sim);
-    } else if (chance_below(chance, 5) == 0) {
+        return;
+    }
+    if (sim->is_calm) {
+        draw_calm(sim);
+    }
+    draw_health(sim);
+    if (sim->is_calm && !world_with(sim, WITH_PACES) && chance_below(chance, 5) == 0) {
         draw_falling_regions(sim);
     }
 }
@@ -499,24 +556,15 @@ void faults_begin(struct sim *sim) {
     }
 }
 
-void faults_heal(struct sim *sim) {
-    sim_say(sim, "world", "heals");
+void faults_stop(struct sim *sim) {
     sim->faults_on = false;
-    sim->healed_us = sim->now_us;
     memset(sim->cut_until_us, 0, sizeof sim->cut_until_us);
-    memset(sim->region_down_until_us, 0, sizeof sim->region_down_until_us);
-    memset(sim->nodes_down_until_us, 0, sizeof sim->nodes_down_until_us);
-    memset(sim->region_cut_until_us, 0, sizeof sim->region_cut_until_us);
     memset(sim->region_slow_until_us, 0, sizeof sim->region_slow_until_us);
     memset(sim->unseen_until_us, 0, sizeof sim->unseen_until_us);
     memset(sim->slow_disk_until_us, 0, sizeof sim->slow_disk_until_us);
     memset(sim->slow_link_until_us, 0, sizeof sim->slow_link_until_us);
-    sim->target_dead_until_us = 0;
     if (sim->set != NULL) {
-        set_heal(sim->set);
-    }
-    if (sim->clusters != NULL) {
-        clusters_heal(sim->clusters);
+        set_faults_stop(sim->set);
     }
     for (uint32_t i = 0; i < sim->node_count; i++) {
         struct sim_node *node = &sim->nodes[i];
@@ -526,11 +574,31 @@ void faults_heal(struct sim *sim) {
         node->disk.files_fail = false;
         node->disk.full_until_us = 0;
         sim->crash_countdown[i] = 0;
+        if (sim->now_us < sim->nodes_down_until_us[world_region_of(node)]) {
+            continue;
+        }
         if (node->alive && node->stalled) {
             node->stalled_until_us = 0;
             node_stall(node, false);
         } else if (!node->alive && node->wanted) {
-            node_start(node); /* it might wait for the end of its region's fall */
+            node_start(node);
         }
+    }
+}
+
+void faults_heal(struct sim *sim) {
+    sim_say(sim, "world", "heals");
+    sim->healed_us = sim->now_us;
+    memset(sim->region_down_until_us, 0, sizeof sim->region_down_until_us);
+    memset(sim->nodes_down_until_us, 0, sizeof sim->nodes_down_until_us);
+    memset(sim->region_cut_until_us, 0, sizeof sim->region_cut_until_us);
+    memset(sim->region_sick_until_us, 0, sizeof sim->region_sick_until_us);
+    sim->target_dead_until_us = 0;
+    faults_stop(sim);
+    if (sim->set != NULL) {
+        set_heal(sim->set);
+    }
+    if (sim->clusters != NULL) {
+        clusters_heal(sim->clusters);
     }
 }

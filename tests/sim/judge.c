@@ -232,35 +232,6 @@ static uint32_t regions_that_saw_it_down(struct sim *sim, const struct state *st
     return regions;
 }
 
-/* Invariant 9, by the judge's own book of committed time. A group of the first release counts also
- * what people moved. */
-bool judged_is_cooling(const struct judged *judged, const struct state *state, uint32_t s) {
-    const struct judged_service *kept = &judged->services[s];
-    uint32_t last = (kept->automatic_ends + MOVE_END_KEPT_MAX - 1) % MOVE_END_KEPT_MAX;
-    uint64_t end_ms = state->feature_level < 2 ? kept->end_ms : kept->automatic_ends_ms[last];
-    bool untimed = state->feature_level < 2 && kept->end_untimed;
-    bool ends_now = kept->open.has_moved && kept->open.yielding == YIELDS_TO_ALL;
-    end_ms = ends_now ? state->time_ms : end_ms;
-    return untimed ||
-           (end_ms != 0 && state->time_ms < end_ms + state->spec.services[s].policy.cooldown_ms);
-}
-
-static void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
-    const struct judged_service *kept = &sim->judged->services[s];
-    const struct spec_policy *policy = &state->spec.services[s].policy;
-    if (judged_is_cooling(sim->judged, state, s)) {
-        sim_broken(sim, "cooldown (9)", "svc%u was decided too soon after the end of its last move",
-                   s + 1);
-    }
-    uint32_t recent = 0;
-    for (uint32_t i = 0; i < kept->automatic_ends && i < MOVE_END_KEPT_MAX; i++) {
-        recent += kept->automatic_ends_ms[i] + policy->max_moves_window_ms > state->time_ms;
-    }
-    if (recent >= policy->max_moves) {
-        sim_broken(sim, "moves a window (9)", "svc%u has made %u already", s + 1, recent);
-    }
-}
-
 static bool is_automatic_move(const struct execution *execution) {
     return execution->automatic && execution->kind != EXECUTION_REPAIR;
 }
@@ -347,31 +318,13 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
                    "svc%u: that of %llu was open when epoch %llu came", s + 1,
                    (unsigned long long)kept->open_index, (unsigned long long)execution->epoch);
     }
-    if (replaced && kept->open.moves && kept->open.automatic) {
-        kept->end_ms = state->time_ms;
-        kept->automatic_ends_ms[kept->automatic_ends++ % MOVE_END_KEPT_MAX] = state->time_ms;
+    if (kept->open_index != 0 && !open && !replaced && execution_kind_moves(execution->kind) &&
+        execution->result == RESULT_DONE) {
+        regions_at_end_of_move(sim, s, execution->from);
     }
-    bool ended = kept->open_index != 0 && !open && !replaced;
     kept->open_index = open ? execution->decide_index : 0;
     kept->open.yielding = judged_yielding(execution);
     kept->open.only_dns = has_only_dns_left(execution);
-    kept->open.moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
-    kept->open.automatic = execution->automatic;
-    kept->open.has_moved =
-        open && is_automatic_move(execution) && state->services[s].active == execution->to;
-    if (ended && execution_kind_moves(execution->kind) && execution->begun_index != 0 &&
-        !execution->withdrawn) {
-        /* By the clocks at DECIDE or since; a person's move may end long after the last TICK. */
-        bool timed = execution->automatic || state->tick_index > execution->decide_index;
-        kept->end_untimed = !timed;
-        kept->end_ms = state->time_ms;
-        if (execution->automatic) {
-            kept->automatic_ends_ms[kept->automatic_ends++ % MOVE_END_KEPT_MAX] = state->time_ms;
-        }
-    } else if (kept->end_untimed && state->tick_index == state->applied_index) {
-        kept->end_untimed = false;
-        kept->end_ms = state->time_ms;
-    }
 }
 
 /* All debts were settled before the switch, and none was waived. */
@@ -429,6 +382,10 @@ static void judge_steps(struct sim *sim, const struct state *state, uint32_t s) 
         const struct step *step = &execution->steps[i];
         char eid[EID_SIZE];
         if (judged->services[s].phases[i] != step->phase) {
+            if (judged->services[s].phases[i] == STEP_WAITING && step->phase <= STEP_DONE &&
+                execution_kind_moves(execution->kind)) {
+                regions_at_step(sim, step->kind, execution->to);
+            }
             judged->services[s].phases[i] = step->phase;
             if (step->kind == STEP_SWITCH && step->phase == STEP_DONE) {
                 judge_set_switch(sim, state, s);
@@ -506,8 +463,8 @@ static void judge_opened(struct sim *sim, const struct state *state, uint32_t s)
     kept->opened_epoch = execution->epoch;
     kept->opened_us = sim->now_us;
     memset(kept->phases, 0, sizeof kept->phases);
-    for (uint32_t i = 0; i < JUDGED_CAPACITY_MAX * LEASE_REGIONS; i++) {
-        kept->copies[i / LEASE_REGIONS][i % LEASE_REGIONS].most_ready = 0;
+    for (uint32_t i = 0; i < JUDGED_CAPACITY_MAX * WORLD_SERVING_MAX; i++) {
+        kept->copies[i / WORLD_SERVING_MAX][i % WORLD_SERVING_MAX].most_ready = 0;
     }
     judge_plan(kept, execution);
     judge_set_opened(sim, state, s);
@@ -539,6 +496,9 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
     judge_repair(sim, state, s);
     judge_begin(sim, state, s);
     judge_open(sim, state, s);
+    judge_note_pace(sim, state, s);
+    judge_users_applied(sim, state, s);
+    store_follow(sim, state, s);
     judge_steps(sim, state, s);
     judge_promotion(sim, state, s);
     keep_left(kept, &service->execution);
@@ -644,7 +604,7 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
                         service->name, left, (unsigned long long)service->epoch);
         return false;
     }
-    const char *wanted = service->active == 0 ? "192.0.2.1" : "192.0.2.2";
+    const char *wanted = world_addresses[service->active];
     for (uint32_t z = 0; z < sim->zone_count && leaves_records(service); z++) {
         char address[64];
         target_address(sim->target, z, service->name, address);
@@ -722,8 +682,4 @@ void judge_end(struct sim *sim) {
             (unsigned long long)sim->judged->decisions,
             (unsigned long long)sim->judged->effect_count,
             (unsigned long long)node_state(people_leader(sim))->applied_index);
-}
-
-uint32_t judged_window_count(const struct judged *judged, uint32_t s) {
-    return judged->services[s].window_count;
 }

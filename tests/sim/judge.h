@@ -6,6 +6,8 @@
 #include "sim.h"
 
 #define SIM_CLUSTER "sim"
+#define WORLD_SERVICE_MAX 2
+#define WORLD_SERVING_MAX 3 /* regions with nodes; the last one serves, or is a witness */
 #define WORLD_ZONE_MAX 2
 #define PLACE_OF_OBJECT 3  /* of latches */
 #define WORLD_TARGET_MAX 4 /* the zones; behind them the replica set, and latches */
@@ -24,7 +26,6 @@ enum judge_request {
 enum judge_request judge_request_fate(struct sim *sim, const struct sim_node *node, bool effect);
 /* Likewise to S3, which dies with its region. */
 enum judge_request judge_object_fate(struct sim *sim, bool effect);
-bool judge_has_latch(const struct sim *sim); /* this world's services */
 uint64_t judge_request_us(struct sim *sim);  /* one way */
 uint64_t judge_lateness_us(struct sim *sim); /* of a request that nobody waits for */
 /* A change was accepted: whether it will be forgotten, and when. 0: never. */

@@ -11,7 +11,6 @@
 #include "parts.h"
 #include "replica_private.h"
 
-#define SERVING_REGIONS 2 /* of each service */
 #define REPEATED "a restarted node repeats its last answers only (20)"
 /* The protocol's times, with the drift of a stopwatch and the second between two views. */
 #define AWAY_MAX_US (62 * SIM_SECOND)
@@ -96,15 +95,15 @@ void judge_view(struct sim_node *node) {
     }
 }
 
-static bool is_of_service(const struct sim_poll *poll) {
-    return poll->route == HTTP_ROUTE_PRIMARY || poll->region < SERVING_REGIONS;
+static bool is_of_service(const struct sim *sim, const struct sim_poll *poll) {
+    return poll->route == HTTP_ROUTE_PRIMARY || poll->region < world_serving_count(sim);
 }
 
 /* Of a node that knows: `active` was, at the command that it goes by. */
 static bool is_right(const struct sim *sim, const struct sim_poll *poll, uint32_t active,
                      const struct http_answer *answer) {
     char words[HTTP_SMALL_MAX];
-    if (!is_of_service(poll)) {
+    if (!is_of_service(sim, poll)) {
         return answer->status == HTTP_STATUS_NOT_FOUND;
     }
     if (poll->route == HTTP_ROUTE_PRIMARY && poll->service == 0 && sim->set != NULL) {
@@ -168,7 +167,7 @@ static void judge_lease_answer(struct sim_node *node, const struct sim_poll *pol
     }
     const char *at = strstr(answer->body, key);
     uint64_t left_ms = at == NULL ? 0 : strtoull(at + sizeof key - 1, NULL, 10);
-    if (left_ms == 0 || !is_of_service(poll)) {
+    if (left_ms == 0 || !is_of_service(node->sim, poll)) {
         sim_broken(node->sim, "one holder of a lease (2)", "%s tells %s: %s", node->name,
                    world_regions[poll->region], answer->body);
     }

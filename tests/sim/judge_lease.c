@@ -15,7 +15,7 @@ void judge_switch(struct sim *sim, uint32_t service, uint32_t active) {
         }
     }
     for (uint32_t n = 0; n < sim->node_count; n++) {
-        for (uint32_t r = 0; r < LEASE_REGIONS; r++) {
+        for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
             uint64_t until_us = sim->judged->held_until_us[service][n][r];
             if (r != active && until_us > sim->now_us) {
                 sim_broken(sim, "one holder of a lease (2)",
@@ -83,7 +83,7 @@ static void open_promotion(struct sim *sim, const struct state *state, uint32_t 
         .excused_until_us = was_let_go(&service->execution) ? sim->now_us + longest_us : 0,
     };
     for (uint32_t n = 0; n < sim->node_count; n++) {
-        for (uint32_t r = 0; r < LEASE_REGIONS; r++) {
+        for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
             judge_beside(sim, s, n, r);
         }
     }
@@ -111,14 +111,16 @@ void judge_promotion(struct sim *sim, const struct state *state, uint32_t s) {
 
 void judge_lease(struct sim *sim, uint32_t service, uint32_t place, uint32_t region,
                  uint64_t left_ms) {
-    uint64_t(*held_until_us)[LEASE_REGIONS] = sim->judged->held_until_us[service];
+    uint64_t(*held_until_us)[WORLD_SERVING_MAX] = sim->judged->held_until_us[service];
     held_until_us[place][region] = sim->now_us + left_ms * (1000000 + SLOW_PPM) / 1000;
     judge_beside(sim, service, place, region);
-    for (uint32_t n = 0; n < sim->node_count; n++) {
-        if (held_until_us[n][1 - region] > sim->now_us) {
+    for (uint32_t i = 0; i < sim->node_count * WORLD_SERVING_MAX; i++) {
+        uint32_t n = i / WORLD_SERVING_MAX;
+        uint32_t other = i % WORLD_SERVING_MAX;
+        if (other != region && held_until_us[n][other] > sim->now_us) {
             sim_broken(sim, "one holder of a lease (2)", "svc%u: %s on %s, and %s on %s",
                        service + 1, world_regions[region], sim->nodes[place].name,
-                       world_regions[1 - region], sim->nodes[n].name);
+                       world_regions[other], sim->nodes[n].name);
         }
     }
 }

@@ -30,8 +30,7 @@ uint64_t judge_outage_within_us(const struct sim *sim, uint32_t service) {
 }
 
 static bool is_down(const struct sim *sim, uint32_t region) {
-    return sim->now_us < sim->region_down_until_us[region] ||
-           sim->now_us < sim->region_cut_until_us[region];
+    return !judge_is_up(sim, region) || regions_failing_percent(sim, region) == 100;
 }
 
 static bool is_paged_mode(const struct state *state, uint32_t s) {
@@ -56,7 +55,7 @@ static uint32_t find_outage(const struct sim *sim, const struct state *state, ui
         const struct step *step = &execution->steps[i];
         if (step->kind == STEP_DNS && !step_is_ended(step->phase)) {
             target_answer(sim->target, 0, service->name, address);
-            bool stays = text_equal(address, execution->from == 0 ? "192.0.2.1" : "192.0.2.2");
+            bool stays = text_equal(address, world_addresses[execution->from]);
             return stays ? execution->from : NONE_INDEX;
         }
     }

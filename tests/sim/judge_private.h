@@ -3,6 +3,7 @@
  *   judge.c          states and decisions, as each command leaves them; the end
  *   judge_overrides.c  what people have forbidden
  *   judge_order.c    steps in their order
+ *   judge_pace.c     `cooldown` and `max_moves`
  *   judge_evidence.c decisions, from what they say they rest on
  *   judge_effects.c  what has happened at the target
  *   judge_set.c      what has happened at the replica set
@@ -26,7 +27,6 @@
 #define EFFECT_MAX 4096
 #define CHANGE_KEPT_MAX 64
 #define SET_STEP_MAX 1024
-#define LEASE_REGIONS 2
 #define JUDGED_CAPACITY_MAX 2 /* of a service */
 
 struct eids {
@@ -125,6 +125,20 @@ struct judged_copies {
     uint64_t raised_epoch[2]; /* the last whose raise has landed; and that of its autoscaler */
 };
 
+/* The book of a service's automatic moves. Times are committed time. */
+struct judged_pace {
+    uint64_t counted_ms[MOVE_END_KEPT_MAX]; /* ends of the moves that `max_moves` counts, a ring */
+    uint32_t count;
+    uint64_t cooled_ms; /* from which `cooldown` counts; 0: never */
+    /* At feature level 1, the end of anybody's move starts it: */
+    uint64_t end_ms;
+    bool end_untimed;
+    /* The last execution, as the last command left it: */
+    uint64_t index;
+    bool is_open, is_automatic, has_stages, has_cut_over;
+    bool cools_at_once; /* if it gives way */
+};
+
 /* A service's history, as the log tells it. */
 struct judged_service {
     uint64_t repairs_us[4]; /* when its last automatic repairs began, newest first; 0: fewer did */
@@ -139,20 +153,15 @@ struct judged_service {
     uint64_t open_index;                 /* it, while it is open; else 0 */
     struct {                             /* it, as the last command left it */
         enum yielding yielding;
-        bool moves, automatic;
-        bool only_dns;  /* all else has ended, or raises capacity */
-        bool has_moved; /* by itself, and the region that it went to is active */
+        bool only_dns; /* all else has ended, or raises capacity */
     } open;
-    struct judged_copies copies[JUDGED_CAPACITY_MAX][LEASE_REGIONS];
+    struct judged_copies copies[JUDGED_CAPACITY_MAX][WORLD_SERVING_MAX];
     uint64_t approved_index; /* the last suspicion that a person approved of */
     uint64_t needs[STEP_MAX];
     bool goes_on[STEP_MAX]; /* continue, whatever becomes of it */
     struct promotion promotion;
     bool left_open; /* by the last execution that might touch the records: they may say anything */
-    bool end_untimed;
-    uint64_t end_ms; /* of the last move, by committed time; 0: none */
-    uint64_t automatic_ends_ms[MOVE_END_KEPT_MAX];
-    uint32_t automatic_ends;
+    struct judged_pace pace;
     struct active_since {
         uint64_t index;
         uint32_t active;
@@ -217,7 +226,7 @@ struct judged {
     struct spoken spoken[SIM_NODE_MAX];
     struct given_routes given[SIM_NODE_MAX];
     /* until when who asks that node may think that the region holds the lease */
-    uint64_t held_until_us[WORLD_SERVICE_MAX][SIM_NODE_MAX][LEASE_REGIONS];
+    uint64_t held_until_us[WORLD_SERVICE_MAX][SIM_NODE_MAX][WORLD_SERVING_MAX];
     uint8_t clients[CLIENT_KEPT_MAX][16];
     uint32_t client_count;
     uint64_t answered_index; /* the highest that a person was told of */
@@ -245,6 +254,14 @@ bool judged_has_landed(const struct judged *judged, const char *eid);
 void judge_plan(struct judged_service *kept, const struct execution *execution);
 void judge_order(struct sim *sim, const struct execution *execution, uint32_t service);
 
+/* judge_pace.c: at a decision; and after each command. */
+void judge_pace(struct sim *sim, const struct state *state, uint32_t service);
+void judge_note_pace(struct sim *sim, const struct state *state, uint32_t service);
+bool judged_has_used_moves(const struct judged *judged, const struct state *state,
+                           uint32_t service);
+bool judged_is_of_cut_over(enum step_kind kind);
+bool judged_may_have_promoted(const struct service *service);
+
 /* judge_effects.c: after each command. */
 void judge_dns_step(struct sim *sim, const struct state *state, uint32_t s, uint32_t i);
 /* The chain of fences there begins anew. */
@@ -258,6 +275,8 @@ enum yielding judged_yielding(const struct execution *execution);
 
 /* judge_runs.c: after each command that is applied for the first time; NULL: it isn't known. */
 void judge_runs(struct sim *sim, const struct state *state, const struct command *command);
+/* The open run of `before_switch` of the service's move; NULL: there is none. */
+const struct run *judged_find_run_of_move(const struct state *state, uint32_t service);
 bool judged_is_of_run(const char *id);
 /* False, and why: one goes on for longer than it may, and waits for nobody. */
 bool judge_runs_are_over(const struct sim *sim, const struct state *state, struct error *why);

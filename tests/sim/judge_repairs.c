@@ -7,7 +7,7 @@
 #define HOUR_US (3600 * SIM_SECOND)
 #define REPAIRS_AN_HOUR 3
 #define CLOCKS_US (10 * SIM_SECOND)  /* the limit counts from a TICK, by the nodes' clocks */
-#define NOTICED_US (20 * SIM_SECOND) /* `rise` probes, and an election */
+#define NOTICED_US (10 * SIM_SECOND) /* an election */
 
 uint32_t judge_repairs_since(const struct sim *sim, uint32_t service, uint64_t since_us) {
     const struct judged_service *kept = &sim->judged->services[service];
@@ -34,13 +34,13 @@ void judge_repair(struct sim *sim, const struct state *state, uint32_t s) {
             sizeof kept->repairs_us - sizeof kept->repairs_us[0]);
     kept->repairs_us[0] = sim->now_us;
     uint64_t oldest_us = kept->repairs_us[REPAIRS_AN_HOUR];
-    uint32_t other = 1 - service->active; /* the third region is a witness */
+    uint32_t other = world_region_named(service->repairs.region);
     sim_say(sim, "world", "%s is repaired by epoch %llu", service->name,
             (unsigned long long)execution->epoch);
-    if (sim->options.staging != STAGING_OLD_RECORDS) {
+    if (!world_with(sim, WITH_REPAIR)) {
         sim_broken(sim, "a repair needs its key (33)", "%s", service->name);
     }
-    if (sim->now_us > sim->region_down_until_us[other] + NOTICED_US) {
+    if (truth_fine_us(sim, s, other) > truth_notice_us(sim, state, s) + NOTICED_US) {
         sim_broken(sim, "no repair against a person (33)", "%s: %s is healthy", service->name,
                    world_regions[other]);
     }
@@ -50,5 +50,7 @@ void judge_repair(struct sim *sim, const struct state *state, uint32_t s) {
     if (judged_is_forbidden(sim->judged, state, service)) {
         sim_broken(sim, "no repair under an override (33)", "%s", service->name);
     }
-    old_records_at_repair(sim);
+    if (sim->options.staging == STAGING_OLD_RECORDS) {
+        old_records_at_repair(sim);
+    }
 }

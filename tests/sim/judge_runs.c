@@ -65,6 +65,17 @@ static const struct run *find_run(const struct state *state, const char *id) {
     return NULL;
 }
 
+const struct run *judged_find_run_of_move(const struct state *state, uint32_t service) {
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        if (run->epoch != 0 && run_is_open(run) &&
+            text_equal(run->service, state->services[service].name)) {
+            return run;
+        }
+    }
+    return NULL;
+}
+
 static void judge_place_and_input(struct sim_node *node, const struct run *run,
                                   const char *command) {
     const struct spec_run_step *step = &run->steps[run->step].what;
@@ -161,6 +172,7 @@ static void judge_start(struct sim *sim, const struct state *state, const struct
         sim_broken(sim, "no step starts while the service moves (27)", "%s in epoch %llu", id,
                    (unsigned long long)kept->opened_epoch);
     }
+    judge_users_run_step(sim, state, run);
     if (!text_equal(step->region, region_of(state, run))) {
         sim_broken(sim, "a run works where the service is (27)", "%s in %s", id, step->region);
     }

@@ -7,7 +7,6 @@
 
 #include "explain/preview.h"
 #include "base/text.h"
-#include "core/steady.h"
 #include "core/pending.h"
 #include "parts.h"
 #include "runbooks.h"
@@ -20,6 +19,7 @@
 #define IN_MAINTENANCE (GATE_COUNT + 3) /* of the region where it is: nobody suspects that */
 #define DUE LAST_FAILURE_SKIP_COUNT
 #define ROUNDS_MAX 9
+#define COOLDOWN_MAX_MS 20000 /* that people wait for */
 #define ROUND_US (10 * SIM_SECOND)
 #define LOOK_US (100 * SIM_MS)
 #define DOWN_US (3600 * SIM_SECOND)
@@ -94,7 +94,7 @@ static uint32_t closed_gate(struct sim *sim, const struct api_facts *facts, uint
                        world_regions[service->active]) != NULL) {
         return IN_MAINTENANCE;
     }
-    uint32_t standby = 1 - service->active; /* the third region is a witness */
+    uint32_t standby = world_standby_of(service->active);
     preview_automatic_to(facts, s, standby, &preview);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         bool by_failure = gate == GATE_VERDICT || gate == GATE_CONFIRMED;
@@ -194,6 +194,7 @@ void last_failure_heed_pages(struct sim *sim) {
 /* People want every service to move by itself, and see to what stands in the way. */
 static void prepare(struct sim *sim) {
     sim->usual = MODE_AUTO;
+    sim->cooldown_ms = sim->cooldown_ms > COOLDOWN_MAX_MS ? COOLDOWN_MAX_MS : sim->cooldown_ms;
     sim->last_failure.is_near = true;
     look_at_services(sim);
     for (uint32_t round = 0; round < ROUNDS_MAX; round++) {
@@ -219,20 +220,12 @@ static void skip(struct sim *sim, uint32_t s, uint32_t closed) {
     sim_say(sim, "world", "svc%u needn't move: %s", s + 1, reason(closed));
 }
 
-/* After five false alarms a window is four times as long. The judge counts only the windows, and
- * leaves it to the state which of them were false alarms. */
-static uint64_t window_of_ms(struct sim *sim, uint32_t s) {
-    const struct state *state = world_newest_state(sim);
-    bool is_longer = judged_window_count(sim->judged, s) >= 5 && state != NULL &&
-                     steady_confirm_ms(state, s) > sim->confirm_ms;
-    return is_longer ? 4 * sim->confirm_ms : sim->confirm_ms;
-}
-
 /* `fall` bad probes; again as many, after the suspicion, while `confirm` runs; one more after the
  * last TICK. Each may begin an interval late. */
 static uint64_t decide_within_us(struct sim *sim, uint32_t s) {
     uint64_t fall_ms = paces_notice_ms(sim, s);
-    uint64_t window_ms = window_of_ms(sim, s) > fall_ms ? window_of_ms(sim, s) : fall_ms;
+    uint64_t window_ms = judged_window_ms(sim->judged, world_newest_state(sim), s);
+    window_ms = window_ms > fall_ms ? window_ms : fall_ms;
     uint64_t last_ms = sim->paces[s][0].interval_ms + sim->paces[s][0].timeout_ms;
     return (fall_ms + window_ms + last_ms + DECIDE_SLACK_MS) * SIM_MS;
 }
@@ -442,8 +435,8 @@ static uint32_t choose(struct sim *sim, const struct look *before) {
  * place. */
 static void ask_in_vain(struct sim *sim, uint32_t s, struct look *before) {
     uint32_t active = before->services[s].active;
-    sim->last_failure.capacity_us = clusters_fail(sim->clusters, 1 - active);
-    if (!clusters_are_silent(sim->clusters, 1 - active)) {
+    sim->last_failure.capacity_us = clusters_fail(sim->clusters, world_standby_of(active));
+    if (!clusters_are_silent(sim->clusters, world_standby_of(active))) {
         sim->last_failure.kills_leader = world_has(sim, SIM_CRASH) && sim->set == NULL;
         sim->last_failure.capacity_us += TICK_IN_WINDOW_MS * SIM_MS; /* the next one waits longer */
         return;

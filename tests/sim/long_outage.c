@@ -95,10 +95,14 @@ static void put_in_the_way(struct sim *sim, enum obstacle obstacle, uint32_t reg
         people_first_spec(sim);
         break;
     case OBSTACLE_TARGET_DOWN:
-        region_falls(sim, 1 - region, REGION_SERVICES, until_us);
+        for (uint32_t r = 0; r < world_serving_count(sim); r++) {
+            if (r != region) {
+                region_falls(sim, r, REGION_SERVICES, until_us);
+            }
+        }
         break;
     case OBSTACLE_WITNESS_AWAY:
-        region_falls(sim, WITNESS_REGION, REGION_KILLED, until_us);
+        region_falls(sim, region == WITNESS_REGION ? 1 : WITNESS_REGION, REGION_KILLED, until_us);
         break;
     case OBSTACLE_CLOCKS:
         for (uint32_t n = 0; n < sim->node_count; n++) {

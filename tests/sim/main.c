@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 #include "month.h"
+#include "pairs.h"
 #include "rerun.h"
 #include "shrink.h"
 #include "world.h"
@@ -22,18 +23,18 @@
 
 static const char help[] =
     "usage: noctua-sim [--seed N] [--seeds N] [--jobs N] [--seconds N] [--trace]\n"
-    "                  [--batch N] [--shrink] [--without FAULT,...] [--small] [--set] "
-    "[--capacity] [--latch]\n"
-    "                  [--runbooks] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
-    "                  [--steer]\n"
+    "                  [--batch N] [--shrink] [--with FEATURE,...] [--without FAULT,...] "
+    "[--small]\n"
+    "                  [--set] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
+    "                  [--all-pairs]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
     "prints\n"
     "the --without, --small (three nodes, one service) and --salt (another course) that make it.\n"
     "--set: in each world there is a replica set, which fails, and hardly anything else does.\n"
-    "--capacity, --runbooks, --latch: in each world services have capacity, runbooks or latches.\n"
-    "--steer: in each world there is a replica set with `steer: primary` or `steer: none`.\n"
+    "--with: each world has these features; README.md lists them.\n"
+    "--all-pairs: the run fails unless every possible pair of features and faults has met.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
     "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
@@ -48,7 +49,11 @@ struct totals {
     uint64_t demanded, latched, skipped[LAST_FAILURE_SKIP_COUNT]; /* by last failures */
     struct ready_counts ready;
     struct story_counts stories;
+    struct users_counts users;
+    struct pairs pairs;
 };
+
+static bool wants_all_pairs;
 
 static void add_counts(struct totals *totals, const uint64_t counts[SIM_FAULT_COUNT],
                        const struct wish_count wishes[WISH_COUNT]) {
@@ -98,6 +103,20 @@ static void leave_out(char *list, struct sim_options *options) {
     }
 }
 
+static void force_features(char *list, struct sim_options *options) {
+    for (char *name = strtok(list, ","); name != NULL; name = strtok(NULL, ",")) {
+        enum world_feature feature = feature_named(name);
+        if (feature == WITH_NOTHING || !features_fit(options->with | UINT32_C(1) << feature)) {
+            (void)fprintf(
+                stderr,
+                "noctua-sim: '%s' is no feature, or excludes another one; README.md lists them\n",
+                name);
+            exit(2);
+        }
+        options->with |= UINT32_C(1) << feature;
+    }
+}
+
 static enum sim_staging staging_named(const char *name) {
     for (int i = 0; i < STAGING_COUNT; i++) {
         if (text_equal(sim_staging_text((enum sim_staging)i), name)) {
@@ -126,6 +145,8 @@ static void run_one(const struct sim_options *options, struct totals *totals) {
                 sim.last_failure.skipped);
     ready_add_counts(&totals->ready, &sim.ready);
     story_add_counts(&totals->stories, &sim.stories);
+    judge_users_add_counts(&totals->users, &sim.users.counts);
+    pairs_add_world(&totals->pairs, &sim);
     totals->simulated_s += sim.now_us / SIM_SECOND;
     totals->worlds++;
     world_destroy(&sim);
@@ -208,7 +229,9 @@ static uint64_t print_totals(const struct sim_options *options, const struct tot
         broken += story_print(&totals->stories);
     } else {
         print_faults(totals);
+        broken += pairs_print(&totals->pairs, wants_all_pairs) > 0 && wants_all_pairs;
     }
+    judge_users_print(&totals->users);
     (void)printf("%llu worlds, %llu simulated seconds in %.1f s (%.0f a second); %llu broken\n",
                  (unsigned long long)totals->worlds, (unsigned long long)totals->simulated_s,
                  seconds, (double)totals->simulated_s / seconds, (unsigned long long)broken);
@@ -237,6 +260,8 @@ static void reap(struct job *jobs, uint64_t job_count, struct totals *totals, ui
                 add_demands(totals, part.demanded, part.latched, part.skipped);
                 ready_add_counts(&totals->ready, &part.ready);
                 story_add_counts(&totals->stories, &part.stories);
+                judge_users_add_counts(&totals->users, &part.users);
+                pairs_add(&totals->pairs, &part.pairs);
                 totals->simulated_s += part.simulated_s;
                 totals->worlds += part.worlds;
             }
@@ -271,16 +296,14 @@ int main(int argc, char **argv) {
         {"small", no_argument, NULL, 'm'},
         {"set", no_argument, NULL, 'o'},
         {"salt", required_argument, NULL, 'a'},
-        {"latch", no_argument, NULL, 'l'},
-        {"capacity", no_argument, NULL, 'c'},
-        {"runbooks", no_argument, NULL, 'r'},
+        {"with", required_argument, NULL, 'W'},
+        {"all-pairs", no_argument, NULL, 'p'},
         {"staged", required_argument, NULL, 'g'},
         {"trace", no_argument, NULL, 'v'},
         {"month", no_argument, NULL, 'M'},
         {"help", no_argument, NULL, 'h'},
         {"ready", no_argument, NULL, 'R'},
         {"story", required_argument, NULL, 'S'},
-        {"steer", no_argument, NULL, 'e'},
         {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
@@ -316,17 +339,11 @@ int main(int argc, char **argv) {
         case 'o':
             options.of_set = true;
             break;
-        case 'c':
-            options.of_capacity = true;
+        case 'W':
+            force_features(optarg, &options);
             break;
-        case 'l':
-            options.of_latch = true;
-            break;
-        case 'e':
-            options.of_steer = true;
-            break;
-        case 'r':
-            options.of_runbooks = true;
+        case 'p':
+            wants_all_pairs = true;
             break;
         case 'M':
             options.month = true;

@@ -62,10 +62,7 @@ void paces_draw(struct sim *sim) {
     const struct sim_options *options = &sim->options;
     chance_seed(&chance, options->seed ^ (uint64_t)options->salt << 48 ^ SALT);
     bool is_story = options->story == STORY_PACES;
-    bool is_scripted = options->month || options->of_ready || options->story != STORY_NONE ||
-                       options->staging != STAGING_NONE || sim->falls_often;
-    bool is_drawn = is_story || (!is_scripted && sim->oldest_level >= SLOW_LEVEL &&
-                                 chance_below(&chance, 3) == 0);
+    bool is_drawn = is_story || world_with(sim, WITH_PACES);
     if (is_story) {
         draw_story(sim);
     }

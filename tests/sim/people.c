@@ -36,12 +36,11 @@ struct sim_node *people_leader(struct sim *sim) {
     return NULL;
 }
 
-static void fill_checks(const struct sim *sim, uint32_t feature_level,
-                        struct spec_service *service) {
+static void fill_checks(const struct sim *sim, struct spec_service *service) {
     for (uint32_t c = 0; c < sim->check_count; c++) {
         struct spec_check *check = &service->checks[c];
         (void)TEXT_COPY(check->name, world_checks[c].name);
-        for (uint32_t r = 0; r < 2; r++) {
+        for (uint32_t r = 0; r < world_serving_count(sim); r++) {
             (void)snprintf(check->url[r], sizeof check->url[r], "http://%s/%s", world_regions[r],
                            world_checks[c].name);
         }
@@ -49,12 +48,19 @@ static void fill_checks(const struct sim *sim, uint32_t feature_level,
         check->expect_count = 1;
         check->rise = 2;
         check->critical = world_checks[c].critical;
-        if (sim->errors_percent != 0 && feature_level >= 3) {
-            check->errors_percent = sim->errors_percent;
-            check->errors_window_ms = 120000;
-        }
     }
     service->check_count = sim->check_count;
+}
+
+/* The limit must be four probes or more. */
+static void fill_errors(const struct sim *sim, struct spec_service *service) {
+    for (uint32_t c = 0; c < service->check_count; c++) {
+        struct spec_check *check = &service->checks[c];
+        uint64_t least_ms = check->interval_ms * UINT64_C(400) / sim->errors_percent;
+        check->errors_percent = sim->errors_percent;
+        check->errors_window_ms =
+            (uint32_t)(least_ms > sim->errors_window_ms ? least_ms : sim->errors_window_ms);
+    }
 }
 
 static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
@@ -64,7 +70,7 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
     }
     for (uint32_t r = 0; r < 3; r++) {
         (void)snprintf(spec->regions[r].name, NAME_SIZE, "%s", world_regions[r]);
-        spec->regions[r].role = r == 2 ? REGION_WITNESS : REGION_SERVE;
+        spec->regions[r].role = r < world_serving_count(sim) ? REGION_SERVE : REGION_WITNESS;
     }
     spec->region_count = 3;
     spec->service_count = sim->service_count;
@@ -74,9 +80,10 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
         (void)TEXT_COPY(service->owner, WORLD_OWNER);
         service->mode = sim->usual;
         service->home = EAST;
-        service->targets[0] = WEST;
-        service->target_count = 1;
-        fill_checks(sim, feature_level, service);
+        for (uint32_t r = 1; r < world_serving_count(sim); r++) {
+            service->targets[service->target_count++] = r;
+        }
+        fill_checks(sim, service);
         service->zone_count = sim->zone_count;
         service->record_count = sim->zone_count;
         for (uint32_t z = 0; z < sim->zone_count; z++) {
@@ -89,14 +96,18 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
             (void)snprintf(record->name, sizeof record->name, "svc%u.%s", s + 1, target_domains[z]);
             (void)TEXT_COPY(record->type, "A");
             record->kind = RECORD_VALUES;
-            (void)TEXT_COPY(record->value[EAST].text, "192.0.2.1");
-            (void)TEXT_COPY(record->value[WEST].text, "192.0.2.2");
+            for (uint32_t r = 0; r < world_serving_count(sim); r++) {
+                (void)TEXT_COPY(record->value[r].text, world_addresses[r]);
+            }
         }
         if (s == 0 && sim->set != NULL) {
             set_fill_spec(sim, &service->mongo);
         }
         paces_fill_spec(sim, s, feature_level, service);
-        if (sim->options.of_latch && feature_level >= 2) {
+        if (sim->errors_percent != 0 && feature_level >= 3) {
+            fill_errors(sim, service);
+        }
+        if (world_with(sim, WITH_LATCH) && feature_level >= 2) {
             service->latch.region = WEST;
             (void)TEXT_COPY(service->latch.bucket.id, LATCH_BUCKET);
             (void)TEXT_COPY(service->latch.bucket.fence_name, LATCH_HOST);
@@ -112,7 +123,7 @@ static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
                                                .max_moves = sim->max_moves,
                                                .max_moves_window_ms = 3600000,
                                                .lease_ms = sim->lease_ms};
-        if (sim->options.staging == STAGING_OLD_RECORDS && feature_level >= 3) {
+        if (world_with(sim, WITH_REPAIR) && feature_level >= 3) {
             service->policy.foreign_change = FOREIGN_REPAIR;
         }
     }
@@ -140,20 +151,25 @@ static void change_plan(struct sim *sim, struct plan *plan) {
     }
 }
 
+/* Home, if it names no region. */
+static uint32_t region_of_record(struct sim *sim, uint32_t service) {
+    char address[64];
+    target_address(sim->target, 0, world_services[service], address);
+    return world_region_at(address) == NONE_INDEX ? EAST : world_region_at(address);
+}
+
 static void move(const struct act *act, const struct api_facts *facts, enum execution_kind kind) {
     const struct state *state = facts->state;
     const struct service *service = &state->services[act->service];
     bool moves = execution_kind_moves(kind);
     uint32_t active = service->adopted ? service->active : EAST;
-    uint32_t to = moves ? 1 - active : active;
+    uint32_t to = moves ? world_draw_other(act->sim, active) : active;
     struct move_preview preview;
     if (kind == EXECUTION_ADOPT) { /* as the record says */
-        char address[64];
-        target_address(act->sim->target, 0, service->name, address);
-        to = text_equal(address, "192.0.2.2") ? WEST : EAST;
+        to = region_of_record(act->sim, act->service);
     }
     if (kind == EXECUTION_STANDBY && chance_below(&act->sim->chance, 4) != 0) {
-        to = 1 - active;
+        to = world_draw_other(act->sim, active);
     }
     if (moves && service->half_moved && chance_below(&act->sim->chance, 2) == 0) {
         const struct sim_set *set = act->service == 0 ? act->sim->set : NULL;
@@ -161,7 +177,8 @@ static void move(const struct act *act, const struct api_facts *facts, enum exec
         to = is_left_out ? to : active;
     }
     uint32_t skip = 0;
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+    bool is_careful = act->sim->is_calm && !act->tidies && chance_below(&act->sim->chance, 4) != 0;
+    for (unsigned gate = 0; gate < GATE_COUNT && !is_careful; gate++) {
         bool skips = gate_is_manual((enum gate)gate) && chance_below(&act->sim->chance, 3) != 0;
         skip |= skips && kind != EXECUTION_PREPARE ? GATE_BIT(gate) : 0;
     }
@@ -211,7 +228,10 @@ static void choose(const struct act *act, const struct api_facts *facts, enum co
     if (kind == COMMAND_APPROVE) {
         bool of_the_last = service->epoch > 0 && chance_below(&act->sim->chance, 3) == 0;
         c->epoch -= of_the_last; /* that's what stood on the page */
-        memcpy(c->to, facts->state->spec.regions[1 - (service->adopted ? service->active : 0)].name,
+        memcpy(c->to,
+               facts->state->spec
+                   .regions[world_draw_other(act->sim, service->adopted ? service->active : EAST)]
+                   .name,
                sizeof c->to);
     }
     for (uint32_t i = 0; kind == COMMAND_RELEASE && i < service->execution.step_count; i++) {
@@ -228,6 +248,7 @@ static void apply_spec(const struct act *act, const struct api_facts *facts) {
     struct sim *sim = act->sim;
     struct spec *spec = make_spec(sim, facts->state->feature_level);
     bool is_first = facts->state->spec_index == 0;
+    sim->has_whole_spec |= facts->state->feature_level >= USERS_LEVEL && sim->healed_us == 0;
     for (uint32_t s = 0; act->tidies && !is_first && s < spec->service_count; s++) {
         spec->services[s].policy.max_moves = 16;
     }
@@ -416,6 +437,9 @@ static enum people_wish likely_wish(struct sim *sim, const struct service *servi
     if (execution_is_open(&service->execution)) {
         return in_a_move[chance_below(&sim->chance, ARRAY_LENGTH(in_a_move))];
     }
+    if (service->half_moved && chance_below(&sim->chance, 3) == 0) {
+        return WISH_REPAIR;
+    }
     return service->adopted && !service->released
                ? at_rest[chance_below(&sim->chance, ARRAY_LENGTH(at_rest))]
                : WISH_ADOPT;
@@ -566,8 +590,9 @@ static bool hides_what_was_left(const struct sim *sim, uint32_t s, const struct 
 static void put_right(struct sim *sim, uint32_t s, const struct service *service, uint32_t zone) {
     char address[64];
     target_address(sim->target, zone, service->name, address);
-    const char *wanted = service->active == WEST ? "192.0.2.2" : "192.0.2.1";
-    bool ours = text_equal(address, "192.0.2.1") || text_equal(address, "192.0.2.2");
+    const char *wanted = world_addresses[service->adopted ? service->active : EAST];
+    bool ours = world_region_at(address) != NONE_INDEX &&
+                (!sim->has_old_records[s] || text_equal(address, wanted));
     /* What has stopped or was released before a readmission, an adoption that only put fences back,
      * or a move that was cancelled at once, is as it was left, and status shows the latter:
      * TARGET_FOREIGN tells them. */
@@ -584,9 +609,7 @@ static void put_right(struct sim *sim, uint32_t s, const struct service *service
 /* An adoption takes what is there for true: records and replica set have to agree. False: they
  * can't, since a forced config has left that region out. */
 static bool lead_where_the_record_says(struct sim *sim, uint32_t service) {
-    char address[64];
-    target_address(sim->target, 0, service == 0 ? "svc1" : "svc2", address);
-    uint32_t region = text_equal(address, "192.0.2.2") ? WEST : EAST;
+    uint32_t region = region_of_record(sim, service);
     if (service != 0 || sim->set == NULL || sim->set_steer != MONGO_STEER_CONFIG ||
         set_primary_region(sim->set) == region) {
         return true;
@@ -597,7 +620,7 @@ static bool lead_where_the_record_says(struct sim *sim, uint32_t service) {
 
 /* In the healing they make the zones say the same. */
 static void make_records_agree(struct sim *sim, uint32_t service) {
-    const char *name = service == 0 ? "svc1" : "svc2";
+    const char *name = world_services[service];
     char first[64];
     char other[64];
     target_address(sim->target, 0, name, first);
@@ -679,10 +702,9 @@ static bool record_where_the_set_leads(struct sim *sim, uint32_t service) {
     const struct state *state = leader_state(sim);
     uint32_t region = set_primary_region(sim->set);
     bool may = !sim->faults_on && state != NULL && !service_is_managed(&state->services[service]) &&
-               (region == EAST || region == WEST);
+               region < world_serving_count(sim);
     for (uint32_t z = 0; z < sim->zone_count && may; z++) {
-        target_edit_record(sim->target, z, state->services[service].name,
-                           region == WEST ? "192.0.2.2" : "192.0.2.1");
+        target_edit_record(sim->target, z, state->services[service].name, world_addresses[region]);
     }
     return may;
 }
@@ -717,7 +739,11 @@ void people_look_after(struct sim *sim) {
         for (uint32_t z = 0; z < sim->zone_count; z++) {
             put_right(sim, s, &state->services[s], z);
         }
-        if (wants_adoption(&state->services[s])) {
+        /* In a calm world, what a move has left stays for a while. */
+        bool leaves_it = sim->is_calm && sim->faults_on &&
+                         service_is_managed(&state->services[s]) &&
+                         chance_below(&sim->chance, 4) != 0;
+        if (wants_adoption(&state->services[s]) && !leaves_it) {
             people_adopt(sim, s);
         }
     }

@@ -22,6 +22,11 @@ struct program {
     bool is_stopped;   /* somebody has asked for its end */
     bool is_forgotten; /* this machine knows nothing of it any more */
     bool never_began;  /* the power went before its record was on the disk */
+    /* Of the programs of the runbook `before_switch`: */
+    bool is_of_store;
+    bool is_disarmed; /* it changes the store no more */
+    uint32_t service;
+    uint64_t started_us;
 };
 
 struct sim_machine {
@@ -121,6 +126,70 @@ bool programs_has_succeeded(const struct sim *sim, const char *id) {
            program->end == PROGRAM_EXITED && program->number == 0;
 }
 
+/* --- the store --- */
+
+void programs_disarm(struct sim *sim, uint32_t service) {
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        struct sim_machine *machine = sim->nodes[n].machine;
+        for (uint32_t i = 0; machine != NULL && i < machine->count; i++) {
+            machine->programs[i].is_disarmed |= machine->programs[i].service == service;
+        }
+    }
+}
+
+struct store_change {
+    struct sim_node *node;
+    uint32_t place; /* of the program on its machine */
+    uint32_t region;
+    bool is_writable;
+};
+
+static void on_store_change(void *context) {
+    struct store_change change = *(struct store_change *)context;
+    const struct program *program = &change.node->machine->programs[change.place];
+    free(context);
+    if (!program->is_disarmed && !program->never_began &&
+        sim_now(change.node->sim) < program->ends_us) {
+        store_set(change.node->sim, program->service, change.region, change.is_writable);
+    }
+}
+
+/* First the old region, then the new one. A program that doesn't succeed may do less. */
+static void plan_store_changes(struct sim_node *node, const struct program_request *request) {
+    struct sim *sim = node->sim;
+    uint32_t place = node->machine->count - 1;
+    const struct program *program = &node->machine->programs[place];
+    bool succeeds = program->end == PROGRAM_EXITED && program->number == 0;
+    uint64_t count = succeeds ? 2 : chance_below(&sim->chance, 3);
+    uint64_t at_us = program->begins_us;
+    for (uint64_t i = 0; i < count; i++) {
+        struct store_change *change = malloc(sizeof *change);
+        if (change == NULL) {
+            abort();
+        }
+        *change = (struct store_change){
+            node, place, world_region_named(i == 0 ? request->from : request->to), i == 1};
+        at_us = chance_between(&sim->chance, at_us, program->ends_us - 1);
+        sim_at(sim, at_us, on_store_change, change);
+    }
+}
+
+/* A program of the runbook is about to start. Where an older one is excused, its changes are too.
+ */
+static void judge_others(struct sim *sim, uint32_t service) {
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        struct sim_machine *machine = sim->nodes[n].machine;
+        for (uint32_t i = 0; machine != NULL && i < machine->count; i++) {
+            struct program *other = &machine->programs[i];
+            if (other->is_of_store && other->service == service && !other->is_disarmed &&
+                !other->never_began && sim->now_us < other->ends_us) {
+                judge_users_overlap(&sim->nodes[n], service, other->id, other->started_us);
+                other->is_disarmed = true;
+            }
+        }
+    }
+}
+
 /* --- program/program.h, but for what report.c has --- */
 
 static void draw_course(struct sim *sim, uint32_t timeout_ms, struct program *ret) {
@@ -174,11 +243,19 @@ enum error_code program_start(const struct program_request *request, struct erro
         runbooks_lacks_program(sim->runbooks)) {
         return error_set(error, ERROR_NOT_FOUND, "there is no %s", request->command);
     }
-    struct program program = {.number = 0};
+    struct program program = {.is_of_store = text_starts_with(request->command, STORE_PREFIX),
+                              .service = state_find_service(node_state(node), request->service),
+                              .started_us = sim->now_us};
     (void)TEXT_COPY(program.id, request->id);
     draw_course(sim, request->timeout_ms, &program);
     judge_program(node, request->id, request->command);
+    if (program.is_of_store) {
+        judge_others(sim, program.service);
+    }
     *add(node) = program;
+    if (text_equal(request->command, STORE_PROGRAM)) {
+        plan_store_changes(node, request);
+    }
     sim_say(sim, node->name, "starts %s: %s, for %.1f s", request->id, request->command,
             (double)(program.ends_us - program.begins_us) / 1e6);
     sim_crash_point();

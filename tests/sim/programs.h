@@ -19,6 +19,8 @@ bool programs_has_begun(const struct sim *sim, const char *id);
 bool programs_is_running(const struct sim *sim, const char *id);
 /* It has ended by itself, with status 0. */
 bool programs_has_succeeded(const struct sim *sim, const char *id);
+/* The service's programs that run now change its store no more. */
+void programs_disarm(struct sim *sim, uint32_t service);
 void programs_destroy(struct sim_machine *machine); /* takes NULL */
 
 #endif

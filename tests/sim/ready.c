@@ -42,7 +42,6 @@ void ready_draw(struct sim *sim) {
     sim->disk_most_us = 2500;
     sim->unwished = 0;
     sim->set_checks_writes = true;
-    sim->options.of_capacity |= chance_below(&sim->chance, 3) == 0;
     /* The spec's defaults. A short `confirm` would hide faults: a dead node's votes count for 5 s.
      */
     sim->interval_ms = 2000;

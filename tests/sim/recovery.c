@@ -25,7 +25,8 @@ static uint64_t draw(struct sim *sim, uint64_t below) {
 void recovery_draw(struct sim *sim) {
     struct chance *chance = &sim->recovery.chance;
     chance_seed(chance, sim->options.seed ^ RECOVERY_SALT);
-    bool wanted = sim->has_set && !sim->falls_often && chance_below(chance, 2) == 0;
+    bool wanted =
+        sim->has_set && !sim->falls_often && chance_below(chance, sim->is_calm ? 8 : 2) == 0;
     wanted = wanted || sim->options.of_set;
     uint64_t every_us = chance_between(chance, 10, 50) * SIM_SECOND;
     sim->every_us[SIM_MAJORITY_LOST] = wanted ? every_us : 0;
@@ -38,7 +39,7 @@ static uint32_t lost_region(struct sim *sim) {
     const struct state *state = world_newest_state(sim);
     uint32_t active = state != NULL && state->services[0].adopted ? state->services[0].active : 0;
     bool other = sim->options.staging == STAGING_NONE && draw(sim, 6) == 0;
-    return other ? 1 - active : active;
+    return other ? world_standby_of(active) : active;
 }
 
 static bool is_staged(const struct sim *sim, enum sim_staging staging) {
@@ -55,7 +56,7 @@ static void lose_members(struct sim *sim) {
         set_fence_region(sim->set, lost_region(sim));
         set_fence_region(sim->set, WITNESS);
     } else if (is_staged(sim, STAGING_TERM_SHARED)) {
-        set_stage_old_side(sim->set, 1 - lost_region(sim));
+        set_stage_old_side(sim->set, world_standby_of(lost_region(sim)));
     } else {
         set_region_falls(sim->set, lost_region(sim), REGION_KILLED, until_us);
         set_region_falls(sim->set, WITNESS, REGION_KILLED, until_us);
@@ -71,8 +72,9 @@ static void on_loss(void *context) {
     if (!set_majority_is_lost(sim->set)) {
         uint64_t apart_us = draw(sim, 2) == 0 ? 0 : draw(sim, 10 * SIM_SECOND);
         /* Without their nodes: what follows is up to a coordinator that has a quorum. */
-        region_falls(sim, lost_region(sim), REGION_SERVICES, until_us);
-        region_falls(sim, WITNESS, REGION_SERVICES, until_us - apart_us);
+        uint32_t lost = lost_region(sim);
+        region_falls(sim, lost, REGION_SERVICES, until_us);
+        region_falls(sim, lost == WITNESS ? 1 : WITNESS, REGION_SERVICES, until_us - apart_us);
     }
 }
 
@@ -106,7 +108,8 @@ static void on_loss_begins(void *context) {
         return;
     }
     if (away_us > 0 && !set_majority_is_lost(sim->set)) {
-        set_region_falls(sim->set, 1 - lost_region(sim), REGION_SERVICES, sim->now_us + away_us);
+        set_region_falls(sim->set, world_standby_of(lost_region(sim)), REGION_SERVICES,
+                         sim->now_us + away_us);
         for (uint64_t n = draw(sim, 6); n > 0; n--) {
             sim_at(sim, sim->now_us + draw(sim, away_us), on_unseen_election, sim);
         }
@@ -433,7 +436,7 @@ static bool is_own_and_staged(const struct look *look) {
 static void act(const struct look *look) {
     struct sim *sim = look->node->sim;
     struct sim_recovery *recovery = look->recovery;
-    uint32_t to = 1 - look->service->active;
+    uint32_t to = world_standby_of(look->service->active);
     switch (recovery->phase) {
     case RECOVERY_IDLE:
         if (!sim->faults_on || !set_majority_is_lost(sim->set) ||

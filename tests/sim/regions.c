@@ -1,12 +1,14 @@
 /* Regions: places that fail as one, with the coordinator's nodes in them, or only what serves there
  * does. */
+#include <stdlib.h>
+
+#include "base/text.h"
 #include "programs.h"
 #include "set.h"
 #include "transport.h"
 #include "world.h"
 
-#define NODE_REGION_COUNT 3 /* those that have nodes: two that serve, and the witness */
-#define NOT_CRITICAL 2u     /* a bit a check: world_checks */
+#define NOT_CRITICAL 2u /* a bit a check: world_checks */
 
 static uint64_t later_us(struct sim *sim, uint64_t least_ms, uint64_t most_ms) {
     return sim->now_us + chance_between(&sim->chance, least_ms, most_ms) * SIM_MS;
@@ -17,7 +19,42 @@ static void extend(uint64_t *until_us, uint64_t to_us) {
 }
 
 uint32_t world_region_of(const struct sim_node *node) {
-    return node->place % NODE_REGION_COUNT;
+    return node->place % WORLD_SERVING_MAX;
+}
+
+uint32_t world_region_at(const char *address) {
+    for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
+        if (text_equal(address, world_addresses[r])) {
+            return r;
+        }
+    }
+    return NONE_INDEX;
+}
+
+uint32_t world_region_named(const char *name) {
+    for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
+        if (text_equal(name, world_regions[r])) {
+            return r;
+        }
+    }
+    return NONE_INDEX;
+}
+
+uint32_t world_serving_count(const struct sim *sim) {
+    return world_with(sim, WITH_THIRD_REGION) ? 3 : 2;
+}
+
+uint32_t world_standby_of(uint32_t region) {
+    return region == 0 ? 1 : 0;
+}
+
+uint32_t world_draw_other(struct sim *sim, uint32_t region) {
+    uint32_t count = world_serving_count(sim);
+    return (region + 1 + (uint32_t)chance_below(&sim->chance, count - 1)) % count;
+}
+
+uint32_t regions_failing_percent(const struct sim *sim, uint32_t region) {
+    return sim->now_us < sim->region_sick_until_us[region] ? sim->sick_percent[region] : 0;
 }
 
 bool regions_are_apart(const struct sim *sim, uint32_t a, uint32_t b) {
@@ -103,9 +140,99 @@ void region_falls(struct sim *sim, uint32_t region, enum region_fall how, uint64
 
 static uint32_t active_or_any(struct sim *sim) {
     const struct state *state = world_newest_state(sim);
-    uint32_t region = (uint32_t)chance_below(&sim->chance, 2);
+    uint32_t region = (uint32_t)chance_below(&sim->chance, world_serving_count(sim));
     bool adopted = state != NULL && state->services[0].adopted;
     return adopted && chance_below(&sim->chance, 4) != 0 ? state->services[0].active : region;
+}
+
+static void fail_in_part(struct sim *sim, uint32_t region, uint32_t percent, uint64_t until_us) {
+    sim->sick_percent[region] = percent;
+    sim->region_sick_until_us[region] = until_us;
+    sim_say(sim, "region", "%s fails %u %% of its requests until %.1f s", world_regions[region],
+            percent, (double)until_us / 1e6);
+}
+
+/* Of the faults that wait for their moment. */
+static bool befalls(struct sim *sim, enum sim_fault fault) {
+    bool does = sim->faults_on && !sim->last_failure.is_near &&
+                chance_hits(&sim->chance, sim->per_million[fault]);
+    sim->counts[fault] += does;
+    return does;
+}
+
+bool regions_sicken_one(struct sim *sim) {
+    uint32_t region = active_or_any(sim);
+    if (regions_failing_percent(sim, region) > 0) {
+        return false;
+    }
+    fail_in_part(sim, region, (uint32_t)chance_between(&sim->chance, 15, 60),
+                 later_us(sim, 20000, 150000));
+    return true;
+}
+
+/* A bad release, say: copies come, and don't answer. Nobody sees that in a cold standby at rest. */
+bool regions_break_standby(struct sim *sim) {
+    const struct state *state = world_newest_state(sim);
+    uint32_t active = state != NULL && state->services[0].adopted ? state->services[0].active : 0;
+    fail_in_part(sim, world_draw_other(sim, active), 100, later_us(sim, 20000, 150000));
+    return true;
+}
+
+/* What befalls a region a little later. */
+struct later {
+    struct sim *sim;
+    uint32_t service, region;
+};
+
+static void at_later(struct later later, uint64_t within_us, sim_function function) {
+    struct later *kept = malloc(sizeof *kept);
+    if (kept == NULL) {
+        abort();
+    }
+    *kept = later;
+    sim_at(later.sim, later.sim->now_us + chance_below(&later.sim->chance, within_us), function,
+           kept);
+}
+
+static void on_destination_dies(void *context) {
+    struct later later = *(struct later *)context;
+    struct sim *sim = later.sim;
+    uint64_t until_us = later_us(sim, 3000, chance_below(&sim->chance, 3) == 0 ? 15000 : 150000);
+    free(context);
+    if (sim->faults_on && chance_below(&sim->chance, 2) == 0) {
+        fail_in_part(sim, later.region, 100, until_us);
+    } else if (sim->faults_on) {
+        region_falls(sim, later.region, draw_fall(sim), until_us);
+    }
+}
+
+void regions_at_step(struct sim *sim, enum step_kind kind, uint32_t to) {
+    enum step_stage stage = step_kinds[kind].stage;
+    enum sim_fault fault = stage == STAGE_CAPACITY  ? SIM_DIES_IN_PREPARATION
+                           : stage == STAGE_TRAFFIC ? SIM_DIES_IN_REDIRECT
+                                                    : SIM_DIES_IN_CUT_OVER;
+    if (kind != STEP_SCALE && kind != STEP_SETTLE && judge_is_up(sim, to) && befalls(sim, fault)) {
+        at_later((struct later){.sim = sim, .region = to},
+                 chance_below(&sim->chance, 2) == 0 ? 10 * SIM_MS : 3 * SIM_SECOND,
+                 on_destination_dies);
+    }
+}
+
+static void on_old_records(void *context) {
+    struct later later = *(struct later *)context;
+    struct sim *sim = later.sim;
+    free(context);
+    if (sim->faults_on) {
+        sim->has_old_records[later.service] = true;
+        target_edit_record(sim->target, (uint32_t)chance_below(&sim->chance, sim->zone_count),
+                           world_services[later.service], world_addresses[later.region]);
+    }
+}
+
+void regions_at_end_of_move(struct sim *sim, uint32_t service, uint32_t from) {
+    if (befalls(sim, SIM_OLD_RECORDS)) {
+        at_later((struct later){sim, service, from}, 5 * SIM_SECOND, on_old_records);
+    }
 }
 
 bool regions_kill_one(struct sim *sim) {
@@ -115,21 +242,29 @@ bool regions_kill_one(struct sim *sim) {
     if (sim->set != NULL && chance_below(&sim->set_chance, 2) == 0) {
         until_us += chance_below(&sim->set_chance, 60 * SIM_SECOND); /* a set takes its time */
     }
-    region_falls(sim, region, how, until_us);
+    if (sim->is_calm && chance_below(&sim->chance, 3) == 0) {
+        fail_in_part(sim, region, 100, until_us);
+    } else {
+        region_falls(sim, region, how, until_us);
+    }
+    if (befalls(sim, SIM_TARGET_DEAD_LONG)) { /* as when us-east-1 fails */
+        extend(&sim->target_dead_until_us, later_us(sim, 30000, 150000));
+        sim_say(sim, "route53", "is dead until %.1f s", (double)sim->target_dead_until_us / 1e6);
+    }
     return true;
 }
 
 bool regions_flap_one(struct sim *sim) {
-    region_falls(sim, (uint32_t)chance_below(&sim->chance, 2), REGION_SERVICES,
-                 later_us(sim, 500, 6000));
+    region_falls(sim, (uint32_t)chance_below(&sim->chance, world_serving_count(sim)),
+                 REGION_SERVICES, later_us(sim, 500, sim->confirm_ms + 3000));
     return true;
 }
 
 /* At once, or, while a service moves, the region that it moves to. */
 bool regions_kill_two(struct sim *sim) {
     const struct state *state = world_newest_state(sim);
-    uint32_t region = (uint32_t)chance_below(&sim->chance, NODE_REGION_COUNT);
-    uint32_t other = (region + 1) % NODE_REGION_COUNT;
+    uint32_t region = (uint32_t)chance_below(&sim->chance, WORLD_SERVING_MAX);
+    uint32_t other = (region + 1) % WORLD_SERVING_MAX;
     if (state != NULL && execution_is_open(&state->services[0].execution) &&
         execution_kind_moves(state->services[0].execution.kind)) {
         region = state->services[0].execution.to;

@@ -45,17 +45,12 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
     if (options->of_set) {
         add(ret_line, " SET=1");
     }
-    if (options->of_capacity) {
-        add(ret_line, " CAPACITY=1");
-    }
-    if (options->of_runbooks) {
-        add(ret_line, " RUNBOOKS=1");
-    }
-    if (options->of_latch) {
-        add(ret_line, " LATCH=1");
-    }
-    if (options->of_steer) {
-        add(ret_line, " STEER=1");
+    separator = " WITH=";
+    for (int i = 0; i < WITH_COUNT; i++) {
+        if ((options->with >> i & 1) != 0) {
+            add(ret_line, "%s%s", separator, feature_word((enum world_feature)i));
+            separator = ",";
+        }
     }
     if (options->of_ready) {
         add(ret_line, " READY=1");

@@ -13,11 +13,10 @@
 #include "programs.h"
 #include "world.h"
 
-/* Worlds without runbooks draw what they always did, and all of the seeds in `regressions` are such
- * worlds. */
 #define RUNBOOK_SALT UINT64_C(0x0072756e7302e115)
 #define COPIES_WANTED 7 /* more than runs at first: clusters.c */
 #define BEFORE_SWITCH_MS UINT64_C(13000)
+#define LONG_PROGRAMS 12 /* times as long */
 #define HTTP_TIMEOUT_US (5 * SIM_SECOND)
 
 struct sim_runbooks {
@@ -26,6 +25,8 @@ struct sim_runbooks {
     enum run_failure failures[RUN_STEP_MAX]; /* of the steps with that place */
     bool holds;                              /* nobody moves a service that is being restored */
     bool of_moves;                           /* services have `before_switch` and `after` */
+    bool copies_first; /* `before_switch` has a harmless step before the promotion */
+    uint64_t length;   /* by which its time-outs are multiplied */
     uint64_t people_every_us, power_every_us;
     uint32_t per_million; /* answers to users that are wrong; and programs that something befalls */
     uint32_t backup_node, lacking_node; /* places among the world's nodes */
@@ -34,8 +35,7 @@ struct sim_runbooks {
 struct sim_runbooks *runbooks_create(struct sim *sim) {
     struct chance chance;
     chance_seed(&chance, sim->options.seed ^ RUNBOOK_SALT);
-    bool wanted = sim->options.of_runbooks || sim->options.month;
-    if (chance_below(&chance, 4) != 0 && !wanted) {
+    if (!world_with(sim, WITH_RUNBOOKS)) {
         return NULL;
     }
     struct sim_runbooks *runbooks = calloc(1, sizeof *runbooks);
@@ -59,9 +59,14 @@ struct sim_runbooks *runbooks_create(struct sim *sim) {
         runbooks->people_every_us *= 600;
         runbooks->power_every_us *= 600;
         runbooks->per_million /= 4;
+    } else if (sim->is_calm) {
+        runbooks->people_every_us *= 4;
+        runbooks->power_every_us *= 8;
     }
     chance_seed(&runbooks->chance, chance_next(&chance) ^ sim->options.salt);
-    runbooks->of_moves = chance_below(&chance, 2) == 0 && !sim->options.month;
+    runbooks->of_moves = world_with(sim, WITH_BEFORE_SWITCH);
+    runbooks->copies_first = chance_below(&chance, 2) == 0;
+    runbooks->length = world_with(sim, WITH_LONG_PROGRAMS) ? LONG_PROGRAMS : 1;
     return runbooks;
 }
 
@@ -115,17 +120,23 @@ static void add_places_and_inputs(const struct sim_runbooks *runbooks, struct sp
 /* The steps may take longer than the whole run is given. */
 static void add_runbooks_of_moves(const struct sim_runbooks *runbooks,
                                   struct spec_service *service) {
-    struct spec_runbook *before = add_runbook(service, "prepare-region");
-    (void)add_step(runbooks, before, RUN_PROGRAM, "promote-redis.sh", 6000);
+    struct spec_runbook *before = add_runbook(service, STORE_RUNBOOK);
+    if (runbooks->copies_first) {
+        (void)add_step(runbooks, before, RUN_PROGRAM, STORE_PREFIX "copy.sh",
+                       4000 * runbooks->length);
+    }
+    /* With `continue`, the spec would say that the store doesn't matter. */
+    add_step(runbooks, before, RUN_PROGRAM, STORE_PROGRAM, 6000 * runbooks->length)->on_failure =
+        FAILURE_STOP;
     if (service->capacity_count > 0) {
         add_step(runbooks, before, RUN_SCALE, service->capacity[0].name, 4000)->copies = 1;
     }
-    (void)add_step(runbooks, before, RUN_PROGRAM, "sync-uploads.sh", 10000);
+    (void)add_step(runbooks, before, RUN_PROGRAM, STORE_PREFIX "warm.sh", 10000 * runbooks->length);
     for (uint32_t i = 0; i < before->step_count; i++) {
         enum run_failure *on_failure = &before->steps[i].on_failure;
         *on_failure = *on_failure == FAILURE_ASK ? FAILURE_STOP : *on_failure;
     }
-    before->timeout_ms = BEFORE_SWITCH_MS;
+    before->timeout_ms = BEFORE_SWITCH_MS * runbooks->length;
     (void)TEXT_COPY(service->before_switch, before->name);
     struct spec_runbook *after = add_runbook(service, "verify");
     add_http(runbooks, service, after, 0);
@@ -134,7 +145,8 @@ static void add_runbooks_of_moves(const struct sim_runbooks *runbooks,
 }
 
 uint64_t runbooks_hold_switch_us(const struct sim_runbooks *runbooks) {
-    return runbooks != NULL && runbooks->of_moves ? BEFORE_SWITCH_MS * SIM_MS : 0;
+    return runbooks != NULL && runbooks->of_moves ? BEFORE_SWITCH_MS * runbooks->length * SIM_MS
+                                                  : 0;
 }
 
 void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service,
@@ -197,7 +209,7 @@ static void on_answer(void *context) {
 static uint32_t region_of_users(struct sim *sim, const char *service) {
     char address[64];
     target_address(sim->target, 0, service, address);
-    return text_equal(address, "192.0.2.2") ? 1 : 0;
+    return world_region_at(address) == NONE_INDEX ? 0 : world_region_at(address);
 }
 
 void runbooks_send(struct sim_runbooks *runbooks, struct sim_node *node,
@@ -287,9 +299,12 @@ void runbooks_draw_fate(struct sim_runbooks *runbooks, uint64_t timeout_us,
                         struct runbook_fate *ret) {
     struct chance *chance = &runbooks->chance;
     bool hangs = befalls(runbooks, SIM_PROGRAM_HANGS);
+    bool is_quick = !runbooks->sim->options.month &&
+                    (runbooks->sim->healed_us != 0 || chance_below(chance, 2) == 0);
+    uint64_t most_us = is_quick && timeout_us > 4 * SIM_SECOND ? 4 * SIM_SECOND : timeout_us;
     *ret = (struct runbook_fate){
         .sync_us = chance_between(chance, 1000, 50000),
-        .runs_us = hangs ? timeout_us : chance_between(chance, SIM_MS, timeout_us * 9 / 10),
+        .runs_us = hangs ? timeout_us : chance_between(chance, SIM_MS, most_us * 99 / 100),
         .ignores_signals = chance_below(chance, 2) == 0,
         .fails = befalls(runbooks, SIM_PROGRAM_FAILS),
         .is_lost = befalls(runbooks, SIM_PROGRAM_LOST),
@@ -448,7 +463,7 @@ static void on_people(void *context) {
     if (!sim->faults_on) {
         return;
     }
-    if (!sim->last_failure.is_near) {
+    if (!sim->last_failure.is_near && (sim->unwished >> WISH_RUN & 1) == 0) {
         act_as(runbooks, (uint32_t)chance_below(&runbooks->chance, sim->service_count), NONE_INDEX);
     }
     uint64_t every_us = runbooks->people_every_us;

@@ -417,7 +417,7 @@ static bson_t *initiation(struct sim_set *set, bool equal_priorities) {
         bson_t tags;
         char key[16];
         uint32_t region = set->members[i].region;
-        bool witness = region == SET_REGION_COUNT - 1;
+        bool witness = region == SET_REGION_COUNT - 1 && !world_with(set->sim, WITH_THIRD_REGION);
         (void)snprintf(key, sizeof key, "%u", i);
         BSON_APPEND_DOCUMENT_BEGIN(&members, key, &child);
         BSON_APPEND_INT32(&child, "_id", (int32_t)i);

@@ -73,6 +73,8 @@ void set_faults_begin(struct sim_set *set);
 void set_at_moment(struct sim_set *set);
 /* SIM_MEMBER_KILLED, SIM_MEMBER_LAGS or SIM_MEMBERS_CUT befalls some member, until then. */
 void set_plant(struct sim_set *set, enum sim_fault fault, uint64_t until_us);
+/* No new fault comes. */
+void set_faults_stop(struct sim_set *set);
 /* All members run, and see each other. */
 void set_heal(struct sim_set *set);
 /* A region is down until then: its members, too. */
@@ -125,6 +127,8 @@ uint64_t set_touched_us(const struct sim_set *set);
 
 /* --- the truth --- */
 
+/* The members outside fallen regions are a majority, and nothing ails any of them. */
+bool set_can_elect(const struct sim_set *set);
 /* Region of the writable primary that a majority follows; UINT32_MAX: there is none. */
 uint32_t set_primary_region(const struct sim_set *set);
 /* A primary of that region has had an entry of its own term on a majority since then. */

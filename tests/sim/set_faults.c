@@ -169,6 +169,14 @@ static void cut_some(struct sim_set *set) {
     mend_at(set, until_us);
 }
 
+/* Every member answers, and none reaches another. */
+static void cut_all(struct sim_set *set) {
+    uint64_t until_us = later_us(set, 10000, 50000);
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        isolate(set, &set->members[i], until_us);
+    }
+}
+
 static void step_up_some(struct sim_set *set) {
     set->touched_us = set_now_us(set);
     set_step_up(set, place_of(set, any_member(set)));
@@ -366,7 +374,7 @@ static const struct {
     {kill_some, SIM_MEMBER_KILLED},       {hang_some, SIM_MEMBER_HUNG},
     {restart_some, SIM_MEMBER_RESTARTED}, {lag_some, SIM_MEMBER_LAGS},
     {cut_some, SIM_MEMBERS_CUT},          {set_reconfigure, SIM_SET_RECONFIGURED},
-    {step_up_some, SIM_SET_STEPPED_UP},
+    {step_up_some, SIM_SET_STEPPED_UP},   {cut_all, SIM_NO_PRIMARY},
 };
 
 #define HAPPENING_COUNT (sizeof happenings / sizeof happenings[0])
@@ -428,9 +436,36 @@ void set_region_falls(struct sim_set *set, uint32_t region, enum region_fall fal
     set_follow(set);
 }
 
+void set_faults_stop(struct sim_set *set) {
+    set->faults_on = false;
+}
+
+bool set_can_elect(const struct sim_set *set) {
+    uint64_t now_us = set_now_us(set);
+    uint32_t well = 0;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        const struct set_member *member = &set->members[i];
+        if (member->fenced || member->was_out) {
+            return false;
+        }
+        if (!judge_is_up(set->sim, member->region)) {
+            continue;
+        }
+        bool is_well = member->killed_until_us == 0 && member->hung_until_us == 0 &&
+                       member->lag_until_us == 0 && member->cut_off_until_us <= now_us;
+        for (uint32_t k = 0; k < set->member_count; k++) {
+            is_well = is_well && member->cut_until_us[k] <= now_us;
+        }
+        if (!is_well) {
+            return false;
+        }
+        well++;
+    }
+    return well * 2 > set->member_count;
+}
+
 void set_heal(struct sim_set *set) {
     set_run(set);
-    set->faults_on = false;
     for (uint32_t i = 0; i < set->member_count; i++) {
         struct set_member *member = &set->members[i];
         uint64_t *ends_us[] = {&member->killed_until_us, &member->hung_until_us,

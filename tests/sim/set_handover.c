@@ -10,9 +10,9 @@
 #define STATE_PRIMARY 1
 
 void set_draw_distance(struct sim_set *set) {
-    uint64_t kind = chance_below(&set->chance, 3);
-    uint32_t one_way_ms = kind == 0 ? 0 : (uint32_t)chance_between(&set->chance, 30, 40);
-    set->handover.is_busy = kind == 2;
+    uint32_t one_way_ms =
+        world_with(set->sim, WITH_DISTANCE) ? (uint32_t)chance_between(&set->chance, 30, 40) : 0;
+    set->handover.is_busy = world_with(set->sim, WITH_STEADY_WRITES);
     for (uint32_t a = 0; a < set->member_count; a++) {
         for (uint32_t b = 0; b < set->member_count; b++) {
             bool is_far = set->members[a].region != set->members[b].region;

@@ -5,6 +5,7 @@
 #include "judge.h"
 #include "mongo/set.h"
 #include "set.h"
+#include "world_features.h"
 
 #define SET_WRITE_MAX 4096
 #define SET_ENTRY_MAX 65536

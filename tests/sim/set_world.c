@@ -30,29 +30,30 @@ static void draw_every(struct sim *sim, struct chance *chance, const enum sim_fa
 void set_draw(struct sim *sim) {
     struct chance *chance = &sim->set_chance;
     chance_seed(chance, sim->options.seed ^ SET_SALT);
-    sim->has_set = chance_below(chance, 2) == 0 || sim->options.of_set || sim->options.of_steer;
+    sim->has_set = world_with(sim, WITH_SET);
     if (!sim->has_set) {
         return;
     }
-    uint64_t calm = UINT64_C(1) << chance_below(chance, 4);
+    uint64_t calm = (sim->is_calm ? UINT64_C(16) : 1) << chance_below(chance, 4);
     draw_every(sim, chance, of_members, ARRAY_LENGTH(of_members), 60 * calm);
     draw_every(sim, chance, of_people, ARRAY_LENGTH(of_people), 120 * calm);
     for (size_t i = 0; i < ARRAY_LENGTH(of_questions); i++) {
-        bool wanted = chance_below(chance, 2) == 0;
+        bool wanted = chance_below(chance, sim->is_calm ? 16 : 2) == 0;
         bool of_once =
             of_questions[i] == SIM_QUESTION_LATE || of_questions[i] == SIM_QUESTION_TWICE;
         uint64_t most = of_once ? 700000 : 60000;
         sim->per_million[of_questions[i]] =
             wanted ? (uint32_t)chance_between(chance, most / 30, most) : 0;
     }
+    sim->every_us[SIM_NO_PRIMARY] =
+        chance_below(chance, 3) == 0 ? chance_between(chance, 40, 120) * SIM_SECOND : 0;
     sim->set_checks_writes = chance_below(chance, 2) == 0;
     static const uint64_t lags_ms[] = {1000, 2000, 5000, 30000};
     sim->set_max_lag_ms = lags_ms[chance_below(chance, 4)];
     sim->set_max_lag_age_ms = chance_below(chance, 2) == 0 ? 8000 : 30000;
-    if (sim->options.of_steer) {
-        sim->set_steer = chance_below(chance, 3) == 0 ? MONGO_STEER_NONE : MONGO_STEER_PRIMARY;
-        sim->oldest_level = FEATURE_LEVEL_NEWEST;
-    }
+    sim->set_steer = world_with(sim, WITH_STEER_NONE)      ? MONGO_STEER_NONE
+                     : world_with(sim, WITH_STEER_PRIMARY) ? MONGO_STEER_PRIMARY
+                                                           : MONGO_STEER_CONFIG;
 }
 
 void set_begin(struct sim *sim) {
@@ -62,7 +63,7 @@ void set_begin(struct sim *sim) {
                                           .wall_ms = WORLD_START_WALL_MS};
         /* `ready` would warn of other priorities. */
         options.equal_priorities =
-            sim->options.of_steer &&
+            sim->set_steer != MONGO_STEER_CONFIG &&
             (sim->options.of_ready || chance_below(&sim->set_chance, 3) != 0);
         sim->set = set_create(sim, &options);
     }

@@ -82,6 +82,11 @@ void sim_at_node(struct sim_node *node, uint64_t time_us, sim_function function,
     X(REGION_DEGRADED, "region-degraded")                                                          \
     X(REGION_FLAP, "region-flap")                                                                  \
     X(REGION_UNSEEN, "region-unseen")                                                              \
+    X(REGION_SICK, "region-sick")                                                                  \
+    X(STANDBY_BROKEN, "standby-broken")                                                            \
+    X(DIES_IN_PREPARATION, "dies-in-prepare")                                                      \
+    X(DIES_IN_CUT_OVER, "dies-in-cut-over")                                                        \
+    X(DIES_IN_REDIRECT, "dies-in-redirect")                                                        \
     X(REQUEST_LOST, "request-lost")                                                                \
     X(REQUEST_LATE, "request-late")                                                                \
     X(REQUEST_TWICE, "request-twice")                                                              \
@@ -89,6 +94,8 @@ void sim_at_node(struct sim_node *node, uint64_t time_us, sim_function function,
     X(TARGET_REFUSES, "target-refuses")                                                            \
     X(TARGET_DEAD, "target-dead")                                                                  \
     X(TARGET_FORGETS, "target-forgets")                                                            \
+    X(TARGET_DEAD_LONG, "target-dead-long")                                                        \
+    X(OLD_RECORDS, "old-records")                                                                  \
     X(FOREIGN_CHANGE, "foreign-change")                                                            \
     X(OPERATOR, "operator")                                                                        \
     X(SPEC_CHANGE, "spec-change")                                                                  \
@@ -104,6 +111,7 @@ void sim_at_node(struct sim_node *node, uint64_t time_us, sim_function function,
     X(MEMBER_RESTARTED, "member-restarted")                                                        \
     X(MEMBER_LAGS, "member-lags")                                                                  \
     X(MEMBERS_CUT, "members-cut")                                                                  \
+    X(NO_PRIMARY, "no-primary")                                                                    \
     X(QUESTION_LOST, "question-lost")                                                              \
     X(QUESTION_LATE, "question-late")                                                              \
     X(QUESTION_TWICE, "question-twice")                                                            \

@@ -169,7 +169,10 @@ void story_draw(struct sim *sim) {
     sim->has_set = false;
     sim->lease_ms = 0;
     sim->errors_percent = story.kind == STORY_THEN_DEAD ? 0 : LIMIT_PERCENT;
-    sim->options.of_capacity = story.kind == STORY_DRAWN && draw(0, 1) == 0;
+    sim->errors_window_ms = 120000;
+    if (story.kind == STORY_DRAWN && draw(0, 1) == 0) {
+        sim->features |= WITH(CAPACITY) | (draw(0, 2) == 0 ? WITH(COLD) : WITH(WARM));
+    }
     if (story.kind == STORY_DRAWN && draw(0, 1) == 0) {
         sim->cooldown_ms = 120000; /* the way back opens within the story */
         sim->max_moves = 4;

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "judge.h"
+#include "world_features.h"
 #include "zone_edit.h"
 
 #define INSYNC_MS 3000
@@ -508,7 +509,7 @@ struct sim_target *target_create(struct sim *sim) {
             abort();
         }
     }
-    if (judge_has_latch(sim)) {
+    if (world_with(sim, WITH_LATCH)) {
         latch_begin(target);
     }
     return target;

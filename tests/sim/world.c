@@ -24,6 +24,9 @@
 const char *const world_regions[WORLD_REGION_MAX] = {"us-east-1", "us-west-2", "eu-west-1",
                                                      "ap-south-1", "sa-east-1"};
 
+const char *const world_addresses[WORLD_SERVING_MAX] = {"192.0.2.1", "192.0.2.2", "192.0.2.3"};
+const char *const world_services[WORLD_SERVICE_MAX] = {"svc1", "svc2"};
+
 const struct world_check world_checks[WORLD_CHECK_MAX] = {
     {"api", true}, {"page", false}, {"db", true}};
 
@@ -171,8 +174,9 @@ bool world_is_slow(const struct sim_node *from, const struct sim_node *to) {
 }
 
 uint64_t world_delay_us(struct sim *sim, const struct sim_node *from, const struct sim_node *to) {
+    uint64_t way_us = world_region_of(from) == world_region_of(to) ? 0 : sim->distance_us;
     return world_is_slow(from, to) ? chance_between(&sim->chance, 1000, 900000)
-                                   : chance_between(&sim->chance, 500, 3000);
+                                   : way_us + chance_between(&sim->chance, 500, 3000);
 }
 
 bool world_is_cut(const struct sim *sim, const struct sim_node *from, const struct sim_node *to) {
@@ -231,6 +235,10 @@ static void note_good(struct seen *seen, uint32_t check) {
 void world_probed(struct sim_node *node, const struct probe_target *target,
                   enum probe_result_code code, uint64_t start_us) {
     struct seen *seen = &node->sim->seen[node->place][target->service][region_place(target->url)];
+    if (target->critical) {
+        truth_note_probe(node, target->service, region_place(target->url), code != PROBE_OK,
+                         start_us);
+    }
     if (code == PROBE_OK) {
         note_good(seen, check_place(target->check));
     } else {
@@ -249,6 +257,10 @@ void world_fed(struct sim_node *node, const struct probe_target *target,
         break;
     case PROBE_KIND_FAIL:
         note_bad(seen, 0, target, node->sim->now_us - took_us);
+        /* A set that the service doesn't steer is the same for all regions. */
+        if (node->sim->set_steer != MONGO_STEER_NONE) {
+            truth_note_probe(node, 0, target->region, true, node->sim->now_us - took_us);
+        }
         break;
     default:
         break;
@@ -272,15 +284,17 @@ static uint64_t answer_us(struct sim *sim, uint32_t region, uint32_t check, uint
                 : chance_between(&sim->chance, 500, 20000);
 }
 
-static enum probe_result_code answer(struct sim_node *node, uint32_t region, uint32_t check,
-                                     uint64_t timeout_us, uint64_t *ret_took_us) {
+static enum probe_result_code answer(struct sim_node *node, uint32_t service, uint32_t region,
+                                     uint32_t check, uint64_t timeout_us, uint64_t *ret_took_us) {
     struct sim *sim = node->sim;
-    enum probe_result_code told = serves(node, region) ? story_probe(node, region) : PROBE_OK;
+    bool runs = serves(node, region) && !sim->truth.regions[service][region].lacks_copies &&
+                !chance_hits(&sim->chance, regions_failing_percent(sim, region) * 10000);
+    enum probe_result_code told = runs ? story_probe(node, region) : PROBE_OK;
     if (told != PROBE_OK) {
         *ret_took_us = told == PROBE_TIMEOUT ? timeout_us : 1000;
         return told;
     }
-    if (serves(node, region)) {
+    if (runs) {
         uint64_t took_us = answer_us(sim, region, check, timeout_us);
         *ret_took_us = took_us < timeout_us ? took_us : timeout_us;
         return took_us < timeout_us ? PROBE_OK : PROBE_TIMEOUT;
@@ -296,7 +310,7 @@ enum probe_result_code world_probe(struct sim_node *node, const struct probe_tar
     uint32_t region = region_place(target->url);
     uint32_t check = check_place(target->check);
     enum probe_result_code code =
-        answer(node, region, check, target->timeout_ms * SIM_MS, ret_took_us);
+        answer(node, target->service, region, check, target->timeout_ms * SIM_MS, ret_took_us);
     if (check == 0) {
         node->sim->seen[node->place][target->service][region].is_failing = code != PROBE_OK;
     }
@@ -405,10 +419,6 @@ enum judge_request judge_object_fate(struct sim *sim, bool effect) {
     return judge_is_up(sim, LATCH_REGION) ? draw_fate(sim, effect) : REQUEST_LOST;
 }
 
-bool judge_has_latch(const struct sim *sim) {
-    return sim->options.of_latch;
-}
-
 uint64_t judge_request_us(struct sim *sim) {
     return chance_between(&sim->chance, 5000, 200000);
 }
@@ -464,6 +474,7 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     sim->options = *options;
     chance_seed(&sim->chance, options->seed);
     sim->options.of_set |= staging_is_of_set(sim);
+    features_draw(sim);
     faults_draw(sim);
     set_draw(sim);
     recovery_draw(sim);
@@ -499,11 +510,8 @@ void world_create(struct sim *sim, const struct sim_options *options) {
     sim->pages = pages_create(sim);
     sim->target = target_create(sim);
     set_begin(sim);
-    bool is_story = options->story != STORY_NONE;
-    bool is_plain = options->month || (is_story && !sim->options.of_capacity);
-    sim->clusters = is_plain ? NULL : clusters_create(sim);
-    bool is_scripted = options->of_ready || is_story || options->staging == STAGING_OLD_RECORDS;
-    sim->runbooks = is_scripted ? NULL : runbooks_create(sim);
+    sim->clusters = clusters_create(sim);
+    sim->runbooks = runbooks_create(sim);
     for (uint32_t i = 0; i < sim->node_count; i++) {
         char name[16];
         (void)snprintf(name, sizeof name, "n%u", i + 1);
@@ -516,7 +524,7 @@ void world_create(struct sim *sim, const struct sim_options *options) {
         (void)snprintf(service, sizeof service, "svc%u", s + 1);
         for (uint32_t z = 0; z < sim->zone_count; z++) {
             target_edit_record(sim->target, z, service, "192.0.2.1");
-            if (sim->options.of_latch) {
+            if (world_with(sim, WITH_LATCH)) {
                 target_make_pair(sim->target, z, service);
             }
         }
@@ -545,12 +553,50 @@ static bool is_quiet(const struct sim *sim) {
     return target_is_quiet(sim->target) && (sim->set == NULL || set_is_quiet(sim->set));
 }
 
+/* The spec comes when the group has agreed on its feature level, so that it can have all features.
+ */
+static void set_up(struct sim *sim) {
+    uint64_t end_us = sim->now_us + 20 * SIM_SECOND;
+    while (sim->now_us < end_us && world_newest_state(sim)->feature_level < sim->oldest_level) {
+        world_run_until(sim, sim->now_us + 100 * SIM_MS);
+    }
+    people_first_spec(sim);
+    world_run_until(sim, sim->now_us + 3 * SIM_SECOND);
+    people_tidy(sim);
+    world_run_until(sim, sim->now_us + 12 * SIM_SECOND);
+    if (world_with(sim, WITH_LATCH) && chance_below(&sim->chance, 3) != 0) {
+        for (uint32_t round = 0; round < 2; round++) { /* the checkers must read the object first */
+            world_run_until(sim, sim->now_us + (uint64_t)round * 25 * SIM_SECOND);
+            people_prepare(sim, 0, false);
+            world_run_until(sim, sim->now_us + 5 * SIM_SECOND);
+        }
+    }
+}
+
+static void tell_features(struct sim *sim) {
+    char words[400] = "";
+    for (int i = 0; i < WITH_COUNT; i++) {
+        size_t used = strlen(words);
+        if (world_with(sim, (enum world_feature)i)) {
+            (void)snprintf(words + used, sizeof words - used, " %s",
+                           feature_word((enum world_feature)i));
+        }
+    }
+    sim_say(sim, "world",
+            "is %s, begins at feature level %u with confirm %llu s and cooldown %llu s, and has:%s",
+            sim->is_calm ? "calm" : "wild", sim->oldest_level,
+            (unsigned long long)sim->confirm_ms / 1000, (unsigned long long)sim->cooldown_ms / 1000,
+            words);
+}
+
 void world_run(struct sim *sim) {
+    tell_features(sim);
     for (uint32_t i = 0; i < sim->member_count; i++) {
         node_start(&sim->nodes[i]);
     }
     on_look(sim);
     judge_outages_begin(sim);
+    judge_users_begin(sim);
     if (!sim->options.month && sim->options.story == STORY_NONE) {
         pollers_begin(sim);
     }
@@ -567,10 +613,7 @@ void world_run(struct sim *sim) {
         story_run(sim);
         return;
     }
-    people_first_spec(sim);
-    world_run_until(sim, sim->now_us + 5 * SIM_SECOND);
-    people_tidy(sim);
-    world_run_until(sim, sim->now_us + 20 * SIM_SECOND);
+    set_up(sim);
     faults_begin(sim);
     uint64_t end_us = sim->now_us + sim->options.seconds * SIM_SECOND;
     if (sim->options.month) {
@@ -580,6 +623,9 @@ void world_run(struct sim *sim) {
         uint64_t next_us = sim->now_us + chance_between(&sim->chance, 1, 30) * SIM_SECOND;
         world_run_until(sim, next_us < end_us ? next_us : end_us);
         people_look_after(sim);
+    }
+    if (!sim->options.month && sim->options.staging == STAGING_NONE) {
+        standstill(sim);
     }
     faults_heal(sim);
     world_run_until(sim, sim->now_us + HEALING_US);

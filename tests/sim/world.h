@@ -6,6 +6,7 @@
 #include "core/command.h"
 #include "core/spec.h"
 #include "judge.h"
+#include "judge_users.h"
 #include "last_failure.h"
 #include "node.h"
 #include "pages.h"
@@ -14,13 +15,15 @@
 #include "ready.h"
 #include "paces.h"
 #include "runbooks.h"
+#include "store.h"
 #include "story.h"
 #include "target.h"
+#include "truth.h"
+#include "world_features.h"
 
 #define WORLD_CLUSTER SIM_CLUSTER
 #define WORLD_START_WALL_MS UINT64_C(1790000000000)
 #define WORLD_REGION_MAX 5
-#define WORLD_SERVICE_MAX 2
 #define WORLD_FALL 3
 #define WORLD_CHECK_MAX 3
 #define WORLD_OWNER "platform" /* of every service */
@@ -65,14 +68,11 @@ struct sim_options {
     bool trace;
     /* a smaller world, as --shrink finds it */
     bool without[SIM_FAULT_COUNT];
-    bool small;       /* three nodes, one service, one zone */
-    bool of_set;      /* the replica set fails, its majority too, and hardly anything else */
-    bool of_capacity; /* services have capacity */
-    bool of_runbooks; /* ... and runbooks */
-    bool of_latch;    /* ... and latches */
-    bool of_steer;    /* the world has a replica set with `steer: primary` or `steer: none` */
-    bool month;       /* month.h */
-    bool of_ready;    /* ready.h */
+    bool small;    /* three nodes, one service, one zone */
+    bool of_set;   /* the replica set fails, its majority too, and hardly anything else */
+    uint32_t with; /* bits of the features that each world has */
+    bool month;    /* month.h */
+    bool of_ready; /* ready.h */
     enum story_kind story;
     enum sim_staging staging;
     uint32_t salt; /* another course of the same world; 0: the usual one */
@@ -126,8 +126,12 @@ struct sim {
     struct sim_pages *pages;
     struct sim_outage outages[WORLD_SERVICE_MAX];
     struct judged *judged;
+    struct sim_store stores[WORLD_SERVICE_MAX];
+    struct sim_truth truth;
+    struct sim_users users;
 
     /* what this world is like: for each kind of fault, how often; 0: never */
+    uint32_t features; /* bits of enum world_feature */
     uint64_t every_us[SIM_FAULT_COUNT];
     uint32_t per_million[SIM_FAULT_COUNT]; /* of requests */
     uint64_t counts[SIM_FAULT_COUNT];
@@ -139,8 +143,9 @@ struct sim {
     struct world_pace paces[WORLD_SERVICE_MAX][WORLD_CHECK_MAX];
     struct world_pace set_pace; /* all zero: the usual one */
     enum world_failing failing;
-    uint32_t errors_percent; /* of their `errors`, in 2 minutes; 0: they have none */
-    enum service_mode usual; /* mode of the services, unless somebody changes it */
+    uint32_t errors_percent;   /* of their `errors`; 0: they have none */
+    uint64_t errors_window_ms; /* at least; a slow check gets more */
+    enum service_mode usual;   /* mode of the services, unless somebody changes it */
     uint64_t lease_ms, confirm_ms, cooldown_ms;
     bool falls_often;   /* the active region does */
     uint32_t max_moves; /* in an hour */
@@ -149,6 +154,9 @@ struct sim {
     uint32_t oldest_level; /* feature level of all nodes in the beginning */
     uint64_t lateness_ms;  /* of late requests, at most */
     uint64_t disk_most_us; /* that a sync takes, usually */
+    uint64_t distance_us;  /* one way between two regions */
+    bool is_calm;          /* nodes, disks, links and requests seldom fail, so that moves get far */
+    bool has_whole_spec;   /* with all features, before the faults ended */
     bool has_lost_storage; /* a node has, once */
     enum mongo_steer set_steer;
     bool has_set, set_checks_writes; /* write_check of its spec */
@@ -171,6 +179,9 @@ struct sim {
     uint64_t nodes_down_until_us[WORLD_REGION_MAX];
     uint64_t region_cut_until_us[WORLD_REGION_MAX]; /* from all others */
     uint64_t region_slow_until_us[WORLD_REGION_MAX];
+    uint64_t region_sick_until_us[WORLD_REGION_MAX];
+    uint32_t sick_percent[WORLD_REGION_MAX]; /* of its requests fail; its machines are well */
+    bool has_old_records[WORLD_SERVICE_MAX]; /* somebody has pointed them to another region */
     uint32_t slow_checks[WORLD_REGION_MAX];  /* a bit a check */
     uint32_t slow_percent[WORLD_REGION_MAX]; /* of the timeout: the fastest answer */
     uint64_t unseen_until_us[SIM_NODE_MAX][WORLD_REGION_MAX];
@@ -193,6 +204,8 @@ struct sim {
 };
 
 extern const char *const world_regions[WORLD_REGION_MAX];
+extern const char *const world_addresses[WORLD_SERVING_MAX]; /* in the records of each region */
+extern const char *const world_services[WORLD_SERVICE_MAX];
 
 struct world_check {
     const char *name;
@@ -244,6 +257,8 @@ void world_on_published(struct sim_node *node);
 /* faults.c */
 void faults_draw(struct sim *sim);
 void faults_begin(struct sim *sim);
+/* No new fault comes, and the nodes are well again, but for those of fallen regions. */
+void faults_stop(struct sim *sim);
 void faults_heal(struct sim *sim);
 /* Something has just been committed: perhaps its leader dies now, or is cut off. */
 void faults_at_moment(struct sim *sim, uint32_t one_in);
@@ -259,6 +274,16 @@ void faults_stop_node(struct sim_node *node, uint64_t until_us);
 
 /* regions.c */
 uint32_t world_region_of(const struct sim_node *node);
+/* NONE_INDEX: no region has that address, or that name. */
+uint32_t world_region_at(const char *address);
+uint32_t world_region_named(const char *name);
+uint32_t world_serving_count(const struct sim *sim);
+/* The region that the spec prefers for a service that leaves this one. */
+uint32_t world_standby_of(uint32_t region);
+/* Any serving region but this one. */
+uint32_t world_draw_other(struct sim *sim, uint32_t region);
+/* The share of its requests that fail although it runs. */
+uint32_t regions_failing_percent(const struct sim *sim, uint32_t region);
 bool regions_are_apart(const struct sim *sim, uint32_t a, uint32_t b);
 /* Until the latest of the times that its falls ask for. */
 void region_falls(struct sim *sim, uint32_t region, enum region_fall how, uint64_t until_us);
@@ -268,6 +293,15 @@ bool regions_flap_one(struct sim *sim);
 bool regions_slow_one(struct sim *sim);
 /* Something of a move has just been committed: soon its two regions fall. */
 void regions_fall_in_move(struct sim *sim);
+bool regions_sicken_one(struct sim *sim);
+bool regions_break_standby(struct sim *sim);
+/* A step of a move to that region has just begun: perhaps the region dies now. */
+void regions_at_step(struct sim *sim, enum step_kind kind, uint32_t to);
+/* A service has just left that region: perhaps somebody's tool writes the old records again. */
+void regions_at_end_of_move(struct sim *sim, uint32_t service, uint32_t from);
+
+/* standstill.c: between the faults and the healing */
+void standstill(struct sim *sim);
 
 /* storage_faults.c */
 bool storage_wipe_one(struct sim *sim);
@@ -360,8 +394,9 @@ struct judged *judged_create(void);
 void judged_destroy(struct judged *judged);
 void judge_applied(struct sim_node *node);
 /* Whether a service's last automatic move holds the next one up. */
-uint32_t judged_window_count(const struct judged *judged, uint32_t s);
 bool judged_is_cooling(const struct judged *judged, const struct state *state, uint32_t service);
+/* How long a suspicion must last: `confirm`, or longer after false alarms. */
+uint64_t judged_window_ms(const struct judged *judged, const struct state *state, uint32_t service);
 /* What it hears from another node, before it does; and what it says to one. */
 void judge_heard(struct sim_node *node, const struct sim_node *from, const uint8_t *bytes,
                  size_t size_bytes);

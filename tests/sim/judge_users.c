@@ -1,0 +1,438 @@
+/* Rule 2: users are not left without service, without progress and without a call for help; and
+ * where Noctua may help by itself, it does. Rule 3: no store is wrong in silence. */
+#include "judge_users.h"
+
+#include <stdio.h>
+
+#include "base/text.h"
+#include "judge_private.h"
+#include "set.h"
+
+#define LOOK_US (500 * SIM_MS)
+#define MONTH_LOOK_US (5 * SIM_SECOND)
+#define PATIENCE_US (60 * SIM_SECOND)
+#define PAGE_US (5 * SIM_SECOND)     /* from a reason to its page */
+#define REQUEST_US (30 * SIM_SECOND) /* a request that was lost, and the pause before the next */
+#define SET_US (60 * SIM_SECOND)     /* elections, as in last_failure.c */
+
+#define SERVED_OR_HELPED "users are served, or people are asked for help (users 2)"
+#define BROUGHT "users are brought to a region that can serve them (users 2)"
+#define STORE_TOLD "a wrong store is paged (users 3)"
+
+/* These ask nobody to act, or tell of something else than the users' outage. */
+#define NO_CALL_FOR_HELP                                                                           \
+    (ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_MOVING) | ALARM_BIT(ALARM_PAUSE_FORGOTTEN) |       \
+     ALARM_BIT(ALARM_NOT_READY) | ALARM_BIT(ALARM_RUN_LATE) | ALARM_BIT(ALARM_BACKUP_MISSING) |    \
+     ALARM_BIT(ALARM_RUN_WAITS) | ALARM_BIT(ALARM_RUN_FAILED) |                                    \
+     ALARM_BIT(ALARM_RECORDS_REPAIRED) | ALARM_BIT(ALARM_PRIMARY_ELSEWHERE))
+
+static const char *const excuse_words[] = {
+#define X(name, word) word,
+    USERS_EXCUSE_TABLE(X)
+#undef X
+};
+
+void judge_users_excuse(struct sim *sim, uint32_t service, enum users_excuse excuse) {
+    sim_say(sim, "judge", "svc%u is excused: %s", service + 1, excuse_words[excuse]);
+    sim->users.counts.excuses[excuse]++;
+}
+
+static uint64_t smaller(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b) {
+    return a > b ? a : b;
+}
+
+/* A look at one service. */
+struct look {
+    struct sim *sim;
+    const struct state *state;
+    uint32_t s;
+    const struct service *service;
+    const struct spec_service *spec;
+    struct users_service *kept;
+    const struct run *run; /* the open run of the move's `before_switch`; NULL: there is none */
+    uint32_t region;       /* of users who aren't served */
+    enum truth_lack lack;
+};
+
+static uint64_t since(const struct look *look, uint64_t time_us) {
+    return look->sim->now_us - time_us;
+}
+
+static const char *name_of(uint32_t region) {
+    return region == NONE_INDEX ? "somebody's address" : world_regions[region];
+}
+
+/* Another attempt is no progress. */
+static uint64_t digest_progress(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    uint64_t ended = look->run == NULL ? 0 : look->run->step;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        ended += (uint64_t)step_is_ended(execution->steps[i].phase) << 8;
+    }
+    return execution->epoch << 24 | ended << 1 | execution_is_open(execution);
+}
+
+static bool has_runbook_failed(const struct look *look) {
+    return look->sim->stores[look->s].has_missed_run;
+}
+
+/* --- rule 2: people are asked for help --- */
+
+static bool is_help_asked(const struct look *look) {
+    uint64_t calls = ~NO_CALL_FOR_HELP;
+    if (look->run != NULL) {
+        calls |= ALARM_BIT(ALARM_RUN_WAITS);
+    }
+    if (look->lack == LACKS_STORE && has_runbook_failed(look)) {
+        calls |= ALARM_BIT(ALARM_RUN_FAILED);
+    }
+    return (pages_about(look->sim->pages, look->service->name, look->sim->now_us) & calls) != 0;
+}
+
+/* A person has said no during this outage, and so knows of it. */
+static bool is_declined(const struct look *look) {
+    const struct override *veto =
+        state_override(look->state, OVERRIDE_VETO, look->service->name, NULL);
+    return (veto != NULL && veto->index > look->kept->unserved_index) ||
+           (look->service->suspect.open && look->service->suspect.rejected);
+}
+
+static void judge_silence(const struct look *look) {
+    struct sim *sim = look->sim;
+    struct users_service *kept = look->kept;
+    if (is_help_asked(look) || is_declined(look) || look->spec->mode == MODE_OBSERVE) {
+        sim->users.counts.sights[SIGHT_HELP] += kept->help_us < kept->unserved_us;
+        kept->help_us = sim->now_us;
+    }
+    uint64_t patience_us = larger(PATIENCE_US, look->spec->policy.confirm_ms * SIM_MS) + PAGE_US;
+    uint64_t known_us = smaller(since(look, kept->unserved_us), truth_observed_us(sim, NONE_INDEX));
+    if (known_us < truth_notice_us(sim, look->state, look->s) + patience_us ||
+        since(look, larger(kept->progress_us, kept->help_us)) < patience_us) {
+        return;
+    }
+    if (look->region != look->service->active && !execution_is_open(&look->service->execution) &&
+        since(look, sim->truth.provider_failed_us) < PATIENCE_US) {
+        judge_users_excuse(sim, look->s, EXCUSE_ZONE_UNREAD);
+        kept->help_us = sim->now_us;
+        return;
+    }
+    sim_broken(sim, SERVED_OR_HELPED,
+               "%s: users are in %s, and %s; no service for %.0f s, no progress for %.0f s%s",
+               look->service->name, name_of(look->region), truth_lack_text(look->lack),
+               (double)since(look, kept->unserved_us) / 1e6,
+               (double)since(look, kept->progress_us) / 1e6,
+               look->run != NULL ? ", in before_switch" : "");
+}
+
+/* --- rule 2: Noctua helps by itself --- */
+
+static bool is_overridden(const struct look *look) {
+    for (uint32_t i = 0; i < look->state->override_count; i++) {
+        const char *covered = look->state->overrides[i].service;
+        if (covered[0] == '\0' || text_equal(covered, look->service->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_blocked_by_set(const struct suspect *suspect) {
+    uint32_t blocked = suspect->open && suspect->note == NOTE_BLOCKED ? suspect->noted_gates : 0;
+    bool is_blocked = false;
+    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+        is_blocked = is_blocked || ((blocked >> gate & 1) != 0 && gate_is_of_set((enum gate)gate));
+    }
+    return is_blocked;
+}
+
+/* `cooldown` and `max_moves` hold a new failover, but no move that is on its way. */
+static bool is_gate_closed(const struct look *look) {
+    const struct service *service = look->service;
+    const struct execution *execution = &service->execution;
+    bool is_on_its_way = execution_is_open(execution) && execution->to != service->active;
+    bool is_held_by_pace = !is_on_its_way &&
+                           truth_down_us(look->sim, look->s, service->active) > 0 &&
+                           (judged_is_cooling(look->sim->judged, look->state, look->s) ||
+                            judged_has_used_moves(look->sim->judged, look->state, look->s));
+    return look->spec->mode != MODE_AUTO || is_overridden(look) || is_held_by_pace ||
+           (service->suspect.open && service->suspect.rejected) ||
+           is_blocked_by_set(&service->suspect) || look->kept->is_left_to_people ||
+           service->debt_count == DEBT_MAX;
+}
+
+/* The spec gives copies and runbooks their time. Other judges see that they get no more. */
+static bool is_given_time(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    return look->run != NULL || (judged_is_open_step(execution, STEP_CAPACITY) &&
+                                 since(look, look->kept->move.opened_us) <
+                                     look->spec->capacity[0].ready_within_ms * SIM_MS);
+}
+
+/* Only a person's edit sends users elsewhere than to the active region while no move is open. */
+static bool is_hindered(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
+    bool is_other_work = execution_is_moving(execution) && !moves;
+    return is_gate_closed(look) || is_given_time(look) || is_other_work ||
+           (execution_is_open(execution) && !look->kept->move.is_judged) ||
+           (!moves && look->region != look->service->active);
+}
+
+/* For how long the region has been able to serve, or as a cold standby to start. */
+static uint64_t able_us(const struct look *look, uint32_t region) {
+    const struct sim *sim = look->sim;
+    if (look->spec->mongo.used && !set_has_voter(sim->set, region)) {
+        return 0;
+    }
+    return sim->truth.regions[look->s][region].lacks_copies
+               ? since(look, look->kept->barren_us[region])
+               : truth_fine_us(sim, look->s, region);
+}
+
+/* For how long the region has been plainly dead, or plainly well. */
+static uint64_t plain_us(const struct look *look, uint32_t region) {
+    return larger(truth_down_us(look->sim, look->s, region),
+                  truth_fine_us(look->sim, look->s, region));
+}
+
+/* EXCUSE_COUNT: there is none. */
+static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
+    const struct execution *execution = &look->service->execution;
+    bool is_open = execution_is_open(execution);
+    if (look->lack == LACKS_STORE && !is_open && has_runbook_failed(look)) {
+        return EXCUSE_RUNBOOK_FAILED;
+    }
+    if (is_open && !execution->automatic && execution->kind == EXECUTION_FAILOVER) {
+        return EXCUSE_PERSONS_FAILOVER;
+    }
+    if (is_open && plain_us(look, execution->to) < due_us) {
+        return EXCUSE_COMES_AND_GOES;
+    }
+    if (is_open && execution->kind == EXECUTION_SWITCHOVER && !judged_has_switched(execution) &&
+        judged_may_have_promoted(look->service) &&
+        truth_down_us(look->sim, look->s, execution->to) > 0 &&
+        truth_down_us(look->sim, look->s, look->service->active) > 0) {
+        return EXCUSE_BOTH_DOWN;
+    }
+    return EXCUSE_COUNT;
+}
+
+/* A suspicion and a decision each need their probes, and the window lies between. */
+static uint64_t find_due_us(const struct look *look) {
+    return 2 * truth_notice_us(look->sim, look->state, look->s) +
+           judged_window_ms(look->sim->judged, look->state, look->s) * SIM_MS +
+           look->service->longest_lease_ms * SIM_MS + REQUEST_US +
+           (look->spec->mongo.used ? SET_US : 0);
+}
+
+/* For how long nothing but Noctua has kept users from a region that can serve them. */
+static uint64_t find_idle_us(const struct look *look, uint32_t *ret_region) {
+    const struct sim *sim = look->sim;
+    const struct users_service *kept = look->kept;
+    uint32_t active = look->service->active;
+    uint32_t best = 0;
+    for (uint32_t r = 1; r < world_serving_count(sim); r++) {
+        best = able_us(look, r) > able_us(look, best) ? r : best;
+    }
+    uint64_t busy_us = larger(larger(kept->unserved_us, kept->progress_us),
+                              larger(kept->hindered_us, sim->truth.provider_failed_us));
+    busy_us = look->spec->mongo.used ? larger(busy_us, sim->truth.set_failed_us) : busy_us;
+    bool is_down = truth_down_us(sim, look->s, active) > 0;
+    *ret_region = best;
+    return smaller(
+        smaller(since(look, busy_us), able_us(look, best)),
+        smaller(plain_us(look, active), truth_observed_us(sim, is_down ? active : NONE_INDEX)));
+}
+
+static void judge_idleness(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    uint32_t region;
+    if (is_hindered(look)) {
+        look->kept->hindered_us = look->sim->now_us;
+    }
+    uint64_t idle_us = find_idle_us(look, &region);
+    if (idle_us < find_due_us(look)) {
+        return;
+    }
+    enum users_excuse excuse = find_excuse(look, idle_us);
+    if (excuse != EXCUSE_COUNT) {
+        judge_users_excuse(look->sim, look->s, excuse);
+        look->kept->hindered_us = look->sim->now_us;
+        return;
+    }
+    sim_broken(look->sim, BROUGHT,
+               "%s: users are in %s, and %s; %s could have served them for %.0f s; the %s to %s "
+               "is %s",
+               look->service->name, name_of(look->region), truth_lack_text(look->lack),
+               world_regions[region], (double)idle_us / 1e6, execution_kind_text(execution->kind),
+               world_regions[execution->to],
+               execution_is_open(execution) ? "open" : execution_result_text(execution->result));
+}
+
+/* --- rule 3 --- */
+
+static void judge_store(const struct look *look) {
+    struct sim *sim = look->sim;
+    const struct service *service = look->service;
+    uint32_t writable = sim->stores[look->s].writable;
+    uint64_t alarms = ALARM_BIT(ALARM_MOVE_STOPPED) |
+                      (has_runbook_failed(look) ? ALARM_BIT(ALARM_RUN_FAILED) : 0);
+    bool is_wrong = sim->stores[look->s].exists && writable != UINT32_C(1) << service->active;
+    bool is_paged = is_wrong && (pages_about(sim->pages, service->name, sim->now_us) & alarms) != 0;
+    bool moves = execution_is_open(&service->execution) &&
+                 execution_kind_moves(service->execution.kind) &&
+                 !judged_has_switched(&service->execution);
+    sim->users.counts.sights[SIGHT_STORE_PAGED] += is_paged && !look->kept->is_store_paged;
+    look->kept->is_store_paged = is_paged;
+    if (!is_wrong || is_paged || moves) {
+        look->kept->store_us = sim->now_us;
+    }
+    if (smaller(since(look, look->kept->store_us), truth_observed_us(sim, NONE_INDEX)) >
+        3 * PAGE_US) {
+        sim_broken(sim, STORE_TOLD, "%s is active in %s, and its store is writable in%s%s%s%s",
+                   service->name, world_regions[service->active], writable == 0 ? " no region" : "",
+                   (writable & 1) != 0 ? " us-east-1" : "", (writable & 2) != 0 ? " us-west-2" : "",
+                   (writable & 4) != 0 ? " eu-west-1" : "");
+    }
+}
+
+/* --- looking --- */
+
+static void note_standbys(const struct look *look) {
+    const struct sim *sim = look->sim;
+    for (uint32_t r = 0; r < world_serving_count(sim); r++) {
+        if (!judge_is_up(sim, r) || regions_failing_percent(sim, r) > 0 ||
+            !clusters_are_well(sim->clusters, r)) {
+            look->kept->barren_us[r] = sim->now_us;
+        }
+    }
+}
+
+static void find_users(struct look *look) {
+    for (uint32_t z = 0; z < look->sim->zone_count && look->lack == LACKS_NOTHING; z++) {
+        look->region = truth_users_region(look->sim, look->s, z);
+        look->lack = truth_find_lack(look->sim, look->state, look->s, look->region);
+    }
+}
+
+static struct look look_at(struct sim *sim, const struct state *state, uint32_t s) {
+    struct look look = {.sim = sim,
+                        .state = state,
+                        .s = s,
+                        .service = &state->services[s],
+                        .spec = &state->spec.services[s],
+                        .kept = &sim->users.services[s],
+                        .run = judged_find_run_of_move(state, s)};
+    find_users(&look);
+    return look;
+}
+
+static bool is_judged(const struct state *state, uint32_t s) {
+    return state->feature_level >= USERS_LEVEL && service_is_managed(&state->services[s]);
+}
+
+static void look_at_service(struct sim *sim, const struct state *state, uint32_t s) {
+    struct look look = look_at(sim, state, s);
+    struct users_service *kept = look.kept;
+    note_standbys(&look);
+    if (kept->progress != digest_progress(&look)) {
+        kept->progress = digest_progress(&look);
+        kept->progress_us = sim->now_us;
+    }
+    if (is_judged(state, s)) {
+        judge_store(&look);
+    } else {
+        kept->store_us = sim->now_us;
+    }
+    if (!is_judged(state, s) || look.lack == LACKS_NOTHING) {
+        if (kept->unserved_us != 0) {
+            sim_say(sim, "users", "of svc%u are served, or not Noctua's", s + 1);
+        }
+        kept->unserved_us = 0;
+        kept->unserved_index = state->applied_index;
+        return;
+    }
+    if (kept->unserved_us == 0) {
+        sim_say(sim, "users", "of svc%u are in %s, and %s", s + 1, name_of(look.region),
+                truth_lack_text(look.lack));
+        kept->unserved_us = sim->now_us;
+    }
+    judge_silence(&look);
+    judge_idleness(&look);
+}
+
+static void on_look(void *context) {
+    struct sim *sim = context;
+    const struct state *state = world_newest_state(sim);
+    uint64_t look_us = sim->options.month ? MONTH_LOOK_US : LOOK_US;
+    /* A node that has just started may know less than the judge. */
+    if (state != NULL && state->applied_index >= judge_last_index(sim)) {
+        truth_look(sim, state);
+        for (uint32_t s = 0; s < state->spec.service_count; s++) {
+            look_at_service(sim, state, s);
+            judge_users_look_at_move(sim, state, s, look_us);
+        }
+    }
+    sim_at(sim, sim->now_us + look_us, on_look, sim);
+}
+
+void judge_users_begin(struct sim *sim) {
+    on_look(sim);
+}
+
+static bool is_settled(const struct look *look) {
+    const struct users_service *kept = look->kept;
+    const struct execution *execution = &look->service->execution;
+    uint32_t region;
+    if (since(look, kept->store_us) > LOOK_US) {
+        return false;
+    }
+    if (kept->unserved_us == 0) {
+        return !execution_is_open(execution) || since(look, kept->progress_us) > PATIENCE_US;
+    }
+    bool is_waiting = is_given_time(look) || look->sim->now_us < look->sim->target_dead_until_us;
+    return since(look, kept->help_us) <= LOOK_US && !is_waiting &&
+           since(look, kept->progress_us) > 2 * PAGE_US && find_idle_us(look, &region) <= LOOK_US;
+}
+
+bool judge_users_are_settled(struct sim *sim) {
+    const struct state *state = world_newest_state(sim);
+    for (uint32_t s = 0; state != NULL && s < state->spec.service_count; s++) {
+        struct look look = look_at(sim, state, s);
+        if (is_judged(state, s) && !is_settled(&look)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* --- the table --- */
+
+void judge_users_add_counts(struct users_counts *sum, const struct users_counts *part) {
+    for (int i = 0; i < EXCUSE_COUNT; i++) {
+        sum->excuses[i] += part->excuses[i];
+    }
+    for (int i = 0; i < SIGHT_COUNT; i++) {
+        sum->sights[i] += part->sights[i];
+    }
+}
+
+void judge_users_print(const struct users_counts *counts) {
+    static const char *const sight_words[] = {
+#define X(name, word) word,
+        USERS_SIGHT_TABLE(X)
+#undef X
+    };
+    (void)printf("%-21s %8s\n", "THE USERS' JUDGE SAW", "TIMES");
+    for (int i = 0; i < SIGHT_COUNT; i++) {
+        (void)printf("%-21s %8llu\n", sight_words[i], (unsigned long long)counts->sights[i]);
+    }
+    (void)printf("%-21s %8s\n", "EXCUSE", "TIMES");
+    for (int i = 0; i < EXCUSE_COUNT; i++) {
+        (void)printf("%-21s %8llu\n", excuse_words[i], (unsigned long long)counts->excuses[i]);
+    }
+}

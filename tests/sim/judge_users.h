@@ -1,0 +1,125 @@
+/* The judge for users. It watches every world while the group is at feature level 4, by the world's
+ * true state (truth.h). README.md has its four rules.
+ *
+ *   judge_users.c        rules 2 and 3: what users lack for too long, and the excuses
+ *   judge_users_moves.c  rules 1 and 4: what Noctua does to users */
+#ifndef SIM_JUDGE_USERS_H
+#define SIM_JUDGE_USERS_H
+
+#include "core/command.h"
+#include "core/state.h"
+#include "judge.h"
+
+#define USERS_LEVEL 4
+
+/* X(NAME, "word"): the limits in docs/limits.md that the judge accepts. */
+#define USERS_EXCUSE_TABLE(X)                                                                      \
+    X(VOTES_MISSING, "votes-missing")                                                              \
+    X(CLOCKS_JUMPED, "clocks-jumped")                                                              \
+    X(CHECK_SKIPPED, "check-skipped")                                                              \
+    X(PERSONS_FAILOVER, "persons-failover")                                                        \
+    X(COMES_AND_GOES, "comes-and-goes")                                                            \
+    X(BOTH_DOWN, "switchover-both-down")                                                           \
+    X(LATE_RECORDS, "late-records")                                                                \
+    X(ZONE_UNREAD, "zone-unread")                                                                  \
+    X(RUNBOOK_FAILED, "runbook-failed")                                                            \
+    X(SILENT_PROGRAM, "silent-program")
+
+enum users_excuse {
+#define X(name, word) EXCUSE_##name,
+    USERS_EXCUSE_TABLE(X)
+#undef X
+        EXCUSE_COUNT
+};
+
+/* X(NAME, "word"): what the judge has seen. A judge that sees nothing finds nothing. */
+#define USERS_SIGHT_TABLE(X)                                                                       \
+    X(DECISION, "decision")                                                                        \
+    X(BY_ERRORS, "decision-by-errors")                                                             \
+    X(SWITCH, "switch")                                                                            \
+    X(ENDED, "move-ended")                                                                         \
+    X(UNDONE, "move-undone")                                                                       \
+    X(REDIRECTED, "move-redirected")                                                               \
+    X(GAVE_WAY, "move-gave-way")                                                                   \
+    X(REPAIR, "automatic-repair")                                                                  \
+    X(HELP, "paged-for-help")                                                                      \
+    X(STORE_PAGED, "store-paged")
+
+enum users_sight {
+#define X(name, word) SIGHT_##name,
+    USERS_SIGHT_TABLE(X)
+#undef X
+        SIGHT_COUNT
+};
+
+struct users_counts {
+    uint64_t excuses[EXCUSE_COUNT], sights[SIGHT_COUNT];
+};
+
+/* A service's open or last execution, as the last command left it. */
+struct users_move {
+    uint64_t index; /* of the entry that opened it */
+    uint64_t opened_us;
+    bool is_judged; /* it was opened at feature level 4 */
+    bool is_open, has_switched;
+    bool is_of_living; /* a switchover, or a failover from a region that never looked dead */
+    uint32_t to;
+    uint64_t begun;              /* bits of its steps */
+    uint32_t attempts[STEP_MAX]; /* of its steps */
+    uint64_t cost_us;            /* for which it has kept the lease from a living region */
+};
+
+/* What the judge remembers of a service. A time of 0 means "never" or "not now". */
+struct users_service {
+    struct users_move move;
+    uint64_t unserved_us, unserved_index;  /* since when, and the last entry before */
+    uint64_t progress, progress_us;        /* a digest of its move, and when that changed last */
+    uint64_t help_us;                      /* a page that asks for help was open */
+    uint64_t hindered_us;                  /* Noctua could not, or was not allowed to, move it */
+    uint64_t barren_us[WORLD_SERVING_MAX]; /* the region could not have started it */
+    uint64_t failed_start_ms[WORLD_SERVING_MAX]; /* a cold standby did, by committed time */
+    uint64_t store_us;                           /* its store was as it should be, or paged */
+    uint32_t regions[WORLD_ZONE_MAX];            /* that DNS named at the last look */
+    bool is_left_to_people; /* a person, or a target's refusal, has ended its last move halfway */
+    bool is_store_paged;
+};
+
+struct sim_users {
+    struct users_service services[WORLD_SERVICE_MAX];
+    uint64_t expired_us[SIM_NODE_MAX]; /* when the group last held the node to be silent */
+    struct users_counts counts;
+};
+
+/* --- judge_users.c --- */
+
+/* Judges from now on. */
+void judge_users_begin(struct sim *sim);
+/* Whether there is no more to see while the world stays as it is: users are served, or people have
+ * been asked for help and Noctua can do nothing by itself. */
+bool judge_users_are_settled(struct sim *sim);
+void judge_users_excuse(struct sim *sim, uint32_t service, enum users_excuse excuse);
+void judge_users_add_counts(struct users_counts *sum, const struct users_counts *part);
+void judge_users_print(const struct users_counts *counts);
+
+/* --- judge_users_moves.c --- */
+
+/* After each command that is applied for the first time. */
+void judge_users_applied(struct sim *sim, const struct state *state, uint32_t service);
+/* At each look; look_us has passed since the last one. */
+void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t service,
+                              uint64_t look_us);
+/* The leader has committed the start of a step of the run. */
+void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run);
+/* A program of the runbook `before_switch` starts while another one, of `since_us`, runs on that
+ * node. */
+void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id,
+                         uint64_t since_us);
+
+/* --- both --- */
+
+/* The execution's first step of that kind; NULL: it has none. */
+const struct step *judged_find_step(const struct execution *execution, enum step_kind kind);
+bool judged_is_open_step(const struct execution *execution, enum step_kind kind);
+bool judged_has_switched(const struct execution *execution);
+
+#endif

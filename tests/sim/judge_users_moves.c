@@ -1,0 +1,398 @@
+/* Rule 1: Noctua takes no service from users, and sends them nowhere, against the true health of
+ * the regions. Rule 4: by itself it acts only on a lasting failure that the action can cure. */
+#include <string.h>
+
+#include "base/text.h"
+#include "judge_private.h"
+#include "judge_users.h"
+
+#define SENT "users are sent by the true health (users 1)"
+#define TAKEN "service is taken by the true health (users 1)"
+#define COSTS "a cut-over costs its stated time (users 1)"
+#define LASTING "Noctua acts on a lasting failure (users 4)"
+#define HELD "a pause holds before_switch (users 4)"
+#define ALONE "before_switch runs once at a time (users 3)"
+
+#define LOOK_SLACK_US SIM_SECOND /* the truth is looked at twice a second */
+#define CUT_OVER_SLACK_US (5 * SIM_SECOND)
+
+const struct step *judged_find_step(const struct execution *execution, enum step_kind kind) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (execution->steps[i].kind == kind) {
+            return &execution->steps[i];
+        }
+    }
+    return NULL;
+}
+
+bool judged_is_open_step(const struct execution *execution, enum step_kind kind) {
+    const struct step *step = judged_find_step(execution, kind);
+    return execution_is_open(execution) && step != NULL && !step_is_ended(step->phase);
+}
+
+bool judged_has_switched(const struct execution *execution) {
+    const struct step *step = judged_find_step(execution, STEP_SWITCH);
+    return step != NULL && step->phase == STEP_DONE;
+}
+
+/* One service, right after a command or at a look. */
+struct moment {
+    struct sim *sim;
+    const struct state *state;
+    uint32_t s;
+    const struct execution *execution;
+    struct users_move *move;
+    uint64_t notice_us, confirm_us;
+    bool is_cold; /* its standbys are */
+};
+
+static struct moment moment_of(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct spec_service *spec = &state->spec.services[s];
+    return (struct moment){.sim = sim,
+                           .state = state,
+                           .s = s,
+                           .execution = &state->services[s].execution,
+                           .move = &sim->users.services[s].move,
+                           .notice_us = truth_notice_us(sim, state, s),
+                           .confirm_us = spec->policy.confirm_ms * 995, /* clocks drift */
+                           .is_cold = spec->checks[0].standby == STANDBY_SKIP};
+}
+
+static double seconds(uint64_t time_us) {
+    return (double)time_us / 1e6;
+}
+
+/* Something has happened that the true health of the last so_long_us spoke against. Returns whether
+ * a limit covers that. */
+static bool is_excused(const struct moment *m, uint64_t so_long_us) {
+    enum users_excuse excuse = EXCUSE_COUNT;
+    if ((m->execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0) {
+        excuse = EXCUSE_CHECK_SKIPPED;
+    } else if (m->sim->truth.clocks_jumped_us != 0 &&
+               m->sim->now_us - m->sim->truth.clocks_jumped_us < so_long_us) {
+        excuse = EXCUSE_CLOCKS_JUMPED;
+    } else if (truth_observed_us(m->sim, NONE_INDEX) < so_long_us) {
+        excuse = EXCUSE_VOTES_MISSING;
+    }
+    if (excuse != EXCUSE_COUNT) {
+        judge_users_excuse(m->sim, m->s, excuse);
+    }
+    return excuse != EXCUSE_COUNT;
+}
+
+/* Probes can't tell a failure that has just ended from one that goes on. */
+static bool has_lasting_failure(const struct moment *m, uint32_t region) {
+    const struct region_truth *truth = &m->sim->truth.regions[m->s][region];
+    return truth->trouble_us != 0 &&
+           m->sim->now_us - truth->trouble_since_us + LOOK_SLACK_US >= m->confirm_us &&
+           m->sim->now_us - truth->trouble_us <= m->notice_us + BEGIN_WITHIN_MS * SIM_MS;
+}
+
+/* --- rule 1 --- */
+
+static bool is_known_down(const struct moment *m, uint32_t region) {
+    return truth_down_us(m->sim, m->s, region) >= m->notice_us;
+}
+
+static bool is_known_fine(const struct moment *m, uint32_t region) {
+    return region != NONE_INDEX && truth_fine_us(m->sim, m->s, region) >= m->notice_us;
+}
+
+static const char *kind_of(const struct moment *m) {
+    return m->execution->automatic ? "an automatic move" : execution_kind_text(m->execution->kind);
+}
+
+static void judge_direction(const struct moment *m, const char *rule, const struct step *step,
+                            uint32_t from) {
+    uint32_t to = m->execution->to;
+    if (from != to && is_known_down(m, to) && is_known_fine(m, from) &&
+        !is_excused(m, m->notice_us)) {
+        sim_broken(m->sim, rule,
+                   "svc%u: %s of %s, from %s (well for %.0f s) to %s (down for %.0f s)", m->s + 1,
+                   step->name, kind_of(m), world_regions[from],
+                   seconds(truth_fine_us(m->sim, m->s, from)), world_regions[to],
+                   seconds(truth_down_us(m->sim, m->s, to)));
+    }
+}
+
+/* An automatic move trusts a region that was down only after `confirm`. */
+static void judge_returned(const struct moment *m, const char *rule, const struct step *step) {
+    const struct region_truth *to = &m->sim->truth.regions[m->s][m->execution->to];
+    uint64_t alive_us = m->sim->now_us - to->outage_end_us;
+    if (m->execution->automatic && !m->is_cold && to->down_since_us == 0 &&
+        to->outage_end_us - to->outage_begin_us >= m->notice_us + LOOK_SLACK_US &&
+        alive_us + LOOK_SLACK_US < m->confirm_us &&
+        !is_excused(m, alive_us + m->notice_us + LOOK_SLACK_US)) {
+        sim_broken(m->sim, rule, "svc%u: %s, although %s was down until %.1f s ago", m->s + 1,
+                   step->name, world_regions[m->execution->to], seconds(alive_us));
+    }
+}
+
+/* Only a cold standby takes users while it is down: from a dead region, and after its time. */
+static void judge_switch_of(const struct moment *m, const struct step *step) {
+    const struct execution *execution = m->execution;
+    bool is_last_hope = m->is_cold && execution->kind == EXECUTION_FAILOVER &&
+                        has_lasting_failure(m, execution->from);
+    m->sim->users.counts.sights[SIGHT_SWITCH]++;
+    judge_direction(m, SENT, step, execution->from);
+    judge_returned(m, SENT, step);
+    if (execution->from != execution->to && is_known_down(m, execution->to) && !is_last_hope &&
+        !is_known_fine(m, execution->from) && !is_excused(m, m->notice_us + m->confirm_us)) {
+        sim_broken(m->sim, SENT, "svc%u: switch of %s to %s, which has been down for %.0f s",
+                   m->s + 1, kind_of(m), world_regions[execution->to],
+                   seconds(truth_down_us(m->sim, m->s, execution->to)));
+    }
+}
+
+static void judge_step_begun(const struct moment *m, const struct step *step) {
+    const struct execution *execution = m->execution;
+    bool raises_by_hand = m->is_cold && !execution->automatic &&
+                          execution->kind == EXECUTION_FAILOVER &&
+                          judged_is_open_step(execution, STEP_CAPACITY);
+    if (step->kind == STEP_SWITCH) {
+        judge_switch_of(m, step);
+    } else if (judged_is_of_cut_over(step->kind) && !raises_by_hand) {
+        judge_direction(m, TAKEN, step, execution->from);
+    }
+    if (step->kind == STEP_BEFORE_SWITCH) {
+        judge_returned(m, TAKEN, step);
+    }
+}
+
+static void judge_steps(const struct moment *m) {
+    for (uint32_t i = 0; i < m->execution->step_count; i++) {
+        const struct step *step = &m->execution->steps[i];
+        bool is_begun = step->phase != STEP_WAITING && step->phase != STEP_REFUSED &&
+                        step->phase != STEP_RELEASED;
+        if (is_begun && (m->move->begun >> i & 1) == 0) {
+            m->move->begun |= UINT64_C(1) << i;
+            truth_look(m->sim, m->state);
+            judge_step_begun(m, step);
+        }
+        /* Later attempts of an accepted change only prove it. */
+        if (step->kind == STEP_DNS && step->attempts > m->move->attempts[i] &&
+            step->phase == STEP_ATTEMPTED) {
+            truth_look(m->sim, m->state);
+            uint32_t zone = step_is_latch(step) ? 0 : step->zone;
+            judge_direction(m, SENT, step, truth_users_region(m->sim, m->s, zone));
+        }
+        m->move->attempts[i] = step->attempts;
+    }
+}
+
+/* Two other regions have had `fall` failed probes in a row since then. */
+static bool has_looked_dead(const struct moment *m, uint32_t region, uint64_t since_us) {
+    const struct sim *sim = m->sim;
+    uint32_t observers = 0;
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        if (sim->seen[n][m->s][region].down_us >= since_us ||
+            (m->s == 0 && sim->seen_of_set[n][region].down_us >= since_us)) {
+            observers |= UINT32_C(1) << world_region_of(&sim->nodes[n]);
+        }
+    }
+    return __builtin_popcount(observers) >= 2;
+}
+
+/* The replica set and the runbook have their own times, which invariants 35 and 28 judge. */
+static bool has_own_time(const struct execution *execution) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if ((step_kinds[step->kind].stage == STAGE_DATA && step->phase != STEP_WAITING &&
+             !step_is_ended(step->phase))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool keeps_lease_needlessly(const struct moment *m) {
+    const struct service *service = &m->state->services[m->s];
+    const struct execution *execution = m->execution;
+    uint64_t open_us = m->sim->now_us - m->move->opened_us;
+    bool is_to_well = judged_is_open_step(execution, STEP_CAPACITY) ||
+                      truth_fine_us(m->sim, m->s, execution->to) > open_us + m->notice_us;
+    return m->state->spec.services[m->s].policy.lease_ms > 0 && is_to_well &&
+           truth_down_us(m->sim, m->s, service->active) == 0 &&
+           !judge_holds_lease(m->sim, m->s, service->active) && !has_own_time(execution) &&
+           execution->phase != EXECUTION_CANCELLING &&
+           state_override(m->state, OVERRIDE_PAUSE, service->name, NULL) == NULL;
+}
+
+static void judge_cost(const struct moment *m, uint64_t look_us) {
+    const struct service *service = &m->state->services[m->s];
+    struct users_move *move = m->move;
+    if (m->execution->automatic &&
+        has_looked_dead(m, m->execution->from, m->sim->judged->services[m->s].suspect_us)) {
+        move->is_of_living = false;
+    }
+    if (!move->is_of_living || move->has_switched ||
+        truth_observed_us(m->sim, NONE_INDEX) < m->notice_us) {
+        move->cost_us = 0; /* a new leader waits for the lease anew */
+        return;
+    }
+    move->cost_us += keeps_lease_needlessly(m) ? look_us : 0;
+    if (move->cost_us >
+            service->longest_lease_ms * SIM_MS + CUT_OVER_SLACK_US + 20 * m->sim->disk_most_us &&
+        m->sim->truth.set_failed_us < move->opened_us) {
+        sim_broken(m->sim, COSTS, "svc%u: %s has kept the lease from %s for %.0f s%s", m->s + 1,
+                   kind_of(m), world_regions[service->active], seconds(move->cost_us),
+                   judged_is_open_step(m->execution, STEP_CAPACITY) ? ", and waits for copies"
+                   : judged_is_open_step(m->execution, STEP_SETTLE) ? ", and waits for a debt"
+                                                                    : "");
+    }
+}
+
+void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t s,
+                              uint64_t look_us) {
+    struct moment m = moment_of(sim, state, s);
+    uint32_t *regions = sim->users.services[s].regions;
+    if (m.move->is_judged && m.move->is_open) {
+        judge_cost(&m, look_us);
+    }
+    for (uint32_t z = 0; z < sim->zone_count; z++) {
+        uint32_t region = truth_users_region(sim, s, z);
+        /* Each attempt has been judged when it was committed. */
+        if (m.move->is_judged && region != regions[z] && region != NONE_INDEX &&
+            !sim->has_old_records[s] && is_known_down(&m, region) &&
+            is_known_fine(&m, regions[z]) &&
+            (m.execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0) {
+            judge_users_excuse(sim, s, EXCUSE_LATE_RECORDS);
+        }
+        regions[z] = region;
+    }
+}
+
+/* --- rule 4. judge_pace.c has `cooldown` and `max_moves`, and judge.c the overrides --- */
+
+static void judge_cause(const struct moment *m, uint32_t region, const char *action) {
+    const struct region_truth *truth = &m->sim->truth.regions[m->s][region];
+    if (!has_lasting_failure(m, region) && !is_excused(m, m->notice_us + m->confirm_us)) {
+        sim_broken(m->sim, LASTING, "svc%u: %s, and the last trouble of %s was from %.1f to %.1f s",
+                   m->s + 1, action, world_regions[region], seconds(truth->trouble_since_us),
+                   seconds(truth->trouble_us));
+    }
+}
+
+static void judge_failover(const struct moment *m) {
+    const struct execution *execution = m->execution;
+    uint64_t failed_ms = m->sim->users.services[m->s].failed_start_ms[execution->to];
+    m->move->is_of_living =
+        !has_looked_dead(m, execution->from, m->sim->judged->services[m->s].suspect_us);
+    m->sim->users.counts.sights[SIGHT_DECISION]++;
+    m->sim->users.counts.sights[SIGHT_BY_ERRORS] += m->move->is_of_living;
+    judge_cause(m, execution->from, "a failover is decided");
+    if (m->move->is_of_living && failed_ms != 0 &&
+        m->state->time_ms < failed_ms + m->state->spec.services[m->s].policy.cooldown_ms) {
+        sim_broken(m->sim, LASTING,
+                   "svc%u: errors send it to %s again, which failed to start %.0f s ago", m->s + 1,
+                   world_regions[execution->to], (double)(m->state->time_ms - failed_ms) / 1e3);
+    }
+}
+
+static void judge_opening(const struct moment *m) {
+    const struct service *service = &m->state->services[m->s];
+    const struct execution *execution = m->execution;
+    const struct users_move before = *m->move;
+    uint64_t *sights = m->sim->users.counts.sights;
+    *m->move = (struct users_move){.index = execution->decide_index,
+                                   .opened_us = m->sim->now_us,
+                                   .is_judged = m->state->feature_level >= USERS_LEVEL,
+                                   .is_of_living = execution->kind == EXECUTION_SWITCHOVER &&
+                                                   !service->promoted_away,
+                                   .to = execution->to};
+    sights[SIGHT_GAVE_WAY] += before.is_open && before.has_switched;
+    if (!m->move->is_judged || !execution->automatic) {
+        return;
+    }
+    truth_look(m->sim, m->state);
+    if (execution->kind == EXECUTION_REPAIR) {
+        sights[SIGHT_REPAIR]++;
+        judge_cause(m, spec_find_region(&m->state->spec, service->repairs.region),
+                    "records are repaired");
+    } else {
+        judge_failover(m);
+        m->move->is_of_living &= !service->promoted_away;
+    }
+}
+
+/* What Noctua can't mend by itself: a person's cancel or release, or a target that has changed. */
+static bool is_given_up(const struct execution *execution) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool has_failed = step->phase == STEP_UNKNOWN ||
+                          (step->phase == STEP_REFUSED && step->started_wall_ms != 0);
+        bool is_of_target = step_kinds[step->kind].stage != STAGE_CAPACITY &&
+                            (step->kind != STEP_BEFORE_SWITCH || !execution->automatic);
+        if (step->phase == STEP_RELEASED || (has_failed && is_of_target)) {
+            return true;
+        }
+    }
+    return execution->cancelled && !execution->withdrawn;
+}
+
+static void note_end(const struct moment *m) {
+    struct users_service *kept = &m->sim->users.services[m->s];
+    const struct execution *execution = m->execution;
+    const struct spec_service *spec = &m->state->spec.services[m->s];
+    m->sim->users.counts.sights[SIGHT_ENDED] += execution->withdrawn;
+    if (m->is_cold && !m->move->has_switched && !is_given_up(execution) &&
+        truth_down_us(m->sim, m->s, execution->to) >= m->sim->now_us - m->move->opened_us &&
+        m->sim->now_us - m->move->opened_us >= spec->capacity[0].ready_within_ms * SIM_MS) {
+        kept->failed_start_ms[execution->to] = m->state->time_ms;
+    }
+}
+
+void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct service *service = &state->services[s];
+    struct users_service *kept = &sim->users.services[s];
+    struct moment m = moment_of(sim, state, s);
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (state->nodes[n].expired) {
+            sim->users.expired_us[world_find_node(sim, state->nodes[n].id)->place] = sim->now_us;
+        }
+    }
+    if (m.execution->decide_index != m.move->index) {
+        judge_opening(&m);
+    }
+    bool moves = execution_kind_moves(m.execution->kind);
+    bool is_open = moves && execution_is_open(m.execution);
+    if (m.move->is_judged && moves) {
+        judge_steps(&m);
+        if (m.move->is_open && !is_open) {
+            note_end(&m);
+        }
+    }
+    m.move->is_open = is_open;
+    m.move->has_switched = moves && judged_has_switched(m.execution);
+    bool is_halfway =
+        service->half_moved || service->promoted_away || m.execution->phase == EXECUTION_CANCELLING;
+    kept->is_left_to_people =
+        is_halfway && (kept->is_left_to_people || !m.move->is_judged || is_given_up(m.execution));
+}
+
+/* --- the runbook --- */
+
+void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run) {
+    const struct users_move *move =
+        &sim->users.services[state_find_service(state, run->service)].move;
+    if (run->epoch != 0 && move->is_judged &&
+        state_override(state, OVERRIDE_PAUSE, run->service, NULL) != NULL) {
+        sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
+                   run->step + 1, (unsigned long long)run->number);
+    }
+}
+
+void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id,
+                         uint64_t since_us) {
+    struct sim *sim = node->sim;
+    const struct state *state = world_newest_state(sim);
+    if (!sim->stores[service].exists || !sim->users.services[service].move.is_judged) {
+        return;
+    }
+    if (sim->users.expired_us[node->place] < since_us &&
+        state_find_node(state, node->id) != NONE_INDEX) {
+        sim_broken(sim, ALONE, "svc%u: a program starts while %s runs on %s", service + 1, id,
+                   node->name);
+    }
+    judge_users_excuse(sim, service, EXCUSE_SILENT_PROGRAM);
+}

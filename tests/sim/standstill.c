@@ -1,0 +1,45 @@
+/* The standstill between the faults and the healing. Nodes, disks and links are well again, no new
+ * fault comes, and no person does anything. Outages of regions, clusters and Route 53 go on, some
+ * of them to the end. So whatever the faults have left, Noctua must deal with it alone, and the
+ * judge for users has the minutes that it needs. */
+#include "set.h"
+#include "world.h"
+
+#define STANDSTILL_US (240 * SIM_SECOND) /* at most */
+#define SETTLED_US (3 * SIM_SECOND)
+
+static void prolong(struct sim *sim, uint32_t region, uint64_t until_us) {
+    if (regions_failing_percent(sim, region) > 0) {
+        sim->region_sick_until_us[region] = until_us;
+        sim_say(sim, "region", "%s goes on failing", world_regions[region]);
+    }
+    if (!judge_is_up(sim, region)) {
+        region_falls(sim, region, REGION_SERVICES, until_us);
+    }
+}
+
+/* A region that fails in part serves its users, and may yet be left. */
+static bool may_move_for_errors(struct sim *sim, uint64_t begin_us) {
+    const struct state *state = world_newest_state(sim);
+    return world_with(sim, WITH_ERRORS) && state != NULL && state->services[0].adopted &&
+           regions_failing_percent(sim, state->services[0].active) > 0 &&
+           sim->now_us < begin_us + STANDSTILL_US / 4;
+}
+
+void standstill(struct sim *sim) {
+    uint64_t begin_us = sim->now_us;
+    uint64_t unsettled_us = begin_us;
+    sim_say(sim, "world", "stands still");
+    faults_stop(sim);
+    for (uint32_t r = 0; r < world_serving_count(sim); r++) {
+        if (chance_below(&sim->chance, 3) != 0) {
+            prolong(sim, r, begin_us + STANDSTILL_US);
+        }
+    }
+    while (sim->now_us < begin_us + STANDSTILL_US && sim->now_us < unsettled_us + SETTLED_US) {
+        world_run_until(sim, sim->now_us + SIM_SECOND);
+        if (!judge_users_are_settled(sim) || may_move_for_errors(sim, begin_us)) {
+            unsettled_us = sim->now_us;
+        }
+    }
+}
