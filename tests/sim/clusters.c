@@ -590,7 +590,8 @@ uint64_t clusters_fail(struct sim_clusters *clusters, uint32_t region) {
         begin_fault(own, fault);
     }
     uint64_t silent_ms = API_SILENT_MS + TIMEOUT_US / SIM_MS;
-    bool waits_for_copies = fault == SIM_COPIES_MISSING || clusters->ready_within_ms < silent_ms;
+    bool waits_for_copies =
+        clusters->is_cold || fault == SIM_COPIES_MISSING || clusters->ready_within_ms < silent_ms;
     return (waits_for_copies ? clusters->ready_within_ms : silent_ms) * SIM_MS;
 }
 

@@ -180,14 +180,12 @@ static void judge_steps(const struct moment *m) {
     }
 }
 
-/* Two other regions have had `fall` failed probes in a row since then. */
-static bool has_looked_dead(const struct moment *m, uint32_t region, uint64_t since_us) {
-    const struct sim *sim = m->sim;
+/* A region that fails in part may fail `fall` probes in a row, at two observers at once. */
+static bool looks_dead(const struct moment *m, uint32_t region) {
     uint32_t observers = 0;
-    for (uint32_t n = 0; n < sim->node_count; n++) {
-        if (sim->seen[n][m->s][region].down_us >= since_us ||
-            (m->s == 0 && sim->seen_of_set[n][region].down_us >= since_us)) {
-            observers |= UINT32_C(1) << world_region_of(&sim->nodes[n]);
+    for (uint32_t n = 0; n < m->state->node_count; n++) {
+        if (m->state->services[m->s].opinions[region][n].value == OPINION_DOWN) {
+            observers |= UINT32_C(1) << world_region_named(m->state->nodes[n].region);
         }
     }
     return __builtin_popcount(observers) >= 2;
@@ -221,8 +219,7 @@ static bool keeps_lease_needlessly(const struct moment *m) {
 static void judge_cost(const struct moment *m, uint64_t look_us) {
     const struct service *service = &m->state->services[m->s];
     struct users_move *move = m->move;
-    if (m->execution->automatic &&
-        has_looked_dead(m, m->execution->from, m->sim->judged->services[m->s].suspect_us)) {
+    if (m->execution->automatic && looks_dead(m, m->execution->from)) {
         move->is_of_living = false;
     }
     if (!move->is_of_living || move->has_switched ||
@@ -276,8 +273,7 @@ static void judge_cause(const struct moment *m, uint32_t region, const char *act
 static void judge_failover(const struct moment *m) {
     const struct execution *execution = m->execution;
     uint64_t failed_ms = m->sim->users.services[m->s].failed_start_ms[execution->to];
-    m->move->is_of_living =
-        !has_looked_dead(m, execution->from, m->sim->judged->services[m->s].suspect_us);
+    m->move->is_of_living = !looks_dead(m, execution->from);
     m->sim->users.counts.sights[SIGHT_DECISION]++;
     m->sim->users.counts.sights[SIGHT_BY_ERRORS] += m->move->is_of_living;
     judge_cause(m, execution->from, "a failover is decided");
@@ -375,7 +371,10 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
 void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run) {
     const struct users_move *move =
         &sim->users.services[state_find_service(state, run->service)].move;
+    const struct execution *execution =
+        &state->services[state_find_service(state, run->service)].execution;
     if (run->epoch != 0 && move->is_judged &&
+        (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
         state_override(state, OVERRIDE_PAUSE, run->service, NULL) != NULL) {
         sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
                    run->step + 1, (unsigned long long)run->number);

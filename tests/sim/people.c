@@ -163,13 +163,15 @@ static void move(const struct act *act, const struct api_facts *facts, enum exec
     const struct service *service = &state->services[act->service];
     bool moves = execution_kind_moves(kind);
     uint32_t active = service->adopted ? service->active : EAST;
-    uint32_t to = moves ? world_draw_other(act->sim, active) : active;
+    uint32_t other = act->sim->last_failure.is_near ? world_standby_of(active)
+                                                    : world_draw_other(act->sim, active);
+    uint32_t to = moves ? other : active;
     struct move_preview preview;
     if (kind == EXECUTION_ADOPT) { /* as the record says */
         to = region_of_record(act->sim, act->service);
     }
     if (kind == EXECUTION_STANDBY && chance_below(&act->sim->chance, 4) != 0) {
-        to = world_draw_other(act->sim, active);
+        to = other;
     }
     if (moves && service->half_moved && chance_below(&act->sim->chance, 2) == 0) {
         const struct sim_set *set = act->service == 0 ? act->sim->set : NULL;

@@ -165,7 +165,7 @@ bool regions_sicken_one(struct sim *sim) {
     if (regions_failing_percent(sim, region) > 0) {
         return false;
     }
-    fail_in_part(sim, region, (uint32_t)chance_between(&sim->chance, 15, 60),
+    fail_in_part(sim, region, (uint32_t)chance_between(&sim->chance, 20, 55),
                  later_us(sim, 20000, 150000));
     return true;
 }

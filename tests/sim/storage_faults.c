@@ -46,7 +46,7 @@ static void on_look(void *context) {
     if (!node->wanted) {
         return;
     }
-    bool late = !sim->faults_on && sim->now_us >= sim->healed_us + REFUSED_WITHIN_US;
+    bool late = sim->healed_us != 0 && sim->now_us >= sim->healed_us + REFUSED_WITHIN_US;
     if (late) {
         sim_broken(sim, "lost storage is refused", "%s goes on", node->name);
     }
