@@ -13,6 +13,7 @@
 #define PATIENCE_US (60 * SIM_SECOND)
 #define PAGE_US (5 * SIM_SECOND)     /* from a reason to its page */
 #define REQUEST_US (30 * SIM_SECOND) /* a request that was lost, and the pause before the next */
+#define ERRORS_US (132 * SIM_SECOND) /* the usual window of a share of errors, with jitter */
 #define SET_US (60 * SIM_SECOND)     /* elections, as in last_failure.c */
 
 #define SERVED_OR_HELPED "users are served, or people are asked for help (users 2)"
@@ -182,21 +183,39 @@ static bool is_hindered(const struct look *look) {
            (!moves && look->region != look->service->active);
 }
 
-/* For how long the region has been able to serve, or as a cold standby to start. */
-static uint64_t able_us(const struct look *look, uint32_t region) {
-    const struct sim *sim = look->sim;
-    if (look->spec->mongo.used && !set_has_voter(sim->set, region)) {
-        return 0;
-    }
-    return sim->truth.regions[look->s][region].lacks_copies
-               ? since(look, look->kept->barren_us[region])
-               : truth_fine_us(sim, look->s, region);
+/* For how long the region has been alive. One that fails in part may look dead by chance. */
+static uint64_t alive_us(const struct look *look, uint32_t region) {
+    const struct region_truth *truth = &look->sim->truth.regions[look->s][region];
+    uint64_t seen_us =
+        since(look, larger(truth->outage_end_us, look->kept->looked_dead_us[region]));
+    return truth->down_since_us != 0 ? 0
+                                     : larger(seen_us, truth_fine_us(look->sim, look->s, region));
 }
 
-/* For how long the region has been plainly dead, or plainly well. */
+/* For how long the region has been able to serve, or as a cold standby to start. A move is
+ * redirected only to a region that is known to be well, and errors are remembered for a while. */
+static uint64_t able_us(const struct look *look, uint32_t region) {
+    const struct sim *sim = look->sim;
+    const struct execution *execution = &look->service->execution;
+    const struct region_truth *truth = &sim->truth.regions[look->s][region];
+    bool is_third = execution_is_open(execution) && execution->to != look->service->active &&
+                    execution->to != region && look->service->active != region;
+    if ((look->spec->mongo.used && !set_has_voter(sim->set, region)) ||
+        (is_third && look->spec->checks[0].standby == STANDBY_SKIP)) {
+        return 0;
+    }
+    if (truth->lacks_copies) {
+        return since(look, look->kept->barren_us[region]);
+    }
+    uint64_t fine_us = truth_fine_us(sim, look->s, region);
+    uint64_t memory_us =
+        truth->trouble_us == 0 ? 0 : larger(ERRORS_US, sim->truth.memory_us[look->s]);
+    return is_third ? fine_us - smaller(fine_us, memory_us) : alive_us(look, region);
+}
+
+/* For how long the region has been plainly dead, or plainly alive. */
 static uint64_t plain_us(const struct look *look, uint32_t region) {
-    return larger(truth_down_us(look->sim, look->s, region),
-                  truth_fine_us(look->sim, look->s, region));
+    return larger(truth_down_us(look->sim, look->s, region), alive_us(look, region));
 }
 
 /* EXCUSE_COUNT: there is none. */

@@ -72,11 +72,12 @@ struct users_move {
 /* What the judge remembers of a service. A time of 0 means "never" or "not now". */
 struct users_service {
     struct users_move move;
-    uint64_t unserved_us, unserved_index;  /* since when, and the last entry before */
-    uint64_t progress, progress_us;        /* a digest of its move, and when that changed last */
-    uint64_t help_us;                      /* a page that asks for help was open */
-    uint64_t hindered_us;                  /* Noctua could not, or was not allowed to, move it */
-    uint64_t barren_us[WORLD_SERVING_MAX]; /* the region could not have started it */
+    uint64_t unserved_us, unserved_index; /* since when, and the last entry before */
+    uint64_t progress, progress_us;       /* a digest of its move, and when that changed last */
+    uint64_t help_us;                     /* a page that asks for help was open */
+    uint64_t hindered_us;                 /* Noctua could not, or was not allowed to, move it */
+    uint64_t looked_dead_us[WORLD_SERVING_MAX];  /* to two observers at once */
+    uint64_t barren_us[WORLD_SERVING_MAX];       /* the region could not have started it */
     uint64_t failed_start_ms[WORLD_SERVING_MAX]; /* a cold standby did, by committed time */
     uint64_t store_us;                           /* its store was as it should be, or paged */
     uint32_t regions[WORLD_ZONE_MAX];            /* that DNS named at the last look */

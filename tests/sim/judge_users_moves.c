@@ -191,6 +191,14 @@ static bool looks_dead(const struct moment *m, uint32_t region) {
     return __builtin_popcount(observers) >= 2;
 }
 
+static void note_votes(const struct moment *m) {
+    for (uint32_t r = 0; r < world_serving_count(m->sim); r++) {
+        if (looks_dead(m, r)) {
+            m->sim->users.services[m->s].looked_dead_us[r] = m->sim->now_us;
+        }
+    }
+}
+
 /* The replica set and the runbook have their own times, which invariants 35 and 28 judge. */
 static bool has_own_time(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -243,6 +251,7 @@ void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32
                               uint64_t look_us) {
     struct moment m = moment_of(sim, state, s);
     uint32_t *regions = sim->users.services[s].regions;
+    note_votes(&m);
     if (m.move->is_judged && m.move->is_open) {
         judge_cost(&m, look_us);
     }
@@ -313,13 +322,15 @@ static void judge_opening(const struct moment *m) {
 
 /* What Noctua can't mend by itself: a person's cancel or release, or a target that has changed. */
 static bool is_given_up(const struct execution *execution) {
+    const struct step *capacity = judged_find_step(execution, STEP_CAPACITY);
+    bool is_own_doing =
+        execution->withdrawn || (capacity != NULL && capacity->phase == STEP_REFUSED);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        bool has_failed = step->phase == STEP_UNKNOWN ||
-                          (step->phase == STEP_REFUSED && step->started_wall_ms != 0);
+        bool has_failed = step->phase == STEP_UNKNOWN || step->phase == STEP_REFUSED;
         bool is_of_target = step_kinds[step->kind].stage != STAGE_CAPACITY &&
                             (step->kind != STEP_BEFORE_SWITCH || !execution->automatic);
-        if (step->phase == STEP_RELEASED || (has_failed && is_of_target)) {
+        if (step->phase == STEP_RELEASED || (has_failed && is_of_target && !is_own_doing)) {
             return true;
         }
     }
@@ -332,7 +343,8 @@ static void note_end(const struct moment *m) {
     const struct spec_service *spec = &m->state->spec.services[m->s];
     m->sim->users.counts.sights[SIGHT_ENDED] += execution->withdrawn;
     if (m->is_cold && !m->move->has_switched && !is_given_up(execution) &&
-        truth_down_us(m->sim, m->s, execution->to) >= m->sim->now_us - m->move->opened_us &&
+        truth_down_us(m->sim, m->s, execution->to) + LOOK_SLACK_US >=
+            m->sim->now_us - m->move->opened_us &&
         m->sim->now_us - m->move->opened_us >= spec->capacity[0].ready_within_ms * SIM_MS) {
         kept->failed_start_ms[execution->to] = m->state->time_ms;
     }
@@ -347,6 +359,7 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
             sim->users.expired_us[world_find_node(sim, state->nodes[n].id)->place] = sim->now_us;
         }
     }
+    note_votes(&m);
     if (m.execution->decide_index != m.move->index) {
         judge_opening(&m);
     }
