@@ -79,6 +79,7 @@ static const struct bind_row step_rows[] = {
     ROW_TIME(struct step, started_wall_ms),
     ROW_TIME(struct step, ended_wall_ms),
     ROW_NUMBER(struct step, number, COPIES_MAX),
+    ROW_INDEX(struct step, start_index),
 };
 const struct bind_table step_table = BIND_TABLE(struct step, noctua__step__descriptor, step_rows);
 
@@ -107,6 +108,14 @@ static const struct bind_row execution_rows[] = {
     ROW_COUNTED(struct execution, steps, step_count, step_table),
     ROW_MESSAGE(struct execution, mongo, mongo_view_table),
     ROW_BOOL(struct execution, withdrawn),
+    ROW_BOOL(struct execution, has_stages),
+    ROW_BOOL(struct execution, of_errors),
+    ROW_BOOL(struct execution, gave_way),
+    ROW_BOOL(struct execution, is_counted),
+    ROW_ENUM(struct execution, turn, EXECUTION_TURN_COUNT),
+    ROW_NUMBER(struct execution, approved_to, REGION_MAX - 1),
+    ROW_TEXT(struct execution, approved_by),
+    ROW_PLACE(struct execution, users_in, REGION_MAX),
 };
 const struct bind_table execution_table =
     BIND_TABLE(struct execution, noctua__execution__descriptor, execution_rows);
@@ -190,6 +199,16 @@ static const struct bind_row repairs_rows[] = {
 static const struct bind_table repairs_table =
     BIND_TABLE(struct repairs, noctua__repairs__descriptor, repairs_rows);
 
+static const struct bind_row started_program_rows[] = {
+    ROW_INDEX(struct started_program, run),
+    ROW_INDEX(struct started_program, start_index),
+    ROW_NUMBER(struct started_program, step, RUN_STEP_MAX - 1),
+    ROW_ANY(struct started_program, retry),
+    ROW_INDEX(struct started_program, node_id),
+};
+static const struct bind_table started_program_table =
+    BIND_TABLE(struct started_program, noctua__started_program__descriptor, started_program_rows);
+
 static const struct bind_row service_rows[] = {
     ROW_NAME(struct service, name),
     ROW_BOOL(struct service, adopted),
@@ -224,6 +243,10 @@ static const struct bind_row service_rows[] = {
     ROW_BOOL(struct service, set_is_new),
     ROW_BOOL(struct service, set_fence_restored),
     ROW_MESSAGE(struct service, repairs, repairs_table),
+    ROW_PLACES_NUMBERS(struct service, down_ms, TIME_MAX_MS),
+    ROW_PLACES_NUMBERS(struct service, failed_start_ms, TIME_MAX_MS),
+    ROW_NUMBER(struct service, writable, (UINT64_C(1) << REGION_MAX) - 1),
+    ROW_MESSAGE(struct service, program, started_program_table),
 };
 const struct bind_table service_table =
     BIND_TABLE(struct service, noctua__service__descriptor, service_rows);
@@ -334,6 +357,8 @@ static const struct bind_row run_rows[] = {
     ROW_BOOL(struct run, of_failover),
     ROW_TIME(struct run, timeout_ms),
     ROW_TIME(struct run, timed_wall_ms),
+    ROW_TIME(struct run, paused_wall_ms),
+    ROW_BOOL(struct run, of_undo),
 };
 const struct bind_table run_table = BIND_TABLE(struct run, noctua__run__descriptor, run_rows);
 

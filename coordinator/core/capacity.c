@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "core/policy.h"
 #include "core/restart_strategy.h"
+#include "old_moves.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
@@ -56,6 +57,18 @@ uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
     return moves && capacity_is_cold(state, service, execution->to) ? execution->to : NONE_INDEX;
 }
 
+uint32_t capacity_probed_regions(const struct state *state, uint32_t service) {
+    const struct execution *execution = &state->services[service].execution;
+    uint32_t regions = 0;
+    if (execution_is_open(execution) && execution_kind_moves(execution->kind)) {
+        regions |= (uint32_t)capacity_is_cold(state, service, execution->to) << execution->to;
+        regions |=
+            (uint32_t)(execution->has_stages && capacity_is_cold(state, service, execution->from))
+            << execution->from;
+    }
+    return regions;
+}
+
 bool capacity_awaits_checks(const struct state *state, uint32_t service) {
     uint32_t region = capacity_warming_region(state, service);
     uint32_t skip = state->services[service].execution.skipped_gates;
@@ -69,7 +82,7 @@ const char *capacity_objection(const struct state *state, uint32_t service) {
     uint32_t skip = execution->skipped_gates;
     bool prepares = execution_is_preparing(execution);
     if (capacity_awaits_checks(state, service) &&
-        (prepares || votes_say_alive(state, service, s->active))) {
+        (prepares || old_move_keeps_users(state, service))) {
         return "the cold standby's checks don't pass, so users stay in the active region";
     }
     if (!prepares) {

@@ -151,8 +151,12 @@ const struct execution_transition execution_transitions[] = {
     {EXECUTION_RUNNING, ON_OPERATOR_CANCEL, EXECUTION_CANCELLING,
      "no new step starts; steps that were sent are closed"},
     {EXECUTION_RUNNING, ON_WITHDRAW, EXECUTION_CANCELLING,
-     "an automatic move waits for a new region that was down, the active region has been up for "
-     "`confirm`, and nothing was promoted; or the conditions of an automatic repair have ended"},
+     "the conditions of an automatic repair have ended"},
+    {EXECUTION_DECIDED, ON_GIVE_WAY, EXECUTION_ENDED,
+     "Noctua ends a move whose destination is down, or another operation takes its place"},
+    {EXECUTION_RUNNING, ON_GIVE_WAY, EXECUTION_ENDED,
+     "Noctua ends a move whose destination is down, or another operation takes its place; sent "
+     "steps become debts"},
     {EXECUTION_RUNNING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
     {EXECUTION_CANCELLING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
 };
@@ -180,6 +184,15 @@ const struct execution_transition *execution_transition_find(const struct execut
     return NULL;
 }
 
+const struct step *execution_find_step(const struct execution *execution, enum step_kind kind) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (execution->steps[i].kind == kind) {
+            return &execution->steps[i];
+        }
+    }
+    return NULL;
+}
+
 bool step_satisfies(const struct step *step) {
     bool failed = step->phase == STEP_REFUSED || step->phase == STEP_UNKNOWN;
     /* Released is an operator's word that the plan may go on without it. */
@@ -188,12 +201,9 @@ bool step_satisfies(const struct step *step) {
 }
 
 bool execution_is_preparing(const struct execution *execution) {
-    bool waits = false;
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        waits = waits || (step->kind == STEP_CAPACITY && !step_is_ended(step->phase));
-    }
-    return waits && execution_is_open(execution) && execution->kind == EXECUTION_SWITCHOVER;
+    const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
+    return capacity != NULL && !step_is_ended(capacity->phase) && execution_is_open(execution) &&
+           execution->kind == EXECUTION_SWITCHOVER;
 }
 
 bool execution_is_repairing(const struct execution *execution) {

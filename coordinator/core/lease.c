@@ -1,10 +1,22 @@
 #include "core/lease.h"
 
+/* A move that leaves a living region lets it keep its lease until the cut-over begins. */
+static bool keeps_lease(const struct execution *execution) {
+    const struct step *lease = execution_find_step(execution, STEP_LEASE);
+    bool leaves_living = execution->kind == EXECUTION_SWITCHOVER || execution->of_errors;
+    return execution_is_preparing(execution) || (execution->has_stages && leaves_living &&
+                                                 lease != NULL && lease->phase == STEP_WAITING);
+}
+
+uint64_t lease_epoch(const struct service *service) {
+    return service->epoch - keeps_lease(&service->execution);
+}
+
 uint32_t lease_region(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     bool leaves = execution_is_open(execution) && execution->to != s->active &&
-                  execution->kind != EXECUTION_STANDBY && !execution_is_preparing(execution);
+                  execution->kind != EXECUTION_STANDBY && !keeps_lease(execution);
     bool granted = state->spec.services[service].policy.lease_ms > 0 && s->adopted && !leaves &&
                    !s->promoted_away;
     return granted && s->active < state->spec.region_count ? s->active : NONE_INDEX;

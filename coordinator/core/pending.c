@@ -3,7 +3,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "core/steady.h"
+#include "core/before_switch.h"
+#include "core/move.h"
 
 static bool new_steps_are_held(const struct state *state, const struct service *service) {
     const struct execution *execution = &service->execution;
@@ -12,22 +13,28 @@ static bool new_steps_are_held(const struct state *state, const struct service *
            (paused && (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0);
 }
 
+bool attempt_is_held(const struct state *state, uint32_t service, const struct step *step) {
+    return move_stage_of(step->kind) == MOVE_REDIRECTS &&
+           move_hold_of(state, service, step->kind) != HOLD_NONE;
+}
+
 static enum effect_kind effect_of(const struct state *state, const struct service *service,
                                   uint32_t i) {
     const struct step *step = &service->execution.steps[i];
+    uint32_t place = (uint32_t)(service - state->services);
     switch (step->phase) {
     case STEP_WAITING:
-        if (new_steps_are_held(state, service) || !step_can_start(&service->execution, i)) {
-            return EFFECT_KIND_COUNT;
-        }
-        if ((step->kind == STEP_SWITCH || step->kind == STEP_BEFORE_SWITCH) &&
-            steady_holds_switch(state, (uint32_t)(service - state->services))) {
+        if (new_steps_are_held(state, service) || !step_can_start(&service->execution, i) ||
+            move_hold_of(state, place, step->kind) != HOLD_NONE) {
             return EFFECT_KIND_COUNT;
         }
         return step_is(step->kind, CLASS_ENTRY) ? EFFECT_SWITCH : EFFECT_INTEND;
     case STEP_INTENDED:
         if (step->kind == STEP_BEFORE_SWITCH) {
             return EFFECT_KIND_COUNT; /* its run goes on as every run does */
+        }
+        if (attempt_is_held(state, place, step)) {
+            return EFFECT_KIND_COUNT;
         }
         if (step_is(step->kind, CLASS_WAIT)) {
             return EFFECT_OUTLAST;
@@ -142,8 +149,10 @@ bool run_move_is_latched(const struct state *state, const struct run *run) {
 }
 
 bool state_holds_run(const struct state *state, const struct run *run, enum run_step_kind kind) {
-    return !run_is_before_switch(run) &&
-           state_holds_runs(state, state_find_service(state, run->service), run_step_moves(kind));
+    return run_is_before_switch(run)
+               ? before_switch_is_paused(state, run)
+               : state_holds_runs(state, state_find_service(state, run->service),
+                                  run_step_moves(kind));
 }
 
 const struct run *state_find_before_switch(const struct state *state, uint32_t service) {
@@ -306,6 +315,10 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         /* Only a person can help, and a failover mustn't wait for him. */
         *why = reading->against;
         return ACTION_CLOSE;
+    }
+    if (!closing && !cancelled && as_before && attempt_is_held(state, service, at)) {
+        *why = "the new region is down, so the request isn't repeated now";
+        return ACTION_WAIT;
     }
     if (!closing && !cancelled && as_before) {
         *why = "fence and records are as before the attempt";

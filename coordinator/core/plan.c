@@ -3,9 +3,10 @@
 #include "apply/apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/debts.h"
 #include "core/lease.h"
-#include "core/repair.h"
 #include "mongo/judge.h"
+#include "old_moves.h"
 #include "plan_rules.h"
 
 /* Named by its kind and what is added to that: "dns", "dns-2", "adopt-set". */
@@ -131,19 +132,12 @@ static void latch_waits_for(struct plan *plan, uint64_t debts) {
     }
 }
 
-/* A failover that the latch can carry out doesn't wait for debts at zones, since Route 53's API may
- * have died with the region. Only the records wait for those debts. The same holds for the debts
- * of an automatic repair. */
+/* A failover doesn't wait for debts at zones, since Route 53's API may have died with the region.
+ * Only its records wait for those debts. */
 static bool passes_zone_debts(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
-    const struct spec_service *spec = &state->spec.services[service];
-    bool by_latch = spec_has_latch(spec) && (to == spec->latch.region || to == spec->home);
-    return state->feature_level >= 3 && kind == EXECUTION_FAILOVER &&
-           (by_latch || repair_owns_zone_debts(&state->services[service]));
-}
-
-static bool debt_is_of_zone(const struct debt *debt) {
-    return !debt->of_latch && !debt->of_set;
+    return kind == EXECUTION_FAILOVER &&
+           (state->feature_level >= 4 || old_move_passes_zone_debts(state, service, to));
 }
 
 static void zones_wait_for(struct plan *plan, uint64_t debts) {
@@ -160,14 +154,14 @@ struct settling {
 static struct settling add_debts(const struct service *service, bool prepares, bool passes_zones,
                                  uint64_t needs, struct plan *plan) {
     struct settling settling = {0};
-    for (uint32_t i = 0; i < repair_count_debts(service); i++) {
+    for (uint32_t i = 0; i < debts_count(service); i++) {
         uint32_t step = add_numbered(plan, STEP_SETTLE, i);
         plan->steps[step].debt = i;
         plan->steps[step].needs = needs;
-        if (service->debts[i].of_latch && !prepares) {
+        if (debts_place(service, i) == DEBT_AT_LATCH && !prepares) {
             plan->steps[step].continue_on_failure = true;
             settling.latch |= bit_of(step);
-        } else if (passes_zones && debt_is_of_zone(&service->debts[i])) {
+        } else if (passes_zones && debts_place(service, i) == DEBT_AT_ZONE) {
             settling.zones |= bit_of(step);
         } else {
             settling.all |= bit_of(step);
@@ -281,7 +275,7 @@ static bool has_before_switch(const struct state *state, uint32_t service, enum 
                               uint32_t to) {
     const struct service *s = &state->services[service];
     return state->spec.services[service].before_switch[0] != '\0' && execution_kind_moves(kind) &&
-           (to != s->active || s->promoted_away);
+           (to != s->active || s->promoted_away || s->writable != 0);
 }
 
 /* After a failure, a failover goes on: users are no better off in the old region. */
@@ -386,9 +380,9 @@ static bool read_step(const struct plan *plan, uint32_t i, const struct spec_ser
         break;
     case TARGET_DEBT:
         place = plan->steps[i].debt;
-        right = place < repair_count_debts(service);
-        of_latch = right && service->debts[place].of_latch;
-        facts->zone_debts |= right && debt_is_of_zone(&service->debts[place]) ? bit_of(i) : 0;
+        right = place < debts_count(service);
+        of_latch = right && debts_place(service, place) == DEBT_AT_LATCH;
+        facts->zone_debts |= right && debts_place(service, place) == DEBT_AT_ZONE ? bit_of(i) : 0;
         break;
     case TARGET_ZONE:
         right = of_zone || of_latch;
@@ -554,7 +548,7 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
         (prepares && !may_prepare(state, service))) {
         return false;
     }
-    uint32_t debt_count = repair_count_debts(&state->services[service]);
+    uint32_t debt_count = debts_count(&state->services[service]);
     struct plan_facts facts;
     memset(&facts, 0, sizeof facts);
     for (uint32_t i = 0; i < plan->count; i++) {
@@ -584,28 +578,4 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
            (waived || facts.places[STEP_SETTLE] == (stands_by ? 0 : all_debts)) &&
            fences_are_sound(spec, &facts, kind) && promotion_is_sound(plan, &facts, promotion) &&
            needs_are_sound(plan, &facts, kind, passes_zone_debts(state, service, kind, to));
-}
-
-uint32_t service_recent_moves(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    uint64_t window_ms = state->spec.services[service].policy.max_moves_window_ms;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
-        uint64_t end_ms = s->recent_move_ms[i];
-        count += end_ms != 0 && end_ms + window_ms > state->time_ms;
-    }
-    /* One that only waits for copies has moved it, and hasn't ended. */
-    const struct execution *execution = &s->execution;
-    return count + (execution_is_open(execution) && execution->automatic &&
-                    execution->begun_index != 0 && execution_kind_moves(execution->kind));
-}
-
-uint32_t service_recent_unsuspects(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
-        uint64_t end_ms = s->unsuspect_ms[i];
-        count += end_ms != 0 && end_ms + FLAP_WINDOW_MS > state->time_ms;
-    }
-    return count;
 }

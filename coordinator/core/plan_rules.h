@@ -17,17 +17,25 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
                    uint32_t to, uint32_t skipped_gates, const struct mongo_view *view,
                    const struct plan *plan);
 
-/* When the last automatic move ended, for the cooldown: still now, while it only raises capacity
- * behind its switch. 0: never. */
-uint64_t service_last_move_ms(const struct state *state, uint32_t service);
-
+/* verdict/gates.c */
 /* Services that serve from a region, or are moving there; and whether it can carry this one too
  * (max_active). */
 uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region);
 bool target_has_room(const struct state *state, uint32_t service, uint32_t region);
+bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
 
-/* Automatic moves of a service that ended within its max_moves window, and suspicions that ended
- * without a move within FLAP_WINDOW_MS. */
+/* verdict/recent.c */
+/* Whether the move counts for `max_moves`, by what it has done so far. */
+bool move_counts(const struct execution *execution);
+/* Notes a move with stages that has just ended, for `cooldown` and `max_moves`. */
+void move_count(struct state *state, uint32_t service);
+/* One more move for `max_moves`. */
+void service_note_move(struct state *state, uint32_t service);
+/* When the last automatic move ended, for the cooldown. It is now while a move that has moved the
+ * users is still open. 0: never. */
+uint64_t service_last_move_ms(const struct state *state, uint32_t service);
+/* Automatic moves of a service within its max_moves window, and suspicions that ended without a
+ * move within FLAP_WINDOW_MS. */
 uint32_t service_recent_moves(const struct state *state, uint32_t service);
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service);
 

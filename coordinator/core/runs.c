@@ -45,9 +45,7 @@ static void end_run_saying(struct apply *a, struct run *run, enum run_phase phas
     record_end(a, run);
     override_drop(a, run->number);
     (void)TEXT_COPY(add_event(a, EVENT_RUN_ENDED, run)->detail, words);
-    if (run_is_before_switch(run)) {
-        before_switch_note_run(a, run);
-    }
+    before_switch_note_run(a, run);
 }
 
 static void end_run(struct apply *a, struct run *run, enum run_phase phase) {
@@ -96,10 +94,14 @@ void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_p
 }
 
 /* Nobody waits for a run of a schedule, and the next one must begin. A failover waits for nobody
- * either, but a switchover does. */
+ * either, but a switchover and an undo do. */
+static bool move_waits_for_person(const struct run *run) {
+    return run_is_before_switch(run) && (!run->of_failover || run->of_undo);
+}
+
 static enum run_failure after_failure(const struct run *run, enum run_step_phase phase) {
     enum run_failure wanted = run->steps[run->step].what.on_failure;
-    if (run_is_before_switch(run) && !run->of_failover) {
+    if (move_waits_for_person(run)) {
         return phase == RUN_STEP_UNKNOWN || wanted == FAILURE_STOP ? FAILURE_ASK : wanted;
     }
     return phase == RUN_STEP_UNKNOWN && !run->scheduled ? FAILURE_ASK : wanted;
@@ -207,7 +209,10 @@ struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint3
                    run->scheduled ? 0 : a->command->run.input_count);
     if (spec_runbook_is_of_moves(wanted)) {
         (void)TEXT_COPY(run->to, region_name(state, s->active));
-        (void)TEXT_COPY(run->from, s->left);
+        uint32_t stray = before_switch_from(s, s->active);
+        bool cures = stray != NONE_INDEX &&
+                     text_equal(wanted->name, state->spec.services[service].before_switch);
+        (void)TEXT_COPY(run->from, cures ? region_name(state, stray) : s->left);
     }
     s->records[runbook].missed_ms = 0;
     (void)TEXT_COPY(add_event(a, EVENT_RUN, run)->actor, run->actor);
@@ -425,6 +430,7 @@ static enum core_error start(struct apply *a, struct run *run, struct run_step *
     step->start_index = names_node ? a->index : 0;
     (void)TEXT_COPY(step->region,
                     run_is_before_switch(run) ? run->to : region_name(a->state, service->active));
+    before_switch_note_start(a, run);
     if (step->what.kind == RUN_APPROVE) {
         ask_question(a, run);
     }
@@ -461,6 +467,7 @@ enum core_error apply_run_step(struct apply *a) {
         if (!may_end && !(run->phase == RUN_OPEN && run_move_is_latched(a->state, run))) {
             return CORE_PHASE;
         }
+        before_switch_note_report(a, run);
         end_step(a, step, RUN_STEP_DONE, c->detail);
         go_on(a, run);
         return CORE_OK;
@@ -469,11 +476,15 @@ enum core_error apply_run_step(struct apply *a) {
         if (!may_end) {
             return CORE_PHASE;
         }
+        if (c->phase == RUN_STEP_FAILED) {
+            before_switch_note_report(a, run);
+        }
         fail(a, run, c->phase, c->detail);
         return CORE_OK;
     case RUN_STEP_LAPSED:
         if (run_is_before_switch(run) && run->phase == RUN_OPEN) {
-            run_cut_short(a, run, WORDS_RUN_TIMED_OUT, run->of_failover ? RUN_STOPPED : RUN_ASKS);
+            run_cut_short(a, run, WORDS_RUN_TIMED_OUT,
+                          move_waits_for_person(run) ? RUN_ASKS : RUN_STOPPED);
             return CORE_OK;
         }
         if (!run_waits_for_person(run)) {

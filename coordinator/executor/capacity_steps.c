@@ -281,10 +281,10 @@ static bool gets_no_more(const struct task *task, const struct step *step) {
            (task->stuck_ms != 0 && task->heard_ms - task->stuck_ms >= STUCK_MS);
 }
 
-enum standing { CAPACITY_ENOUGH, CAPACITY_RISES, CAPACITY_HOPELESS };
+enum supply { CAPACITY_ENOUGH, CAPACITY_RISES, CAPACITY_HOPELESS };
 
-static enum standing standing_of(const struct task *waiting, uint32_t service, uint32_t i,
-                                 uint64_t waited_ms) {
+static enum supply supply_of(const struct task *waiting, uint32_t service, uint32_t i,
+                             uint64_t waited_ms) {
     const struct state *state = executor_state(waiting->executor);
     const struct execution *execution = &state->services[service].execution;
     const struct step *step = &execution->steps[i];
@@ -366,13 +366,13 @@ void task_await_capacity(struct task *task, uint32_t service) {
         if (execution->steps[i].kind != STEP_SCALE) {
             continue;
         }
-        enum standing standing = standing_of(task, service, i, waited_ms);
+        enum supply supply = supply_of(task, service, i, waited_ms);
         uint32_t place = execution->steps[i].zone - PLACE_OF_CAPACITY;
         late = late && waited_ms >= state->spec.services[service].capacity[place].ready_within_ms;
         all_ready = all_ready && is_all_ready(task, &execution->steps[i], i);
-        rising += standing == CAPACITY_RISES;
-        hopeless += standing == CAPACITY_HOPELESS;
-        if (standing != CAPACITY_ENOUGH) {
+        rising += supply == CAPACITY_RISES;
+        hopeless += supply == CAPACITY_HOPELESS;
+        if (supply != CAPACITY_ENOUGH) {
             describe_missing(task, service, i, missing, sizeof missing);
         }
     }
@@ -385,7 +385,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
     task_begin(task);
     if (prepares && hopeless > 0) {
         task_propose_outcome(task, service, STEP_REFUSED, missing);
-    } else if (rising > 0) {
+    } else if (rising > 0 && execution->turn != TURN_UNDO) { /* an undo's users never left */
         (void)TEXT_COPY(task->trouble, missing);
         task_end(task, TASK_WAIT_MS);
     } else {

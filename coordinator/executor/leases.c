@@ -45,9 +45,7 @@ void leases_grant(struct leases *leases, const struct state *state, uint64_t ser
         memset(grant, 0, sizeof *grant);
         memcpy(grant->service, service->name, sizeof grant->service);
         memcpy(grant->region, state->spec.regions[region].name, sizeof grant->region);
-        /* A switchover that waits for capacity has the next epoch already, which is for the other
-         * region alone. */
-        grant->epoch = service->epoch - execution_is_preparing(&service->execution);
+        grant->epoch = lease_epoch(service);
         grant->length_ms = state->spec.services[s].policy.lease_ms;
         uint32_t place = place_for(leases, state, service->name);
         uint64_t until_ms = now_ms + outlasting_ms(grant->length_ms);

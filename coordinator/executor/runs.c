@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/before_switch.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"
 #include "http/client.h"
@@ -62,7 +63,8 @@ static bool is_about(const struct work *work, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     return work->number == run->number && work->step == run->step &&
            work->term == work->runs->term && work->retries == step->retries &&
-           work->started_wall_ms == step->started_wall_ms;
+           work->started_wall_ms == step->started_wall_ms &&
+           work->timed_wall_ms == run->timed_wall_ms;
 }
 
 static void finish_if_idle(struct runs *runs);
@@ -79,13 +81,20 @@ static void end_busy(struct work *work) {
     finish_if_idle(work->runs);
 }
 
-void run_program_eid(const struct run *run, uint32_t step, uint32_t retry, uint64_t incarnation,
-                     char eid[EID_SIZE]) {
-    int length = snprintf(eid, EID_SIZE, "%s/%" PRIu64 ".r%" PRIu64 "/%" PRIu32, run->service,
-                          incarnation, run->number, step);
+void program_eid(const char *service, const struct started_program *program, uint64_t incarnation,
+                 char eid[EID_SIZE]) {
+    uint32_t retry = program->retry;
+    int length = snprintf(eid, EID_SIZE, "%s/%" PRIu64 ".r%" PRIu64 "/%" PRIu32, service,
+                          incarnation, program->run, program->step);
     if (retry > 0 && length > 0 && length < EID_SIZE) {
         (void)snprintf(eid + length, EID_SIZE - (size_t)length, ".%" PRIu32, retry);
     }
+}
+
+void run_program_eid(const struct run *run, uint32_t step, uint32_t retry, uint64_t incarnation,
+                     char eid[EID_SIZE]) {
+    const struct started_program program = {.run = run->number, .step = step, .retry = retry};
+    program_eid(run->service, &program, incarnation, eid);
 }
 
 void run_step_eid(const struct run *run, uint64_t incarnation, char eid[EID_SIZE]) {
@@ -476,8 +485,10 @@ static void look_at(struct runs *runs, uint32_t place) {
     }
     uint32_t s = state_find_service(state, run->service);
     const struct service *service = &state->services[s];
-    if (run_is_before_switch(run) &&
-        time_passed_ms(runs, run->timed_wall_ms, work->timed_ms) >= run->timeout_ms) {
+    if (before_switch_is_paused(state, run)) {
+        (void)TEXT_COPY(work->trouble, "waits until the pause has ended");
+    } else if (run_is_before_switch(run) &&
+               time_passed_ms(runs, run->timed_wall_ms, work->timed_ms) >= run->timeout_ms) {
         propose(work, RUN_STEP_LAPSED, "");
     } else if (step->phase == RUN_STEP_STARTED) {
         carry_on(work, run, step);
@@ -486,6 +497,11 @@ static void look_at(struct runs *runs, uint32_t place) {
         work->wanted_ms = 0;
     } else if (since_ms(runs, run->ready_wall_ms) >= RUN_START_WITHIN_MS) {
         propose(work, RUN_STEP_UNKNOWN, "nothing was done for an hour: is it still wanted?");
+    } else if (service->program.run != 0 &&
+               before_switch_awaits_program(
+                   state, run,
+                   runs->options.report(runs->options.context, service->program.node_id))) {
+        (void)TEXT_COPY(work->trouble, "waits until a stopped program of this runbook has ended");
     } else if (run_step_moves(step->what.kind)) {
         begin_move(work, run, service);
     } else if (step->what.kind == RUN_PROGRAM) {

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "explain/document_memory.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "explain/document_parts.h"
 #include "dns.h"
 
@@ -127,7 +128,7 @@ static void begin_preview(const struct api_facts *facts, uint32_t service, uint3
     preview->kind = kind;
     preview->from = s->adopted ? s->active : NONE_INDEX;
     if (s->half_moved && to == s->active && execution_kind_moves(preview->kind)) {
-        preview->from = s->execution.from; /* continues a half-moved one, as apply sees it */
+        preview->from = move_origin(s, to);
     }
     preview->epoch = s->epoch + 1;
     preview->pinned = NONE_INDEX;
@@ -251,6 +252,11 @@ enum core_error preview_move_of_set(const struct api_facts *facts, uint32_t serv
         read_quiet(facts, ret);
     } else if (kind == EXECUTION_SWITCHOVER) {
         read_dns(facts, ret);
+    }
+    if (kind != EXECUTION_FAILOVER && execution_is_moving(&state->services[service].execution) &&
+        ret->gates[GATE_IN_PROGRESS].result == GATE_PASS) { /* a move gives way to failovers only */
+        ret->gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_FAIL, .value = 1};
+        ret->failing |= GATE_BIT(GATE_IN_PROGRESS);
     }
     enum core_error error =
         policy_plan(state, service, kind, to, skipped_gates, &ret->mongo, &ret->plan);

@@ -114,18 +114,19 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
 }
 
 /* A check that says nothing about a standby is probed where the service is active, and in a cold
- * standby while a move raises it. */
+ * standby while a move leads to it or away from it. */
 static uint32_t fill_targets(const struct noctuad *node, const struct state *state,
                              struct probe_target *targets) {
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct spec_service *service = &state->spec.services[s];
         uint32_t active = state->services[s].adopted ? state->services[s].active : service->home;
-        uint32_t warming = capacity_warming_region(state, s);
+        uint32_t cold = capacity_probed_regions(state, s);
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             for (uint32_t c = 0; is_probed(service, r) && c < service->check_count; c++) {
                 const struct spec_check *check = &service->checks[c];
-                bool skipped = check->standby == STANDBY_SKIP && r != active && r != warming;
+                bool skipped =
+                    check->standby == STANDBY_SKIP && r != active && (cold >> r & 1) == 0;
                 if (check->url[r][0] == '\0' || skipped) {
                     continue;
                 }
@@ -151,7 +152,7 @@ static bool is_configured(const struct noctuad *node, const struct state *state)
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (node->probing->active[s] != state->services[s].active ||
-            node->probing->warming[s] != capacity_warming_region(state, s)) {
+            node->probing->cold[s] != capacity_probed_regions(state, s)) {
             return false;
         }
     }
@@ -223,6 +224,6 @@ void node_configure_checks(struct noctuad *node) {
     node->probing->spec_index = state->spec_index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         node->probing->active[s] = state->services[s].active;
-        node->probing->warming[s] = capacity_warming_region(state, s);
+        node->probing->cold[s] = capacity_probed_regions(state, s);
     }
 }

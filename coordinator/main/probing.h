@@ -5,9 +5,10 @@
 #include "node.h"
 
 struct probing {
-    uint64_t spec_index;        /* what the probes are configured for; UINT64_MAX: nothing */
-    uint64_t failed_spec_index; /* the spec that they couldn't be configured for; logged once */
-    uint32_t active[SERVICE_MAX], warming[SERVICE_MAX]; /* regions, as they were then */
+    uint64_t spec_index;          /* what the probes are configured for; UINT64_MAX: nothing */
+    uint64_t failed_spec_index;   /* the spec that they couldn't be configured for; logged once */
+    uint32_t active[SERVICE_MAX]; /* the region, as it was then */
+    uint32_t cold[SERVICE_MAX];   /* likewise: capacity_probed_regions() */
 };
 
 /* The probes count as not configured. */

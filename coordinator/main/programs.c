@@ -8,6 +8,7 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "core/before_switch.h"
 #include "program/program.h"
 
 /* A process that slept since then may not know that others gave the program up. */
@@ -214,6 +215,31 @@ static bool look(const struct noctuad *node, const struct run *run, struct repor
     return report.state != PROGRAM_NONE;
 }
 
+/* The next run of `before_switch` waits for a stopped program of the last one. A disk that doesn't
+ * answer holds up nothing. */
+static void report_stopped_programs(const struct noctuad *node, struct report *report) {
+    const struct state *state = replica_state(node->replica);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct started_program *program = before_switch_stopped_program(state, s);
+        struct program_report seen;
+        char id[EID_SIZE];
+        if (program == NULL || program->node_id != report->node_id ||
+            report->program_count == REPORT_PROGRAM_MAX) {
+            continue;
+        }
+        program_eid(state->services[s].name, program, state->incarnation, id);
+        if (program_look(node->config.data, id, &seen, NULL) == ERROR_OK &&
+            seen.state == PROGRAM_RUNNING) {
+            (void)program_stop(node->config.data, id, NULL);
+            report->programs[report->program_count++] =
+                (struct report_program){.run = program->run,
+                                        .step = program->step,
+                                        .retry = program->retry,
+                                        .phase = RUN_STEP_STARTED};
+        }
+    }
+}
+
 void node_report_programs(const struct noctuad *node, struct report *report) {
     const struct state *state = replica_state(node->replica);
     const struct programs *programs = node->programs;
@@ -234,6 +260,7 @@ void node_report_programs(const struct noctuad *node, struct report *report) {
         }
         (void)text_clean(program->detail); /* perhaps cut within a character */
     }
+    report_stopped_programs(node, report);
 }
 
 enum error_code node_read_output(void *context, const struct run *run, uint32_t step,

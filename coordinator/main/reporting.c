@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "yaml/control.h"
+#include "core/move.h"
 #include "core/errors.h"
 #include "core/steady.h"
 #include "executor/latch_watch.h"
@@ -49,7 +50,7 @@ bool node_has_open_window(const struct noctuad *node) {
     bool has = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *service = &state->services[s];
-        has = has || (service->suspect.open && !execution_is_moving(&service->execution));
+        has = has || (service->suspect.open && !move_holds_failover(service, true));
     }
     return has;
 }

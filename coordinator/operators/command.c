@@ -9,6 +9,7 @@
 #include "base/advice.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "core/move.h"
 #include "core/clocks.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
@@ -517,7 +518,8 @@ static bool complete_choice(struct api_request *request, const struct api_facts 
         return false;
     }
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
-        uint32_t to = preview_choose_target(facts, service);
+        uint32_t to = move_turn_target(state, service);
+        to = to != NONE_INDEX ? to : preview_choose_target(facts, service);
         if (to == NONE_INDEX) {
             api_request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
                              "no region can take %s now. Name one with --to REGION", s->name);

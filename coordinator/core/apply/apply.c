@@ -225,6 +225,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     }
     if (error == CORE_OK) {
         repairs_withdraw(&a);
+        before_switch_follow_pauses(&a);
     }
     state->applied_index = index;
     if (error == CORE_OK && state_broken_invariant(state) != NULL) {

@@ -44,6 +44,10 @@ void lapse(struct apply *a, uint32_t service, const char *why);
 enum core_error check_overrides(const struct state *state, uint32_t service, uint32_t to,
                                 uint32_t skip);
 
+/* Whether the gates that the leader has read for a DECIDE or a TURN pass, and the replica set
+ * allows an automatic promotion. */
+bool leaders_gates_pass(const struct state *state, const struct command_decide *c);
+
 /* The gates that hold an operator's move too, unless skipped by name (overrides apart). */
 bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
@@ -58,26 +62,36 @@ void step_end(struct apply *a, struct step *step, enum step_phase phase);
 /* Ends what can't go on any more, and the execution when all steps have ended. */
 void execution_settle(struct apply *a, uint32_t service);
 
-/* Ends an open execution that isn't moving, to make room for the next. No-op without one. */
+/* Ends the open execution at once; its sent steps become debts. No-op without one. */
 void execution_give_way(struct apply *a, uint32_t service);
 
-/* Cancels an automatic execution that has begun. */
+/* Records that Noctua gives the open execution up. */
+void execution_note_withdrawal(struct apply *a, uint32_t service, const char *why);
+/* The same, and cancels the execution, which must have begun. */
 void execution_withdraw(struct apply *a, uint32_t service, const char *why);
 
 /* repair.c */
 enum core_error apply_repair(struct apply *a);
 /* After each entry: withdraws the automatic repairs whose conditions no longer hold. */
 void repairs_withdraw(struct apply *a);
-/* Whether the step becomes a debt when its execution gives way. */
-bool step_leaves_debt(const struct execution *execution, const struct step *step);
+
+/* turn.c */
+enum core_error apply_turn(struct apply *a);
+/* A person allows the TURN that waits. */
+enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to);
+/* After a TICK: ends the service's open move, if that is its way out. */
+void move_note_time(struct apply *a, uint32_t service);
 
 /* capacity.c */
 enum core_error apply_peak(struct apply *a);
 enum core_error apply_roster(struct apply *a);
 
-/* steady.c: after the opinions of a region have changed; after a TICK. */
-void steady_note_votes(struct state *state, uint32_t service, uint32_t region);
-void steady_note_time(struct apply *a, uint64_t clocks_ms); /* that a majority has reached */
+/* verdict/standing.c: after the opinions of a region have changed; after a move with stages was
+ * opened; after a TICK, with the time that the clocks of a majority have reached. */
+void standing_note_votes(struct state *state, uint32_t service, uint32_t region);
+void standing_note_move(struct state *state, uint32_t service);
+void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms);
+
 /* A request to step up, or a forced config, may still be under way; and where the config prefers
  * the target, the set moves its primary there by itself. */
 bool step_may_promote(const struct step *step);
@@ -122,8 +136,17 @@ void slots_note_move(struct apply *a, uint32_t service);
 void before_switch_begin(struct apply *a, uint32_t service, struct step *step);
 /* Aborts the run if a person has ended its step. */
 void before_switch_note_step(struct apply *a, uint32_t service);
-/* Ends the step, since its run has ended. No-op when the step has ended first. */
+/* Any run has ended. If it is a move's, its step ends too, unless the step has ended first. */
 void before_switch_note_run(struct apply *a, const struct run *run);
+/* The current step of any run has started, or its node has reported the program's end. */
+void before_switch_note_start(struct apply *a, const struct run *run);
+void before_switch_note_report(struct apply *a, const struct run *run);
+/* SWITCH is being applied, and the active region is about to change. */
+void before_switch_note_switch(struct apply *a, uint32_t service);
+/* After each entry: stops the time-out of runs that a pause holds, and lets it go on. */
+void before_switch_follow_pauses(struct apply *a);
+/* NOCTUA_FROM of a run of the runbook for `to`; NONE_INDEX: the state remembers no region. */
+uint32_t before_switch_from(const struct service *service, uint32_t to);
 
 /* people.c */
 enum core_error apply_spec(struct apply *a);

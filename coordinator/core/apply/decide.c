@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "mongo/judge.h"
 #include "plan_rules.h"
 #include "words.h"
@@ -150,6 +151,20 @@ static bool set_may_move(const struct state *state, uint32_t service, uint32_t t
     return true;
 }
 
+bool leaders_gates_pass(const struct state *state, const struct command_decide *c) {
+    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
+        enum gate_result result = c->gates[gate].result;
+        if (result != GATE_PASS && result != GATE_NOT_APPLICABLE) {
+            return false;
+        }
+    }
+    bool has_old_rules = state->spec.services[c->service].mongo.used && state->feature_level >= 3 &&
+                         c->mongo.feature_level < 3;
+    return c->mongo.dead == 0 && c->mongo.readmit[0] == '\0' && !has_old_rules &&
+           !mongo_is_old_side(&state->services[c->service], &c->mongo) &&
+           set_may_move(state, c->service, c->to, 0, &c->mongo);
+}
+
 static enum core_error check_automatic_gates(const struct apply *a) {
     const struct command_decide *c = &a->command->decide;
     const struct state *state = a->state;
@@ -158,7 +173,7 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     const struct suspect *suspect = &service->suspect;
     bool allowed = spec->mode == MODE_AUTO || (spec->mode == MODE_ADVISE && suspect->approved &&
                                                suspect->approved_to == c->to);
-    if (!allowed || state->halted || service->half_moved) {
+    if (!allowed || state->halted || move_needs_person(service)) {
         return CORE_GATE;
     }
     if (suspect->rejected) {
@@ -179,20 +194,7 @@ static enum core_error check_automatic_gates(const struct apply *a) {
         !errors_region_is_better(state, c->service, c->to)) {
         return CORE_GATE;
     }
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        enum gate_result result = c->gates[gate].result;
-        if (result != GATE_PASS && result != GATE_NOT_APPLICABLE) {
-            return CORE_GATE;
-        }
-    }
-    bool has_old_rules =
-        spec->mongo.used && state->feature_level >= 3 && c->mongo.feature_level < 3;
-    if (c->mongo.dead != 0 || c->mongo.readmit[0] != '\0' || has_old_rules ||
-        mongo_is_old_side(service, &c->mongo) ||
-        !set_may_move(state, c->service, c->to, 0, &c->mongo)) {
-        return CORE_GATE;
-    }
-    return check_overrides(state, c->service, c->to, 0);
+    return leaders_gates_pass(state, c) ? check_overrides(state, c->service, c->to, 0) : CORE_GATE;
 }
 
 /* Frozen now: the peak may fall while the move goes on. */
@@ -209,15 +211,12 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
                                  enum execution_kind kind, uint64_t epoch,
                                  const struct plan *plan) {
     struct service *s = &a->state->services[service];
+    uint32_t users_in = move_users_region(s);
     execution_give_way(a, service);
     if (a->state->feature_level >= 3) {
         s->raise = capacity_last_raise(a->state, service);
     }
-    uint32_t from = s->active;
-    if (to == s->active && execution_kind_moves(kind)) {
-        /* Continues a half-moved one, which another may have failed to reverse meanwhile. */
-        from = s->execution.from != to ? s->execution.from : s->execution.to;
-    }
+    uint32_t from = execution_kind_moves(kind) ? move_origin(s, to) : s->active;
     struct execution *execution = &s->execution;
     memset(execution, 0, sizeof *execution);
     execution->phase = EXECUTION_DECIDED;
@@ -246,6 +245,11 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
             memcpy(step->debt_eid, s->debts[step->debt].eid, sizeof step->debt_eid);
         }
     }
+    execution->has_stages = a->state->feature_level >= 4 && execution_kind_moves(kind);
+    if (execution->has_stages) {
+        execution->users_in = users_in;
+        standing_note_move(a->state, service);
+    }
     struct event *event = event_add_service(a, EVENT_DECIDED, service);
     (void)TEXT_COPY(event->region, region_name(a->state, from));
     (void)TEXT_COPY(event->to, region_name(a->state, to));
@@ -263,7 +267,7 @@ static enum core_error check_decide(const struct apply *a) {
     if (!service_is_managed(service)) {
         return CORE_NOT_ADOPTED;
     }
-    if (execution_is_moving(&service->execution)) {
+    if (move_holds_failover(service, true)) {
         return CORE_IN_PROGRESS;
     }
     if (!service->suspect.open || service->suspect.index != c->suspect_index) {
@@ -318,6 +322,10 @@ enum core_error apply_decide(struct apply *a) {
     struct execution *execution =
         open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
     execution->automatic = true;
+    if (execution->has_stages) {
+        execution->of_errors = errors_are_the_reason(a->state, c->service);
+        execution->turn = a->state->services[c->service].half_moved ? TURN_TAKEOVER : TURN_NONE;
+    }
     const struct event *approval = find_approval(a->state, c->service);
     execution->suspect_index = c->suspect_index;
     execution->tick_index = c->tick_index;
@@ -356,11 +364,13 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
            c->epoch - service->epoch <= (may_jump ? ADOPT_EPOCHS_MAX : 1);
 }
 
-/* A failover takes the place of a switchover that is being prepared; nothing else does. */
+/* Only a failover takes the place of a move: of one that gives way, or of a switchover that is
+ * being prepared. */
 static bool another_holds(const struct service *service, enum execution_kind kind) {
     const struct execution *execution = &service->execution;
-    return execution_is_moving(execution) ||
-           (execution_is_preparing(execution) && kind != EXECUTION_FAILOVER);
+    return kind == EXECUTION_FAILOVER
+               ? move_holds_failover(service, false)
+               : execution_is_moving(execution) || execution_is_preparing(execution);
 }
 
 /* Capacity is taken back in quiet times only. */

@@ -4,7 +4,9 @@
 #include "apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
-#include "core/steady.h"
+#include "core/debts.h"
+#include "old_moves.h"
+#include "plan_rules.h"
 #include "words.h"
 
 /* A step whose needs have failed for good will never start. */
@@ -42,15 +44,16 @@ static enum execution_result result_of(const struct execution *execution) {
             stands || step_may_promote(step) ||
             (is_done && (step_is(step->kind, CLASS_ENTRY) || step_kinds[step->kind].has_states));
     }
-    if (failed == 0) {
+    if (failed == 0 && !execution->gave_way) {
         return released > 0 ? RESULT_RELEASED : RESULT_DONE;
     }
     if (stands && execution_kind_moves(execution->kind)) {
         return RESULT_HALF_MOVED;
     }
     /* An automatic repair that fails leaves things as they were: nobody has to end it. */
-    return execution->cancelled || execution_is_own_repair(execution) ? RESULT_CANCELLED
-                                                                      : RESULT_STOPPED;
+    bool needs_nobody =
+        execution->cancelled || execution->gave_way || execution_is_own_repair(execution);
+    return needs_nobody ? RESULT_CANCELLED : RESULT_STOPPED;
 }
 
 static bool lease_was_outlasted(const struct execution *execution) {
@@ -64,7 +67,7 @@ static bool lease_was_outlasted(const struct execution *execution) {
 
 /* Whether the set's primary may be, or come to be, where this execution wanted it. */
 static bool promotes_away(const struct service *service) {
-    return execution_has_promoted(&service->execution) && service->execution.to != service->active;
+    return move_has_promoted(&service->execution) && service->execution.to != service->active;
 }
 
 /* Every zone's records were. */
@@ -99,16 +102,11 @@ static void execution_end(struct apply *a, uint32_t service) {
         s->half_moved = s->half_moved && execution->result != RESULT_DONE;
     } else if (execution->begun_index != 0 && !execution->withdrawn) {
         s->half_moved = execution->result == RESULT_HALF_MOVED || (s->half_moved && !through);
-        if (execution->automatic || a->state->feature_level < 2) {
-            /* Between two TICKs committed time stands, perhaps since days: the next TICK dates the
-             * end of a person's move. */
-            bool timed = a->state->tick_index > execution->decide_index || execution->automatic;
-            s->last_move_end_ms = timed ? time_or_one(a->state) : MOVE_END_UNTIMED_MS;
-        }
-        if (execution->automatic) {
-            s->recent_move_ms[s->recent_move_next] = time_or_one(a->state);
-            s->recent_move_next = (s->recent_move_next + 1) % RECENT_MOVE_MAX;
-        }
+    }
+    if (execution->has_stages) {
+        move_count(a->state, service);
+    } else if (execution_kind_moves(execution->kind)) {
+        old_move_count(a, service);
     }
     s->half_moved = s->half_moved || s->promoted_away; /* no repair of records brings it back */
     struct event *event = event_add_service(a, EVENT_MOVE_ENDED, service);
@@ -134,27 +132,42 @@ static void end_steps(struct apply *a, struct execution *execution, bool of_capa
 }
 
 void execution_give_way(struct apply *a, uint32_t service) {
-    struct execution *execution = &a->state->services[service].execution;
-    if (execution_is_open(execution)) {
-        for (uint32_t i = 0; i < execution->step_count; i++) {
-            struct step *step = &execution->steps[i];
-            if (step_leaves_debt(execution, step) && debt_add(a, service, i) == CORE_OK) {
-                step_end(a, step, STEP_RELEASED);
-            }
-        }
-        end_steps(a, execution, false, WORDS_NEXT_MOVE);
-        execution_end(a, service);
+    struct service *s = &a->state->services[service];
+    struct execution *execution = &s->execution;
+    if (!execution_is_open(execution)) {
+        return;
     }
+    if (execution->has_stages && !execution->withdrawn && execution_is_moving(execution)) {
+        s->last_move_end_ms = service_last_move_ms(a->state, service);
+        execution->gave_way = true;
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        struct step *step = &execution->steps[i];
+        if (step_leaves_debt(execution, step) && debt_add(a, service, i) == CORE_OK) {
+            step_end(a, step, STEP_RELEASED);
+        }
+    }
+    end_steps(a, execution, false,
+              execution->withdrawn && execution->has_stages ? WORDS_MOVE_ENDED : WORDS_NEXT_MOVE);
+    before_switch_note_step(a, service);
+    execution_end(a, service);
 }
 
-void execution_withdraw(struct apply *a, uint32_t service, const char *why) {
+void execution_note_withdrawal(struct apply *a, uint32_t service, const char *why) {
     struct execution *execution = &a->state->services[service].execution;
     struct event *event = event_add_service(a, EVENT_CANCEL, service);
     (void)TEXT_COPY(event->actor, WORDS_AUTO);
     (void)TEXT_COPY(event->detail, why);
-    (void)TEXT_COPY(execution->reason, why);
+    if (execution->automatic) { /* a person's reason stays */
+        (void)TEXT_COPY(execution->reason, why);
+    }
     execution->withdrawn = true;
     execution->cancelled = true;
+}
+
+void execution_withdraw(struct apply *a, uint32_t service, const char *why) {
+    struct execution *execution = &a->state->services[service].execution;
+    execution_note_withdrawal(a, service, why);
     execution->phase = execution_transition_find(execution, ON_WITHDRAW)->to;
     execution_settle(a, service);
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -293,7 +294,7 @@ enum core_error apply_opinion(struct apply *a) {
     bool changed = opinion->value != c->value;
     set_opinion(a, opinion, c->value);
     set_errors(a, opinion, c->errors, c->is_better);
-    steady_note_votes(state, c->service, c->region);
+    standing_note_votes(state, c->service, c->region);
     if (changed) {
         struct event *event = event_add_service(a, EVENT_OPINION, c->service);
         (void)TEXT_COPY(event->region, region_name(state, c->region));
@@ -373,7 +374,10 @@ enum core_error apply_tick(struct apply *a) {
         }
     }
     end_overrides(a);
-    steady_note_time(a, reached);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        standing_note_time(state, s, reached);
+        move_note_time(a, s);
+    }
     return CORE_OK;
 }
 
@@ -391,7 +395,7 @@ enum core_error apply_suspect(struct apply *a) {
     if (region != service->active) {
         return CORE_NO_REGION;
     }
-    if (service->suspect.open || execution_is_moving(&service->execution)) {
+    if (service->suspect.open || move_holds_failover(service, true)) {
         return CORE_IN_PROGRESS;
     }
     if (state->tick_index < state->leader_index) {

@@ -4,6 +4,7 @@
 #include "apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/move.h"
 #include "core/pending.h"
 #include "spec_rules.h"
 #include "words.h"
@@ -279,6 +280,18 @@ enum core_error apply_override_end(struct apply *a) {
     return CORE_OK;
 }
 
+static enum core_error approve_failover(struct apply *a, uint32_t service, uint32_t to) {
+    struct service *s = &a->state->services[service];
+    if (!spec_may_serve(&a->state->spec, service, to) || to == s->active) {
+        return CORE_NO_REGION;
+    }
+    s->suspect.approved = true;
+    s->suspect.rejected = false;
+    s->suspect.approved_to = to;
+    memcpy(s->suspect.approved_by, a->command->origin.actor, sizeof s->suspect.approved_by);
+    return CORE_OK;
+}
+
 enum core_error apply_approve(struct apply *a) {
     const struct command_choice *c = &a->command->choice;
     struct state *state = a->state;
@@ -287,24 +300,21 @@ enum core_error apply_approve(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
-    struct service *s = &state->services[service];
-    if (!s->suspect.open || execution_is_moving(&s->execution)) {
+    const struct service *s = &state->services[service];
+    bool turns = move_turn_target(state, service) != NONE_INDEX;
+    if (!turns && (!s->suspect.open || move_holds_failover(s, true))) {
         return CORE_NOT_SUSPECTED;
     }
-    uint32_t to = spec_find_region(&state->spec, c->to);
     if (c->epoch != s->epoch + 1) {
         return CORE_CHANGED;
     }
-    if (!spec_may_serve(&state->spec, service, to) || to == s->active) {
-        return CORE_NO_REGION;
+    uint32_t to = spec_find_region(&state->spec, c->to);
+    error = turns ? turn_approve(a, service, to) : approve_failover(a, service, to);
+    if (error == CORE_OK) {
+        struct event *event = event_add_service(a, EVENT_APPROVED, service);
+        memcpy(event->to, c->to, sizeof event->to);
     }
-    s->suspect.approved = true;
-    s->suspect.rejected = false;
-    s->suspect.approved_to = to;
-    memcpy(s->suspect.approved_by, a->command->origin.actor, sizeof s->suspect.approved_by);
-    struct event *event = event_add_service(a, EVENT_APPROVED, service);
-    memcpy(event->to, c->to, sizeof event->to);
-    return CORE_OK;
+    return error;
 }
 
 enum core_error apply_reject(struct apply *a) {
@@ -352,7 +362,8 @@ enum core_error apply_cancel(struct apply *a) {
         return CORE_PHASE;
     }
     event_add_service(a, EVENT_CANCEL, service);
-    if (execution_is_moving(execution)) { /* else a window is about something else */
+    if (move_holds_failover(&a->state->services[service],
+                            true)) { /* else a window is about something else */
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }
     execution->cancelled = true;

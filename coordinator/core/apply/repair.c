@@ -5,6 +5,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/standing.h"
 #include "core/steady.h"
 #include "words.h"
 
@@ -85,6 +86,11 @@ enum core_error repair_refusal(const struct state *state, uint32_t service, uint
         return refuse(CORE_GATE, "a released step has left a debt", ret_why);
     }
     enum core_error error = check_reasons(state, service, region, ret_why);
+    if (error == CORE_OK && state->feature_level >= 4 &&
+        standing_of(state, service, region) != STANDING_DEAD) {
+        return refuse(CORE_NOT_CONFIRMED, "that region hasn't been down for `confirm` yet",
+                      ret_why);
+    }
     if (error == CORE_OK && state->time_ms < repair_limit_end_ms(s)) {
         return refuse(CORE_LIMIT, "there were three repairs within an hour", ret_why);
     }
@@ -193,28 +199,4 @@ void repairs_withdraw(struct apply *a) {
             execution_withdraw(a, i, WORDS_REPAIR_WITHDRAWN);
         }
     }
-}
-
-bool step_leaves_debt(const struct execution *execution, const struct step *step) {
-    bool counts =
-        step_is_latch(step) || (step->kind == STEP_DNS && execution_is_own_repair(execution));
-    return counts && !step_is_ended(step->phase) && step->attempts > 0;
-}
-
-uint32_t repair_count_debts(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    uint32_t count = service->debt_count;
-    for (uint32_t i = 0; execution_is_own_repair(execution) && i < execution->step_count; i++) {
-        count += step_leaves_debt(execution, &execution->steps[i]);
-    }
-    return count;
-}
-
-bool repair_owns_zone_debts(const struct service *service) {
-    bool owns = service->repairs.epoch != 0;
-    for (uint32_t i = 0; i < service->debt_count; i++) {
-        const struct debt *debt = &service->debts[i];
-        owns = owns && (debt->of_latch || debt->of_set || debt->epoch == service->repairs.epoch);
-    }
-    return owns;
 }

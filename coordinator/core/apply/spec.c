@@ -49,20 +49,44 @@ static uint32_t moved_region(const struct spec *from, const struct spec *to, uin
                                        : NONE_INDEX;
 }
 
+static void move_times(uint64_t times_ms[REGION_MAX], const struct spec *from,
+                       const struct spec *to) {
+    uint64_t kept_ms[REGION_MAX] = {0};
+    for (uint32_t r = 0; r < from->region_count; r++) {
+        uint32_t place = moved_region(from, to, r);
+        if (place != NONE_INDEX) {
+            kept_ms[place] = times_ms[r];
+        }
+    }
+    memcpy(times_ms, kept_ms, sizeof kept_ms);
+}
+
 static void move_regions(struct service *service, const struct spec *from, const struct spec *to) {
     struct opinion kept[REGION_MAX][NODE_MAX];
-    uint64_t back_ms[REGION_MAX] = {0};
+    uint32_t writable = 0;
     memset(kept, 0, sizeof kept);
     for (uint32_t r = 0; r < from->region_count; r++) {
         uint32_t place = moved_region(from, to, r);
         if (place != NONE_INDEX) {
             memcpy(kept[place], service->opinions[r], sizeof kept[place]);
-            back_ms[place] = service->back_ms[r];
+            writable |= (service->writable >> r & 1) << place;
         }
     }
     memcpy(service->opinions, kept, sizeof kept);
-    memcpy(service->back_ms, back_ms, sizeof back_ms);
+    move_times(service->back_ms, from, to);
+    move_times(service->down_ms, from, to);
+    move_times(service->failed_start_ms, from, to);
     service->active = moved_region(from, to, service->active);
+    bool has_runbook = to->services[spec_find_service(to, service->name)].before_switch[0] != '\0';
+    bool has_stray = writable != 0 && writable != UINT32_C(1) << service->active;
+    service->writable = has_runbook && has_stray ? writable : 0;
+    if (service->execution.has_stages) {
+        service->execution.users_in = moved_region(from, to, service->execution.users_in);
+    }
+    if (service->execution.approved_by[0] != '\0') {
+        uint32_t place = moved_region(from, to, service->execution.approved_to);
+        service->execution.approved_to = place == NONE_INDEX ? 0 : place;
+    }
     if (service->suspect.open) {
         service->suspect.region = moved_region(from, to, service->suspect.region);
         service->suspect.approved_to =

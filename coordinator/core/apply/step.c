@@ -6,8 +6,8 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/mongo_steer.h"
+#include "core/move.h"
 #include "core/pending.h"
-#include "core/steady.h"
 #include "words.h"
 
 /* The open execution and the step that a command names. */
@@ -99,14 +99,17 @@ static enum core_error check_start(const struct apply *a, const struct service *
 }
 
 /* A step leaves WAITING. */
-static void begin(struct apply *a, struct service *service) {
+static void begin(struct apply *a, struct service *service, struct step *step) {
     struct execution *execution = &service->execution;
     const struct execution_transition *row = execution_transition_find(execution, ON_BEGIN);
     if (row != NULL) {
         execution->phase = row->to;
         execution->begun_index = a->index;
     }
-    if (execution_is_moving(execution)) {
+    if (execution->has_stages) {
+        step->start_index = a->index;
+    }
+    if (move_holds_failover(service, true)) {
         /* From here on only cancel and pause act. */
         memset(&service->suspect, 0, sizeof service->suspect);
     }
@@ -251,8 +254,7 @@ static enum core_error check_intent(const struct apply *a, const struct service 
     if (step_transition_find(step, ON_INTENT) == NULL) {
         return CORE_PHASE;
     }
-    if (step->kind == STEP_BEFORE_SWITCH &&
-        steady_holds_switch(a->state, (uint32_t)(service - a->state->services))) {
+    if (move_hold_of(a->state, c->service, step->kind) != HOLD_NONE) {
         return CORE_GATE;
     }
     if (!step_has_fence(step->kind)) {
@@ -293,7 +295,7 @@ enum core_error apply_intent(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
-    begin(a, service);
+    begin(a, service, step);
     step->phase = step_transition_find(step, ON_INTENT)->to;
     step->started_wall_ms = a->command->wall_ms;
     memcpy(step->fence_before, c->fence, sizeof step->fence_before);
@@ -331,6 +333,9 @@ enum core_error apply_attempt(struct apply *a) {
     }
     if (step->kind == STEP_LOWER && service->suspect.open) {
         return CORE_GATE; /* the region may have to take over in a moment */
+    }
+    if (attempt_is_held(a->state, c->service, step)) {
+        return CORE_GATE;
     }
     step->phase = row->to;
     step->attempts = c->attempt;
@@ -376,7 +381,7 @@ enum core_error apply_closing(struct apply *a) {
         if (error != CORE_OK) {
             return error;
         }
-        begin(a, service);
+        begin(a, service, step);
         step->started_wall_ms = a->command->wall_ms;
     }
     step->phase = row->to;
@@ -498,7 +503,7 @@ enum core_error apply_outcome(struct apply *a) {
         return CORE_GATE;
     }
     if (service->execution.begun_index == 0) {
-        begin(a, service);
+        begin(a, service, step);
     }
     step_end(a, step, row->to);
     memcpy(step->detail, c->detail, sizeof step->detail);
@@ -547,17 +552,19 @@ enum core_error apply_switch(struct apply *a) {
     if (row == NULL) {
         return CORE_PHASE;
     }
-    error = steady_holds_switch(a->state, c->service) ? CORE_GATE : check_start(a, service, step);
+    bool is_held = move_hold_of(a->state, c->service, step->kind) != HOLD_NONE;
+    error = is_held ? CORE_GATE : check_start(a, service, step);
     if (error != CORE_OK) {
         return error;
     }
-    begin(a, service);
+    begin(a, service, step);
     step->started_wall_ms = a->command->wall_ms;
     step_end(a, step, row->to);
     struct event *event = step_event(a, EVENT_SWITCHED, step);
     (void)TEXT_COPY(event->region, region_name(a->state, service->execution.from));
     (void)TEXT_COPY(event->to, region_name(a->state, service->execution.to));
     bool stays = service->active == service->execution.to;
+    before_switch_note_switch(a, c->service);
     service->active = service->execution.to;
     service->promoted_away = false;
     service->adopted = true;

@@ -48,9 +48,18 @@ bool errors_are_seen(const struct state *state, uint32_t service, uint32_t regio
     return is_majority(count(state, service, region, has_errors, 0));
 }
 
+uint64_t errors_retry_ms(const struct state *state, uint32_t service, uint32_t region) {
+    uint64_t failed_ms = state->services[service].failed_start_ms[region];
+    return failed_ms == 0 ? 0 : failed_ms + state->spec.services[service].policy.cooldown_ms;
+}
+
 bool errors_region_is_better(const struct state *state, uint32_t service, uint32_t region) {
+    bool is_cold = capacity_is_cold(state, service, region);
+    if (is_cold && state->time_ms < errors_retry_ms(state, service, region)) {
+        return false;
+    }
     return is_majority(count(state, service, region, is_better, 0)) ||
-           (capacity_is_cold(state, service, region) && !errors_are_seen(state, service, region));
+           (is_cold && !errors_are_seen(state, service, region));
 }
 
 uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t before_index) {
@@ -59,8 +68,12 @@ uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t befo
 }
 
 bool errors_call_for_move(const struct state *state, uint32_t service) {
+    const struct execution *execution = &state->services[service].execution;
     uint32_t active = state->services[service].active;
-    if (!is_verdict(count(state, service, active, has_too_many_since, UINT64_MAX))) {
+    /* A move to the active region gives way if that region is down, but not for its errors. */
+    bool is_arriving =
+        execution->has_stages && execution_is_moving(execution) && execution->to == active;
+    if (is_arriving || !is_verdict(count(state, service, active, has_too_many_since, UINT64_MAX))) {
         return false;
     }
     bool has_better = false;
@@ -82,11 +95,6 @@ bool errors_are_the_reason(const struct state *state, uint32_t service) {
            is_verdict(count(state, service, suspect->region, has_too_many_since, suspect->index)) &&
            !is_verdict(count(state, service, suspect->region, is_down_since, suspect->index)) &&
            errors_call_for_move(state, service);
-}
-
-bool errors_make_move_useless(const struct state *state, uint32_t service, uint32_t to) {
-    return errors_are_seen(state, service, to) && !errors_region_is_better(state, service, to) &&
-           votes_say_alive(state, service, state->services[service].active);
 }
 
 bool errors_may_cite(const struct state *state, uint32_t service, uint32_t node, bool by_errors) {

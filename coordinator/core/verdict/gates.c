@@ -6,11 +6,12 @@
 #include "core/capacity.h"
 #include "core/clocks.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "mongo/judge.h"
 #include "plan_rules.h"
 #include "policy_private.h"
 
-static bool under_maintenance(const struct state *state, uint32_t service, uint32_t region) {
+bool under_maintenance(const struct state *state, uint32_t service, uint32_t region) {
     return state_override(state, OVERRIDE_MAINTENANCE, state->services[service].name,
                           region_name(state, region)) != NULL;
 }
@@ -145,15 +146,6 @@ static struct gate_reading reading(bool pass, uint64_t value, uint64_t limit) {
         .result = pass ? GATE_PASS : GATE_FAIL, .value = value, .limit = limit};
 }
 
-uint64_t service_last_move_ms(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    const struct execution *execution = &s->execution;
-    bool moved = execution_is_open(execution) && execution->automatic &&
-                 execution_kind_moves(execution->kind) && !execution_is_moving(execution) &&
-                 s->active == execution->to;
-    return moved && state->time_ms > 0 ? state->time_ms : s->last_move_end_ms;
-}
-
 static struct gate_reading read_cooldown(const struct state *state, uint32_t service) {
     uint64_t end_ms = service_last_move_ms(state, service);
     uint64_t limit_ms = state->spec.services[service].policy.cooldown_ms;
@@ -276,8 +268,8 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
                   (automatic && s->suspect.rejected);
     gates[GATE_VETOED] = reading(!vetoed, vetoed, 0);
     read_verdict(state, input, service, gates);
-    bool open = execution_is_moving(&s->execution);
-    gates[GATE_IN_PROGRESS] = reading(!open && !(automatic && s->half_moved), open, 0);
+    bool open = move_holds_failover(s, automatic);
+    gates[GATE_IN_PROGRESS] = reading(!open && !(automatic && move_needs_person(s)), open, 0);
     gates[GATE_COOLDOWN] = read_cooldown(state, service);
     gates[GATE_FLAPPING] = read_flapping(state, service);
     read_target(state, input, service, to, gates);
@@ -314,4 +306,39 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
         failing |= gates[gate].result == GATE_FAIL ? GATE_BIT(gate) : 0;
     }
     return failing;
+}
+
+static enum gate read_turn_gates(const struct state *state, const struct policy_input *input,
+                                 uint32_t service, uint32_t to,
+                                 struct gate_reading gates[GATE_COUNT]) {
+    enum gate first = move_turn_gate(state, service, to);
+    uint32_t failing = policy_read_gates(state, input, service, to, false, 0, NULL, gates);
+    gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
+    failing &= ~GATE_BIT(GATE_IN_PROGRESS);
+    bool is_open = first == GATE_COUNT || first == GATE_MODE;
+    return is_open && failing != 0 ? (enum gate)__builtin_ctz(failing) : first;
+}
+
+enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
+                             uint32_t service, uint32_t *ret_to,
+                             struct gate_reading gates[GATE_COUNT]) {
+    const struct spec_service *spec = &state->spec.services[service];
+    enum gate best = GATE_COUNT;
+    *ret_to = NONE_INDEX;
+    for (uint32_t i = 0; i <= spec->target_count; i++) {
+        uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
+        if (!move_may_turn_to(state, service, region)) {
+            continue;
+        }
+        enum gate gate = read_turn_gates(state, input, service, region, gates);
+        if (*ret_to == NONE_INDEX || gate == GATE_COUNT ||
+            (gate == GATE_MODE && best != GATE_MODE)) {
+            *ret_to = region;
+            best = gate;
+        }
+        if (gate == GATE_COUNT) {
+            break;
+        }
+    }
+    return best;
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "core/clocks.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "core/repair.h"
 #include "core/schedule.h"
 #include "plan_rules.h"
@@ -325,30 +326,32 @@ static bool window_is_ripe(const struct state *state, uint32_t service,
            citations->votes_but_tick >= votes.need;
 }
 
-/* When the next region of a service becomes steady. UINT64_MAX: none is about to. */
-static uint64_t next_steady_ms(const struct state *state, uint32_t s) {
+/* When the standing of one of the service's regions changes next, or errors may raise a cold
+ * standby again. UINT64_MAX: never. */
+static uint64_t next_change_ms(const struct state *state, uint32_t s) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t g = 0; g < state->spec.region_count; g++) {
-        uint64_t from_ms = steady_from_ms(state, s, g);
-        bool is_ahead = from_ms != 0 && from_ms < STEADY_UNDATED;
-        next_ms = is_ahead && from_ms < next_ms ? from_ms : next_ms;
+        uint64_t change_ms = standing_changes_ms(state, s, g);
+        uint64_t retry_ms = errors_retry_ms(state, s, g);
+        next_ms = change_ms != 0 && change_ms < next_ms ? change_ms : next_ms;
+        next_ms = retry_ms > state->time_ms && retry_ms < next_ms ? retry_ms : next_ms;
     }
     return next_ms;
 }
 
-/* A region has come back, and only a TICK says when. */
+/* A region has gone down or come back, and only a TICK says when. */
 static bool has_undated_region(const struct state *state) {
     bool has = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         for (uint32_t g = 0; g < state->spec.region_count; g++) {
-            has = has || state->services[s].back_ms[g] == STEADY_UNDATED;
+            has = has || standing_changes_ms(state, s, g) == 0;
         }
     }
     return has;
 }
 
 /* The next moment, by committed time, at which something ends by that alone: an override, a
- * cooldown, `max_moves`, the wait for a steady region. UINT64_MAX: nothing does. */
+ * cooldown, `max_moves`, a standing. UINT64_MAX: nothing does. */
 static uint64_t next_end_ms(const struct state *state) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t i = 0; i < state->override_count; i++) {
@@ -358,8 +361,8 @@ static uint64_t next_end_ms(const struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         uint64_t cool_ms = policy_cooldown_end_ms(state, s);
         uint64_t calm_ms = state->services[s].suspect.open ? policy_flapping_end_ms(state, s) : 0;
-        uint64_t steady_ms = next_steady_ms(state, s);
-        next_ms = steady_ms < next_ms ? steady_ms : next_ms;
+        uint64_t change_ms = next_change_ms(state, s);
+        next_ms = change_ms < next_ms ? change_ms : next_ms;
         next_ms = cool_ms > state->time_ms && cool_ms < next_ms ? cool_ms : next_ms;
         next_ms = calm_ms > state->time_ms && calm_ms < next_ms ? calm_ms : next_ms;
     }
@@ -404,7 +407,7 @@ static void propose_suspect(struct round *r, uint32_t s) {
     const struct state *state = r->state;
     const struct service *service = &state->services[s];
     if (!service_is_managed(service) || service->suspect.open ||
-        execution_is_moving(&service->execution) ||
+        move_holds_failover(service, true) ||
         state_override(state, OVERRIDE_MAINTENANCE, service->name,
                        region_name(state, service->active)) != NULL) {
         return;
@@ -480,28 +483,39 @@ static void propose_note(struct round *r, uint32_t s, enum suspect_note note, ui
     }
 }
 
-static void propose_decide(struct round *r, uint32_t s, uint32_t to,
-                           const struct citations *citations,
-                           const struct gate_reading gates[GATE_COUNT]) {
+/* NULL: there is no room for the command, or no plan. */
+static struct command_decide *propose_move(struct round *r, enum command_kind kind, uint32_t s,
+                                           uint32_t to,
+                                           const struct gate_reading gates[GATE_COUNT]) {
     const struct service *service = &r->state->services[s];
-    struct command *command = propose(r, COMMAND_DECIDE);
+    struct command *command = propose(r, kind);
     if (command == NULL) {
-        return;
+        return NULL;
     }
     struct command_decide *c = &command->decide;
     c->service = s;
     c->from = service->active;
     c->to = to;
-    c->suspect_index = service->suspect.index;
     c->spec_index = r->state->spec_index;
     c->epoch = service->epoch + 1;
-    c->tick_index = r->state->tick_index;
-    memcpy(c->cited, citations->cited, sizeof c->cited);
-    c->cited_count = citations->count;
     memcpy(c->gates, gates, sizeof c->gates);
     policy_view_set(r->state, r->input, s, &c->mongo);
     if (policy_plan(r->state, s, EXECUTION_FAILOVER, to, 0, &c->mongo, &c->plan) != CORE_OK) {
         r->out->count--;
+        return NULL;
+    }
+    return c;
+}
+
+static void propose_decide(struct round *r, uint32_t s, uint32_t to,
+                           const struct citations *citations,
+                           const struct gate_reading gates[GATE_COUNT]) {
+    struct command_decide *c = propose_move(r, COMMAND_DECIDE, s, to, gates);
+    if (c != NULL) {
+        c->suspect_index = r->state->services[s].suspect.index;
+        c->tick_index = r->state->tick_index;
+        memcpy(c->cited, citations->cited, sizeof c->cited);
+        c->cited_count = citations->count;
     }
 }
 
@@ -542,6 +556,14 @@ static void propose_in_window(struct round *r, uint32_t s) {
     }
 }
 
+static void propose_turn(struct round *r, uint32_t s) {
+    struct gate_reading gates[GATE_COUNT];
+    uint32_t to;
+    if (policy_choose_turn(r->state, r->input, s, &to, gates) == GATE_COUNT && to != NONE_INDEX) {
+        (void)propose_move(r, COMMAND_TURN, s, to, gates);
+    }
+}
+
 static void propose_lapse(struct round *r, uint32_t s) {
     const struct execution *execution = &r->state->services[s].execution;
     if (execution->phase != EXECUTION_DECIDED || !execution->automatic ||
@@ -572,6 +594,7 @@ void policy_next(const struct state *state, const struct policy_input *input,
     }
     want_due_tick(&r);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        propose_turn(&r, s);
         if (state->services[s].execution.phase == EXECUTION_DECIDED) {
             propose_lapse(&r, s);
         } else if (state->services[s].suspect.open) {

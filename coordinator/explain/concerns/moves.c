@@ -4,6 +4,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
+#include "core/move.h"
 #include "core/pending.h"
 #include "core/steady.h"
 #include "documents/errors.h"
@@ -123,7 +124,9 @@ bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     char confirm[DURATION_TEXT_SIZE];
-    if (!steady_holds_switch(state, service)) {
+    enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
+    if (hold == HOLD_NONE || hold == HOLD_PREPARING || execution->to == s->active ||
+        standing_is_starting(state, service, execution->to)) {
         return false;
     }
     const char *from = document_region_name(state, execution->from);
@@ -140,9 +143,9 @@ bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
     concern_say(concern->text, "%s %s down, so users stay in %s until %s has been up for %s", to,
                 steady_is_voted_down(state, service, execution->to) ? "is" : "was", from, to,
                 confirm);
-    if (execution_has_promoted(execution) && !state->spec.services[service].mongo.used) {
+    if (move_has_promoted(execution) && !state->spec.services[service].mongo.used) {
         concern_say(concern->text, ". `before_switch` may have made %s writable already", to);
-    } else if (execution_has_promoted(execution)) {
+    } else if (move_has_promoted(execution)) {
         concern_say(concern->text, ". The primary is moving to %s already, or is there", to);
     } else {
         concern_say(concern->text, ". The move ends if %s is up for %s first", from, confirm);
@@ -157,7 +160,7 @@ bool concern_step_waits(const struct api_facts *facts, uint32_t service, struct 
     const struct waiting_facts *waiting = &facts->waiting[service];
     if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count ||
         (s->execution.steps[waiting->step].kind == STEP_SWITCH &&
-         steady_holds_switch(facts->state, service))) {
+         move_hold_of(facts->state, service, STEP_SWITCH) != HOLD_NONE)) {
         return false;
     }
     const struct step *step = &s->execution.steps[waiting->step];

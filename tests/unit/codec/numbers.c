@@ -107,6 +107,10 @@ static const struct {
                NUMBER(RESULT_STOPPED),
                NUMBER(RESULT_HALF_MOVED),
                NUMBER(RESULT_RELEASED),
+               NUMBER(TURN_NONE),
+               NUMBER(TURN_UNDO),
+               NUMBER(TURN_REDIRECT),
+               NUMBER(TURN_TAKEOVER),
 #define X(number, NAME, ...) NUMBER(STEP_##NAME),
 #include "core/steps.def"
 #undef X
@@ -224,6 +228,7 @@ static const struct {
     {&noctua__execution_kind__descriptor, EXECUTION_KIND_COUNT},
     {&noctua__execution_phase__descriptor, EXECUTION_PHASE_COUNT},
     {&noctua__execution_result__descriptor, EXECUTION_RESULT_COUNT},
+    {&noctua__execution_turn__descriptor, EXECUTION_TURN_COUNT},
     {&noctua__step_kind__descriptor, STEP_KIND_COUNT},
     {&noctua__step_phase__descriptor, STEP_PHASE_COUNT},
     {&noctua__event_kind__descriptor, EVENT_KIND_COUNT},

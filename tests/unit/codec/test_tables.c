@@ -300,6 +300,7 @@ static void every_byte_of_core_is_bound(void **state) {
     ASSERT_COVERS_LARGE(struct command_run, command_table(COMMAND_RUN));
     ASSERT_COVERS(struct command_run_choice, command_table(COMMAND_RUN_CHOICE));
     ASSERT_COVERS_LARGE(struct command_run_step, command_table(COMMAND_RUN_STEP));
+    ASSERT_COVERS_LARGE(struct command_decide, command_table(COMMAND_TURN));
     ASSERT_COVERS(struct command_repair, command_table(COMMAND_REPAIR));
     ASSERT_COVERS(struct command_slot, command_table(COMMAND_SLOT));
     ASSERT_COVERS_LARGE(struct command_roster, command_table(COMMAND_ROSTER));

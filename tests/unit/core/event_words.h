@@ -11,8 +11,8 @@ static inline const char *step_event_text(enum step_event event) {
 }
 
 static inline const char *execution_event_text(enum execution_event event) {
-    static const char *const words[] = {"DECIDE", "begin",           "lapse",
-                                        "CANCEL", "all steps ended", "TICK"};
+    static const char *const words[] = {"DECIDE",          "begin",     "lapse",          "CANCEL",
+                                        "all steps ended", "withdrawn", "ended by Noctua"};
     return (unsigned)event < EXECUTION_EVENT_COUNT ? words[event] : "?";
 }
 

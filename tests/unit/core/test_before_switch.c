@@ -220,11 +220,11 @@ static void test_a_cancel_before_the_run_leaves_nothing(void **state) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-static void test_no_run_begins_for_a_region_that_is_down(void **state) {
+static void test_no_run_begins_for_a_region_that_is_down_while_home_is_alive(void **state) {
     struct group *group = *state;
     assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
     assert_int_equal(send(group, COMMAND_INTENT, STEP_LEASE, 0), CORE_OK);
-    (void)group_run(group, EVERYBODY, both_down, 2, 1000, NULL);
+    (void)group_run(group, EVERYBODY, only_home, 2, 1000, NULL);
     carry_on(group);
     assert_int_equal(send(group, COMMAND_INTENT, STEP_BEFORE_SWITCH, 0), CORE_GATE);
     (void)group_run(group, EVERYBODY, only_home, 60, 1000, NULL);
@@ -452,7 +452,7 @@ int main(void) {
         MOVES(test_a_switchover_asks_after_any_failure),
         MOVES(test_the_run_counts_as_a_promotion),
         MOVES(test_a_cancel_before_the_run_leaves_nothing),
-        MOVES(test_no_run_begins_for_a_region_that_is_down),
+        MOVES(test_no_run_begins_for_a_region_that_is_down_while_home_is_alive),
         MOVES(test_a_move_that_has_begun_the_run_is_not_withdrawn),
         MOVES(test_plans_in_another_order_are_refused),
         ADOPTED(test_the_run_comes_after_the_new_primary),

@@ -1,5 +1,6 @@
 /* A cold standby: no copies and no probes at rest, so a move raises it before it is judged. */
 #include "core/capacity.h"
+#include "core/move.h"
 #include "core_test.h"
 
 #define CAPACITY 1 /* the step */
@@ -83,6 +84,8 @@ static void test_a_failover_raises_it(void **state) {
     assert_int_equal(capacity_warming_region(group->state, 0), WEST);
     assert_true(capacity_awaits_checks(group->state, 0));
     /* The east is still down: when the time is over, users have nothing to lose. */
+    assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
+    (void)group_run(group, WITHOUT_EAST, east_alone_down, 3, 1000, NULL);
     group_carry_out(group);
     assert_int_equal(group_service(group)->active, WEST);
     assert_int_equal(capacity_warming_region(group->state, 0), NONE_INDEX);
@@ -90,6 +93,18 @@ static void test_a_failover_raises_it(void **state) {
 
 static void test_users_leave_a_living_region_only_for_checks_that_pass(void **state) {
     struct group *group = *state;
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
+    assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_OK);
+    assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_DOWN);
+    see(group, all_up);
+    group_carry_out(group);
+    assert_int_equal(group_service(group)->active, WEST);
+}
+
+static void test_below_level_4_the_wait_for_copies_holds_the_users(void **state) {
+    struct group *group = *state;
+    group->state->feature_level = group->supports = 3;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_GATE);
@@ -141,6 +156,7 @@ int main(void) {
         COLD(test_older_nodes_know_no_cold_standby),
         COLD(test_a_failover_raises_it),
         COLD(test_users_leave_a_living_region_only_for_checks_that_pass),
+        COLD(test_below_level_4_the_wait_for_copies_holds_the_users),
         COLD(test_a_person_may_skip_the_checks),
         COLD(test_a_switchover_waits_for_the_checks),
         COLD(test_a_lowering_probes_nothing),

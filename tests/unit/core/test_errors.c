@@ -128,6 +128,10 @@ static void test_a_move_is_withdrawn_when_the_errors_change_sides(void **state) 
     assert_true(runs_into(&group, 2 * CONFIRM_S, has_decided));
     assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
     see(&group, ERRORS_FEW, ERRORS_TOO_MANY, false);
+    (void)runs_into(&group, 1, NULL);
+    for (struct command *next; (next = group_next_step(&group, 0)) != NULL;) {
+        assert_int_equal(group_do(&group, next), CORE_OK);
+    }
     (void)runs_into(&group, 5, NULL);
     assert_int_equal(group_execution(&group)->result, RESULT_CANCELLED);
     assert_int_equal(group_service(&group)->active, EAST);

@@ -154,7 +154,7 @@ static void test_a_latch_that_is_not_armed_moves_no_user(void **state) {
 static void test_a_destination_that_is_down_serves_nobody(void **state) {
     struct group *group = *state;
     switch_to_west(group);
-    assert_true(group_run(group, WITHOUT_EAST, both_down, 1, SECOND, NULL));
+    assert_true(group_run(group, WITHOUT_EAST, both_down, 35, SECOND, NULL));
     group_carry_out(group);
     assert_int_equal(group->state->outage_count, 0);
     see_all_up(group);

@@ -138,8 +138,12 @@ static void test_unsound_plans(void **state) {
     plan.steps[1].debt = 0;
     assert_false(SOUND(EXECUTION_FAILOVER)); /* one debt twice */
     plan.steps[1].debt = 1;
+    plan.steps[3].needs = 5;
+    assert_false(SOUND(EXECUTION_FAILOVER)); /* records before all is settled */
+    plan.steps[3].needs = 7;
+    s->feature_level = 3;
     plan.steps[2].needs = 1;
-    assert_false(SOUND(EXECUTION_FAILOVER)); /* moves before all is settled */
+    assert_false(SOUND(EXECUTION_FAILOVER)); /* below level 4: a switch before all is settled */
     plan.steps[2].needs = 3;
     plan.steps[3].needs = 3;
     assert_false(SOUND(EXECUTION_FAILOVER)); /* traffic before the switch */

@@ -453,7 +453,7 @@ static void any_command(struct world *w, struct command *command, struct spec *s
     }
     if (command_is_by_person(command->kind)) {
         any_by_person(w, command, spec);
-    } else if (command->kind == COMMAND_DECIDE) {
+    } else if (command->kind == COMMAND_DECIDE || command->kind == COMMAND_TURN) {
         any_decide(w, command);
     } else if (command->kind >= COMMAND_LAPSE && command->kind <= COMMAND_SWITCH) {
         any_step(w, command);
@@ -524,7 +524,8 @@ static void test_random_commands(void **state) {
     /* A test that only ever sees refusals proves little. */
     for (unsigned kind = COMMAND_OPINION; kind < COMMAND_KIND_END; kind++) {
         bool rare = kind == COMMAND_DECIDE || kind == COMMAND_LAPSE || kind == COMMAND_REJECT ||
-                    kind == COMMAND_SUSPECT || kind == COMMAND_NOTE || kind == COMMAND_REPAIR;
+                    kind == COMMAND_SUSPECT || kind == COMMAND_NOTE || kind == COMMAND_REPAIR ||
+                    kind == COMMAND_TURN;
         if (!rare && count >= COMMANDS && w.accepted_by_kind[kind] == 0) {
             fail_msg("never accepted: %s", command_kind_text((enum command_kind)kind));
         }

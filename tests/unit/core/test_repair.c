@@ -18,7 +18,7 @@ static int open_with(void **state, struct spec *spec) {
                     (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
     free(spec);
     group_adopt_all(&group);
-    run_s(&group, west_down, 2);
+    run_s(&group, west_down, 33);
     assert_int_equal(group_tick(&group), CORE_OK);
     *state = &group;
     return 0;
@@ -86,6 +86,14 @@ static void test_records_of_a_region_that_is_down_are_repaired(void **state) {
     group_carry_out(group);
     assert_int_equal(execution->result, RESULT_DONE);
     assert_int_equal(service_last_move_ms(group->state, 0), 0);
+}
+
+static void test_a_region_must_be_dead(void **state) {
+    struct group *group = *state;
+    run_s(group, all_up, 1);
+    assert_false(leader_repairs(group, west_down, 29));
+    assert_int_equal(repair(group), CORE_NOT_CONFIRMED);
+    assert_true(leader_repairs(group, west_down, 5));
 }
 
 static void test_users_may_be_sent_to_a_healthy_region(void **state) {
@@ -197,7 +205,7 @@ static void test_it_is_withdrawn_until_its_change_is_accepted(void **state) {
     run_s(group, all_up, 1);
     assert_int_equal(group_execution(group)->result, RESULT_CANCELLED);
 
-    run_s(group, west_down, 1);
+    run_s(group, west_down, 33);
     assert_int_equal(repair(group), CORE_OK);
     advance_to(group, 0, STEP_ACCEPTED);
     run_s(group, all_up, 1);
@@ -252,16 +260,26 @@ static void test_it_gives_way_to_a_person(void **state) {
     assert_failover_passes_the_debt(group);
 }
 
-static void test_other_debts_still_hold_a_failover(void **state) {
-    struct service *service = group_service(*state);
+static bool switch_waits_for_debts(const struct group *group) {
+    struct plan plan;
+    assert_int_equal(policy_plan(group->state, 0, EXECUTION_FAILOVER, WEST, 0, NULL, &plan),
+                     CORE_OK);
+    assert_int_equal(plan.steps[0].kind, STEP_SETTLE);
+    assert_int_equal(plan.steps[1].kind, STEP_SWITCH);
+    return plan.steps[1].needs != 0;
+}
+
+static void test_other_debts_hold_a_failover_below_level_4(void **state) {
+    struct group *group = *state;
+    struct service *service = group_service(group);
     service->repairs.epoch = 7;
-    service->debt_count = 3;
-    service->debts[0].of_latch = true;
-    service->debts[1].of_set = true;
-    service->debts[2].epoch = 7;
-    assert_true(repair_owns_zone_debts(service));
-    service->debts[2].epoch = 8;
-    assert_false(repair_owns_zone_debts(service));
+    service->debt_count = 1;
+    service->debts[0].epoch = 8;
+    assert_false(switch_waits_for_debts(group));
+    group->state->feature_level = 3;
+    assert_true(switch_waits_for_debts(group));
+    service->debts[0].epoch = 7;
+    assert_false(switch_waits_for_debts(group));
 }
 
 static void test_it_continues_the_raise(void **state) {
@@ -270,7 +288,7 @@ static void test_it_continues_the_raise(void **state) {
     run_s(group, all_up, 1);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(group);
-    run_s(group, east_down, 1);
+    run_s(group, east_down, 33);
     assert_int_equal(execution->steps[0].kind, STEP_SCALE);
     execution->phase = EXECUTION_RUNNING; /* as if the copies had not come */
     execution->steps[0].phase = STEP_ATTEMPTED;
@@ -285,6 +303,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(test_records_of_a_region_that_is_down_are_repaired),
         TEST(test_users_may_be_sent_to_a_healthy_region),
+        TEST(test_a_region_must_be_dead),
         TEST(test_three_an_hour),
         TEST(test_apply_checks_the_entry),
         TEST(test_apply_checks_the_state),
@@ -294,7 +313,7 @@ int main(void) {
         TEST(test_a_refused_repair_waits_for_nobody),
         TEST(test_it_gives_way_to_an_automatic_failover),
         TEST(test_it_gives_way_to_a_person),
-        TEST(test_other_debts_still_hold_a_failover),
+        TEST(test_other_debts_hold_a_failover_below_level_4),
         cmocka_unit_test_setup_teardown(test_it_continues_the_raise, setup_scaled, teardown_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 /* Regions that come and go: automation never makes an outage worse, and never gives up. */
 #include <stdlib.h>
 
+#include "core/move.h"
 #include "core/pending.h"
 #include "core/steady.h"
 #include "core_test.h"
@@ -27,6 +28,7 @@ static int setup_scaled(void **state) {
                     (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
     free(spec);
     group_adopt_all(&group);
+    group.state->feature_level = group.supports = 3; /* test_stages.c has today's rules */
     *state = &group;
     return 0;
 }
@@ -54,7 +56,7 @@ static void assert_switch_waits(struct group *group) {
     }
     struct command_step fields = {.epoch = group_service(group)->epoch,
                                   .step = place_of_switch(group)};
-    assert_true(steady_holds_switch(group->state, 0));
+    assert_int_not_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_NONE);
     assert_int_equal(group_step(group, COMMAND_SWITCH, &fields), CORE_GATE);
     assert_int_equal(group_service(group)->active, EAST);
 }
@@ -151,7 +153,7 @@ static void test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region(v
     assert_true(steady_region_is(group->state, 0, WEST));
     assert_switch_waits(group);
     run_s(group, EVERYBODY, none_up, 3);
-    assert_false(steady_holds_switch(group->state, 0));
+    assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_NONE);
 }
 
 static void test_false_alarms_lengthen_the_window(void **state) {

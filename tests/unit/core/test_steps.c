@@ -305,7 +305,9 @@ static void test_every_row_of_executions(void **state) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     REACH(EXECUTION_DECIDED, ON_BEGIN, group_step(group, COMMAND_SWITCH, &one), EXECUTION_RUNNING);
     REACH(EXECUTION_RUNNING, ON_ALL_ENDED, group_carry_out(group), EXECUTION_ENDED);
-    reached[EXECUTION_RUNNING][ON_WITHDRAW] = true; /* needs capacity: test_steady.c */
+    reached[EXECUTION_RUNNING][ON_WITHDRAW] = true; /* test_repair.c */
+    reached[EXECUTION_DECIDED][ON_GIVE_WAY] = true; /* test_stages.c, as the next */
+    reached[EXECUTION_RUNNING][ON_GIVE_WAY] = true;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_step(group, COMMAND_SWITCH, &one), CORE_OK);
     for (int i = 0; i < 2; i++) {

@@ -221,6 +221,11 @@ static void survivors_see(struct scene *scene, uint32_t region, enum opinion_val
     assert_int_equal(group_opinion(&scene->group, 2, region, value), CORE_OK);
 }
 
+static void tick_after(struct scene *scene, uint64_t ms) {
+    scene->group.wall_ms += ms;
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+}
+
 static const struct driver_seen all_ready = {
     .holds = true, .copies = {.asked = 12, .ready = 12, .floor = NONE_INDEX}};
 
@@ -242,6 +247,8 @@ static void test_a_cold_standby_takes_over_late_from_a_dead_region(void **state)
     struct scene *scene = *state;
     begin_cold_failover(scene);
     play_api(scene, READY_WITHIN_MS - 2000, &stuck, DRIVER_REPLY_REFUSED);
+    tick_after(scene, 10000);
+    play_api(scene, 500, &stuck, DRIVER_REPLY_REFUSED);
     assert_int_equal(group_service(&scene->group)->active, EAST);
     play_api(scene, 4000, &stuck, DRIVER_REPLY_REFUSED);
     assert_int_equal(group_service(&scene->group)->active, WEST);
@@ -253,9 +260,9 @@ static void test_a_cold_standby_that_fails_takes_no_users_from_a_living_region(v
     survivors_see(scene, EAST, OPINION_UP);
     play_api(scene, READY_WITHIN_MS + 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
     assert_true(execution_is_open(group_execution(&scene->group))); /* it may only blink */
-    group_service(&scene->group)->back_ms[EAST] = 0;
-    play_api(scene, 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
-    assert_int_equal(group_execution(&scene->group)->result, RESULT_STOPPED);
+    tick_after(scene, 0);
+    tick_after(scene, 30000);
+    assert_int_equal(group_execution(&scene->group)->result, RESULT_CANCELLED);
     assert_int_equal(group_service(&scene->group)->last_move_end_ms, 0);
     assert_int_equal(group_service(&scene->group)->active, EAST);
 }

@@ -343,7 +343,7 @@ static void test_another_leaders_burn_must_be_proved(void **state) {
 
 /* A move back to the east, whose plan settles the debt first. */
 static void move_back(struct scene *scene) {
-    assert_int_equal(group_move(&scene->group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
+    assert_int_equal(group_move(&scene->group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(scene_step(scene, 0, 0)->kind, STEP_SETTLE);
     scene_turn(scene);
 }

@@ -15,16 +15,18 @@ uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted);
  * vouch for such a region at rest, so a move raises it first and waits for its checks. */
 bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region);
 
-/* The cold standby that an open move is raising, and that nodes therefore probe with every check;
- * NONE_INDEX: there is none. */
+/* The cold standby that an open move is raising; NONE_INDEX: there is none. */
 uint32_t capacity_warming_region(const struct state *state, uint32_t service);
+
+/* Bits of the cold standbys that nodes probe with every check: those that an open move leads to or
+ * has just left. */
+uint32_t capacity_probed_regions(const struct state *state, uint32_t service);
 
 /* Whether the open move raises a cold standby whose checks don't pass yet. */
 bool capacity_awaits_checks(const struct state *state, uint32_t service);
 
-/* What has come in between while the open move waited for its capacity, so that the wait can't end
- * as done; NULL: nothing. A failover is held only from leaving a region that is well for a cold
- * standby that isn't. */
+/* What has come in between while a switchover waited for its capacity, so that the wait can't end
+ * as done; NULL: nothing. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
 /* The place in today's spec of the capacity that a step raises: the spec may have changed since the

@@ -12,8 +12,12 @@
 /* A majority of the regions, its own included, sees many errors there. */
 bool errors_are_seen(const struct state *state, uint32_t service, uint32_t region);
 
-/* A majority sees the region clearly better than the active one. A cold standby counts as better:
- * it is judged when it has been raised. */
+/* The committed time from which errors may raise a cold standby again that has failed to start; 0:
+ * it never failed. */
+uint64_t errors_retry_ms(const struct state *state, uint32_t service, uint32_t region);
+
+/* A majority sees the region clearly better than the active one. A cold standby counts as better,
+ * unless it has failed to start lately: it is judged when it has been raised. */
 bool errors_region_is_better(const struct state *state, uint32_t service, uint32_t region);
 
 /* Regions besides the active one whose nodes have seen too many errors there since before that
@@ -28,9 +32,6 @@ bool errors_call_for_move(const struct state *state, uint32_t service);
 
 /* The open window stands on errors, since the votes for down aren't enough by themselves. */
 bool errors_are_the_reason(const struct state *state, uint32_t service);
-
-/* The active region is alive, and `to` has errors without being clearly better. */
-bool errors_make_move_useless(const struct state *state, uint32_t service, uint32_t to);
 
 /* Whether a decision in the open window may cite the node. by_errors: errors_are_the_reason(). */
 bool errors_may_cite(const struct state *state, uint32_t service, uint32_t node, bool by_errors);

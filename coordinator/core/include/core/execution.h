@@ -4,6 +4,7 @@
 #define CORE_EXECUTION_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "core/gate.h"
@@ -139,6 +140,7 @@ struct step {
     char change_id[CHANGE_ID_SIZE];     /* of the last ACCEPTED */
     char detail[REASON_SIZE];           /* the target's last words */
     uint64_t started_wall_ms, ended_wall_ms;
+    uint64_t start_index; /* of the entry that started it, in a move with stages; else 0 */
 };
 
 struct cited_report {
@@ -148,6 +150,15 @@ struct cited_report {
     uint64_t first_index, last_index; /* as in struct report_opinion */
     bool knows_suspect;
     uint64_t suspect_age_ms; /* its own stopwatch since it applied SUSPECT */
+};
+
+/* How an automatic move came to take another move's place. */
+enum execution_turn {
+    TURN_NONE,
+    TURN_UNDO,     /* by TURN, back to the active region */
+    TURN_REDIRECT, /* by TURN, to a third region */
+    TURN_TAKEOVER, /* by DECIDE: the active region failed before the other move had ended */
+    EXECUTION_TURN_COUNT
 };
 
 struct execution {
@@ -162,7 +173,7 @@ struct execution {
     uint64_t start_ms, start_wall_ms, end_wall_ms;
     bool automatic;
     bool cancelled; /* an operator's cancel ended or is ending it */
-    bool withdrawn; /* automatic, and given up before its switch: core/steady.h */
+    bool withdrawn; /* Noctua gave it up before its switch, and nothing of it stands */
     uint32_t skipped_gates;
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
@@ -172,6 +183,15 @@ struct execution {
     struct mongo_view mongo; /* what the choice of the member rests on; of services with a set */
     struct step steps[STEP_MAX];
     uint32_t step_count;
+    /* From feature level 4 on: */
+    bool has_stages; /* a move that follows the rules of core/move.h */
+    bool of_errors;  /* decided because of errors: its origin was alive */
+    bool gave_way;   /* another move took its place while it was moving */
+    bool is_counted; /* for `max_moves`, with the move that it undoes or redirects */
+    enum execution_turn turn;
+    uint32_t users_in;            /* the region that the records named when the move was opened */
+    uint32_t approved_to;         /* a person has allowed a TURN to this region ... */
+    char approved_by[ACTOR_SIZE]; /* ... unless this is "" */
 };
 
 /* The state machines as rows: first match wins. Drawn into docs/ by tests/unit/core/diagrams. */
@@ -210,6 +230,7 @@ enum execution_event {
     ON_OPERATOR_CANCEL,
     ON_ALL_ENDED,
     ON_WITHDRAW,
+    ON_GIVE_WAY,
     EXECUTION_EVENT_COUNT
 };
 
@@ -277,6 +298,9 @@ static inline bool step_is_ended(enum step_phase phase) {
 static inline bool step_is_latch(const struct step *step) {
     return step->zone == PLACE_OF_LATCH && step->kind == STEP_DNS;
 }
+
+/* The first step of that kind; NULL: the plan has none. */
+const struct step *execution_find_step(const struct execution *execution, enum step_kind kind);
 
 /* Later steps may start: accepted, done, or failed with continue. */
 bool step_satisfies(const struct step *step);

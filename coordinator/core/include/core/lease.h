@@ -28,6 +28,10 @@ struct lease_answer {
 /* The region that may hold the lease of a service by this state; NONE_INDEX: none. */
 uint32_t lease_region(const struct state *state, uint32_t service);
 
+/* The epoch of that region's grants. The epoch of a move that hasn't begun its cut-over is for the
+ * move's destination alone. */
+uint64_t lease_epoch(const struct service *service);
+
 /* Whether a move to `to` takes the service away from a region that may hold a grant. */
 bool lease_must_run_out(const struct state *state, uint32_t service, uint32_t to);
 

@@ -29,6 +29,10 @@ struct effect {
 void state_pending(const struct state *state,
                    void (*on_effect)(void *context, const struct effect *), void *context);
 
+/* The question of core/move.h comes before every attempt that redirects users. A step of the
+ * cut-over is asked about only once, before it starts. */
+bool attempt_is_held(const struct state *state, uint32_t service, const struct step *step);
+
 enum target_sync { TARGET_PENDING, TARGET_INSYNC, TARGET_NO_SUCH_CHANGE, TARGET_NOT_ASKED };
 
 struct target_reading {
@@ -88,7 +92,8 @@ bool state_holds_runs(const struct state *state, uint32_t service, bool run_move
 /* Whether the run's current step is a move whose users the latch has moved, and that only waits for
  * DNS. The leader may then end the step, from feature level 3 on. */
 bool run_move_is_latched(const struct state *state, const struct run *run);
-/* The same for one run's step of that kind. A run of `before_switch` is part of the operation. */
+/* The same for one run's step of that kind. A run of `before_switch` is part of the operation:
+ * only a pause holds it. */
 bool state_holds_run(const struct state *state, const struct run *run, enum run_step_kind kind);
 /* The open run of the service's step `before_switch`; NULL: there is none. */
 const struct run *state_find_before_switch(const struct state *state, uint32_t service);

@@ -195,6 +195,13 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
                            uint32_t service, uint32_t to, bool automatic, uint32_t skip,
                            const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]);
 
+/* The region to which the open move should be undone or redirected (core/move.h); NONE_INDEX: no
+ * TURN is due. Returns the first gate that holds the TURN, as move_turn_gate does, but with the
+ * gates of the replica set. `gates` has the readings if none holds it. */
+enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
+                             uint32_t service, uint32_t *ret_to,
+                             struct gate_reading gates[GATE_COUNT]);
+
 /* The targets have seen epochs of this service that the group doesn't know: its nodes run on older
  * copies of their disks. Until the service is adopted again, the targets refuse whatever is sent.
  */

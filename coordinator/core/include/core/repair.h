@@ -15,12 +15,4 @@ enum core_error repair_refusal(const struct state *state, uint32_t service, uint
 /* The committed time from which the limit allows the next repair. */
 uint64_t repair_limit_end_ms(const struct service *service);
 
-/* The service's debts, and those that an open automatic repair leaves when it gives way. Those come
- * last, and are debts at zones. */
-uint32_t repair_count_debts(const struct service *service);
-
-/* Whether all debts at zones are an automatic repair's. Their requests name the region that a
- * failover leaves, so only the failover's records have to wait for them. */
-bool repair_owns_zone_debts(const struct service *service);
-
 #endif

@@ -86,6 +86,9 @@ struct run {
     /* Of a run that is a move's step `before_switch`; else 0: */
     uint64_t epoch;
     uint64_t timeout_ms, timed_wall_ms; /* it may take so long, from then on */
+    /* From feature level 4 on: */
+    uint64_t paused_wall_ms; /* since when a pause holds it between two steps; 0: none does */
+    bool of_undo;            /* `epoch` undoes a move: a failure asks a person */
 };
 
 /* What became of a runbook of the spec. */

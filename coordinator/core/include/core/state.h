@@ -45,6 +45,8 @@
  *      longer
  *      `outage` of a runbook's step
  *      ROSTER tells each member's horizons and region, and whether it can be elected
+ *      one rule for a move (core/move.h): standings, TURN, failovers pass debts at zones; the
+ *      state remembers what `before_switch` may have left behind; a repair needs a dead region
  *   5  only in the tests' build that plays the next version: a reason of eight characters */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
@@ -118,6 +120,15 @@ struct debt {
 #define STEADY_DOWN TIME_MAX_MS          /* in back_ms: it hasn't come back */
 #define STEADY_UNDATED (TIME_MAX_MS - 1) /* it has, since the last TICK */
 
+#define DOWN_FOR_LONG TIME_MAX_MS /* in down_ms: for `confirm` or longer */
+
+/* A program of a runbook, and the node that was to start it. */
+struct started_program {
+    uint64_t run, start_index; /* 0: there is none */
+    uint32_t step, retry;
+    uint64_t node_id;
+};
+
 /* What the move that brought a service to its active region asked for there. Arrays are by the
  * capacity's place in the spec; 0: nothing. */
 struct raise {
@@ -180,6 +191,12 @@ struct service {
     uint64_t back_ms[REGION_MAX];
     struct raise raise;   /* before `execution`: read it with capacity_last_raise */
     char left[NAME_SIZE]; /* the region that its last move left; "": none since feature level 3 */
+    /* From feature level 4 on. The arrays are by region. */
+    uint64_t down_ms[REGION_MAX];         /* since when it is down; 0: it isn't, or no TICK came */
+    uint64_t failed_start_ms[REGION_MAX]; /* when a move gave up this cold standby; 0: never */
+    uint32_t writable; /* bits of regions whose store `before_switch` may have left writable; 0:
+                          only the active region */
+    struct started_program program; /* of that runbook, until its node has reported its end */
 };
 
 enum override_kind {

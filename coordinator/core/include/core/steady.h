@@ -1,6 +1,5 @@
-/* Regions that come and go (docs/protocol.md, "Regions that come and go"). From feature level 3 on,
- * automation sends users only to a region that is steady: if the region was voted down, it has been
- * up for `confirm` since. */
+/* What the gates of an automatic decision ask of regions that come and go. A region is steady when
+ * its standing (core/standing.h) is well or sick, or when it is a cold standby. */
 #ifndef CORE_STEADY_H
 #define CORE_STEADY_H
 
@@ -21,16 +20,5 @@ bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t 
 
 /* A cold standby is always steady: it is down while it starts, and has rules of its own. */
 bool steady_region_is(const struct state *state, uint32_t service, uint32_t region);
-
-/* When a region that is up again becomes steady, by the clocks of a majority. 0: it is; from
- * STEADY_UNDATED on: not known yet. */
-uint64_t steady_from_ms(const struct state *state, uint32_t service, uint32_t region);
-
-/* The open automatic move may not switch, because its new region isn't steady, or has errors
- * and is no better than the old one. */
-bool steady_holds_switch(const struct state *state, uint32_t service);
-
-/* Whether the open move has sent anything that can move the replica set's primary. */
-bool execution_has_promoted(const struct execution *execution);
 
 #endif

@@ -51,6 +51,9 @@ void run_step_eid(const struct run *run, uint64_t incarnation, char eid[EID_SIZE
 /* The same of any step, and of each of its tries. */
 void run_program_eid(const struct run *run, uint32_t step, uint32_t retry, uint64_t incarnation,
                      char eid[EID_SIZE]);
+/* The same for a program whose run the state may have dropped. */
+void program_eid(const char *service, const struct started_program *program, uint64_t incarnation,
+                 char eid[EID_SIZE]);
 
 /* on_closed fires when the last request has come back; then it is freed. */
 void runs_close(struct runs *runs, void (*on_closed)(void *context), void *context);

@@ -1,0 +1,92 @@
+/* What apply does with a move whose destination is dead: it ends the move at a TICK, or takes the
+ * leader's TURN, which undoes or redirects the move. core/move.c says which is due. */
+#include <string.h>
+
+#include "apply.h"
+#include "base/text.h"
+#include "core/capacity.h"
+#include "core/move.h"
+#include "old_moves.h"
+#include "plan_rules.h"
+#include "words.h"
+
+/* Errors in the active region mustn't raise the same standby again and again. */
+static void note_failed_start(struct state *state, uint32_t service) {
+    uint32_t cold = capacity_warming_region(state, service);
+    if (cold != NONE_INDEX) {
+        state->services[service].failed_start_ms[cold] = time_or_one(state);
+    }
+}
+
+void move_note_time(struct apply *a, uint32_t service) {
+    if (!a->state->services[service].execution.has_stages) {
+        old_move_note_time(a, service);
+    } else if (move_way_out_of(a->state, service) == WAY_END) {
+        note_failed_start(a->state, service);
+        execution_note_withdrawal(a, service, WORDS_ENDED);
+        execution_give_way(a, service);
+    }
+}
+
+enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to) {
+    struct execution *execution = &a->state->services[service].execution;
+    if (!move_may_turn_to(a->state, service, to)) {
+        return CORE_NO_REGION;
+    }
+    execution->approved_to = to;
+    memcpy(execution->approved_by, a->command->origin.actor, sizeof execution->approved_by);
+    return CORE_OK;
+}
+
+static enum core_error check_turn(const struct state *state, const struct command_decide *c) {
+    if (state->feature_level < 4) {
+        return CORE_NOT_SUPPORTED;
+    }
+    if (c->service >= state->spec.service_count) {
+        return CORE_NO_SERVICE;
+    }
+    if (c->spec_index != state->spec_index || c->epoch != state->services[c->service].epoch + 1) {
+        return CORE_CHANGED;
+    }
+    if (c->to >= state->spec.region_count || !move_may_turn_to(state, c->service, c->to)) {
+        return CORE_NO_REGION;
+    }
+    if (move_turn_gate(state, c->service, c->to) != GATE_COUNT || !leaders_gates_pass(state, c)) {
+        return CORE_GATE;
+    }
+    bool is_sound =
+        plan_is_sound(state, c->service, EXECUTION_FAILOVER, c->to, 0, &c->mongo, &c->plan);
+    return is_sound ? CORE_OK : CORE_PLAN;
+}
+
+enum core_error apply_turn(struct apply *a) {
+    const struct command_decide *c = &a->command->decide;
+    enum core_error error = check_turn(a->state, c);
+    if (error != CORE_OK) {
+        return error;
+    }
+    struct service *s = &a->state->services[c->service];
+    struct execution *execution = &s->execution; /* the old move, and then the new one */
+    bool undoes = c->to == s->active;
+    bool is_counted = undoes || (execution->turn != TURN_REDIRECT && move_counts(execution));
+    bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
+    char actor[ACTOR_SIZE] = "";
+    (void)TEXT_COPY(actor, is_approved ? execution->approved_by : WORDS_AUTO);
+    uint32_t dead = execution->to;
+    note_failed_start(a->state, c->service);
+    (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
+    /* The old move is gone, so this one must not lapse. The question guards each of its steps. */
+    execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
+    execution->begun_index = a->index;
+    execution->automatic = true;
+    execution->turn = undoes ? TURN_UNDO : TURN_REDIRECT;
+    execution->is_counted = is_counted;
+    memcpy(execution->actor, actor, sizeof execution->actor);
+    (void)TEXT_COPY(execution->reason, undoes ? WORDS_UNDO : WORDS_REDIRECT);
+    (void)text_copy(execution->reason + strlen(execution->reason), NAME_SIZE,
+                    region_name(a->state, dead));
+    memcpy(execution->gates, c->gates, sizeof execution->gates);
+    execution->mongo = c->mongo;
+    memset(&s->suspect, 0, sizeof s->suspect);
+    return CORE_OK;
+}

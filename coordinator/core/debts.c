@@ -1,0 +1,38 @@
+#include "core/debts.h"
+
+bool step_leaves_debt(const struct execution *execution, const struct step *step) {
+    bool gives_way =
+        step_is_latch(step) || execution_is_own_repair(execution) || execution->has_stages;
+    return gives_way && step_is(step->kind, CLASS_FENCED) && !step_is_ended(step->phase) &&
+           step->attempts > 0;
+}
+
+/* NULL: the open operation leaves fewer debts. */
+static const struct step *find_coming_debt(const struct execution *execution, uint32_t place) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step_leaves_debt(execution, step) && !step_is_latch(step) && place-- == 0) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+uint32_t debts_count(const struct service *service) {
+    uint32_t count = service->debt_count;
+    while (count < DEBT_MAX &&
+           find_coming_debt(&service->execution, count - service->debt_count) != NULL) {
+        count++;
+    }
+    return count;
+}
+
+enum debt_place debts_place(const struct service *service, uint32_t debt) {
+    if (debt >= service->debt_count) {
+        const struct step *step = find_coming_debt(&service->execution, debt - service->debt_count);
+        return step != NULL && step->zone == PLACE_OF_SET ? DEBT_AT_SET : DEBT_AT_ZONE;
+    }
+    return service->debts[debt].of_set     ? DEBT_AT_SET
+           : service->debts[debt].of_latch ? DEBT_AT_LATCH
+                                           : DEBT_AT_ZONE;
+}

@@ -1,0 +1,281 @@
+#include "core/move.h"
+
+#include "apply/apply.h"
+#include "core/before_switch.h"
+#include "core/capacity.h"
+#include "core/debts.h"
+#include "core/errors.h"
+#include "old_moves.h"
+#include "plan_rules.h"
+
+/* --- how far a move has come --- */
+
+enum move_stage move_stage_of(enum step_kind kind) {
+    switch (kind) {
+    case STEP_LEASE:
+    case STEP_PREFER:
+    case STEP_FORCE:
+    case STEP_PROMOTE:
+    case STEP_BEFORE_SWITCH:
+    case STEP_SWITCH:
+        return MOVE_CUTS_OVER;
+    case STEP_DNS:
+        return MOVE_REDIRECTS;
+    default:
+        return MOVE_PREPARES;
+    }
+}
+
+bool move_has_cut_over(const struct execution *execution) {
+    bool has = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        has = has || (move_stage_of(step->kind) == MOVE_CUTS_OVER && step->start_index != 0);
+    }
+    return has;
+}
+
+bool move_has_promoted(const struct execution *execution) {
+    bool has = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        has = has || step_may_promote(&execution->steps[i]);
+    }
+    return has;
+}
+
+bool move_has_redirected(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    bool has = execution_find_step(execution, STEP_DNS) == NULL;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
+        has =
+            has || (step->kind == STEP_DNS && is_taken && (!step_is_latch(step) || service->armed));
+    }
+    return has && execution->to == service->active;
+}
+
+/* A failover that took a move's place may lapse, and is then decided again. */
+static bool is_lapsed_takeover(const struct execution *execution) {
+    return execution->turn == TURN_TAKEOVER && execution->result == RESULT_LAPSED;
+}
+
+uint32_t move_users_region(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    bool is_on_its_way = execution_is_moving(execution) && !move_has_redirected(service);
+    bool stayed = execution->has_stages && (is_on_its_way || is_lapsed_takeover(execution));
+    return stayed && execution->users_in != NONE_INDEX ? execution->users_in : service->active;
+}
+
+uint32_t move_origin(const struct service *service, uint32_t to) {
+    const struct execution *last = &service->execution;
+    if (to != service->active) {
+        return service->active;
+    }
+    /* The last move may have been an attempt to go back, and a repair names no other region. */
+    uint32_t from = last->from != to ? last->from : last->to;
+    uint32_t stray = before_switch_stray_region(service);
+    return from == to && stray != NONE_INDEX ? stray : from;
+}
+
+/* Whether the service would be left between two regions if the move just ended. */
+static bool leaves_traces(const struct service *service) {
+    return service->half_moved || service->execution.to == service->active ||
+           move_has_promoted(&service->execution);
+}
+
+/* A switchover's plan makes every step wait for `capacity`. A failover because of errors waits in
+ * the same way, but only while its origin is alive. */
+static bool is_preparing(const struct execution *execution) {
+    const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
+    return execution->of_errors && capacity != NULL && !step_is_ended(capacity->phase) &&
+           !move_has_cut_over(execution);
+}
+
+static bool is_failover_by_person(const struct execution *execution) {
+    return execution->kind == EXECUTION_FAILOVER && !execution->automatic;
+}
+
+/* Noctua judges the regions of every open move, unless a person has skipped `target_healthy`. */
+static bool is_judged(const struct execution *execution) {
+    return execution->has_stages && execution_is_open(execution) &&
+           execution->phase != EXECUTION_CANCELLING &&
+           (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;
+}
+
+/* --- the question --- */
+
+static bool is_redirected_now(const struct state *state, uint32_t service) {
+    bool is = false;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        is = is || (move_may_turn_to(state, service, r) &&
+                    move_turn_gate(state, service, r) == GATE_COUNT);
+    }
+    return is;
+}
+
+/* The destination's check may fail only because the destination has no primary yet, or because
+ * `before_switch` has to start it. So these steps go on while the origin is down, too. Records
+ * take users only from a region that is dead. */
+static bool may_go_to_down_region(const struct state *state, uint32_t service, enum step_kind kind,
+                                  enum standing origin) {
+    const struct execution *execution = &state->services[service].execution;
+    if (kind == STEP_DNS) {
+        return execution->users_in == NONE_INDEX ||
+               standing_of(state, service, execution->users_in) == STANDING_DEAD;
+    }
+    if (kind != STEP_SWITCH) {
+        return !standing_is_alive(origin) || (is_failover_by_person(execution) &&
+                                              standing_is_starting(state, service, execution->to));
+    }
+    /* A cold standby that has had its time may pass its checks only once it is active. */
+    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
+           capacity_is_cold(state, service, execution->to) &&
+           !standing_is_starting(state, service, execution->to) &&
+           !is_redirected_now(state, service);
+}
+
+enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    if (!execution->has_stages) {
+        return old_move_hold_of(state, service, kind);
+    }
+    if (!is_judged(execution) || move_stage_of(kind) == MOVE_PREPARES) {
+        return HOLD_NONE;
+    }
+    enum standing origin = standing_of(state, service, execution->from);
+    if (is_preparing(execution) && origin != STANDING_DEAD) {
+        return HOLD_PREPARING;
+    }
+    switch (standing_of(state, service, execution->to)) {
+    case STANDING_WELL:
+        return HOLD_NONE;
+    case STANDING_SICK: /* after a promotion, the origin can't serve any more */
+        return execution->automatic && standing_is_alive(origin) && !leaves_traces(s) &&
+                       !errors_region_is_better(state, service, execution->to)
+                   ? HOLD_SICK
+                   : HOLD_NONE;
+    case STANDING_RETURNED:
+        return execution->automatic && (kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)
+                   ? HOLD_RETURNED
+                   : HOLD_NONE;
+    default:
+        return may_go_to_down_region(state, service, kind, origin) ? HOLD_NONE : HOLD_DOWN;
+    }
+}
+
+/* --- when the destination is dead --- */
+
+/* A forced config has left the origin's members out, and a person who orders a failover may know
+ * of a danger that no check sees. A move to the active region has no way back. */
+static bool may_be_given_up(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    return is_judged(execution) && !is_failover_by_person(execution) &&
+           execution_find_step(execution, STEP_FORCE) == NULL && execution->to != service->active &&
+           (execution->phase == EXECUTION_RUNNING || !execution->automatic);
+}
+
+enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    if (!may_be_given_up(s)) {
+        return WAY_NONE;
+    }
+    enum standing origin = standing_of(state, service, execution->from);
+    if (standing_of(state, service, execution->to) != STANDING_DEAD) {
+        /* An automatic move doesn't keep an origin that could serve waiting without its lease. */
+        enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
+        bool is_held = execution->automatic && hold != HOLD_NONE && hold != HOLD_PREPARING;
+        return is_held && standing_is_settled(origin) && !leaves_traces(s) ? WAY_END : WAY_NONE;
+    }
+    if (standing_is_settled(origin)) {
+        return leaves_traces(s) ? WAY_UNDO : WAY_END;
+    }
+    if (!execution->automatic) {
+        return leaves_traces(s) ? WAY_NONE : WAY_END; /* a failover may follow the switchover */
+    }
+    return origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;
+}
+
+bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region) {
+    const struct service *s = &state->services[service];
+    if (!may_be_given_up(s) || standing_of(state, service, s->execution.to) != STANDING_DEAD) {
+        return false;
+    }
+    enum move_way_out way = move_way_out_of(state, service);
+    if (region == s->active) {
+        return way == WAY_UNDO;
+    }
+    return way == WAY_REDIRECT && spec_may_serve(&state->spec, service, region) &&
+           standing_of(state, service, region) == STANDING_WELL &&
+           votes_say_alive(state, service, region);
+}
+
+uint32_t move_turn_target(const struct state *state, uint32_t service) {
+    const struct spec_service *spec = &state->spec.services[service];
+    uint32_t first = NONE_INDEX;
+    for (uint32_t i = 0; i <= spec->target_count; i++) {
+        uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
+        if (!move_may_turn_to(state, service, region)) {
+            continue;
+        }
+        enum gate gate = move_turn_gate(state, service, region);
+        if (gate == GATE_COUNT || gate == GATE_MODE) {
+            return region;
+        }
+        first = first == NONE_INDEX ? region : first;
+    }
+    return first;
+}
+
+enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t region) {
+    const struct service *s = &state->services[service];
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct execution *execution = &s->execution;
+    bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == region;
+    bool redirects_again = execution->turn == TURN_REDIRECT && region != s->active;
+    const struct {
+        enum gate gate;
+        bool fails;
+    } gates[] = {
+        {GATE_AUTOMATION, state->halted},
+        {GATE_PAUSED, state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL},
+        {GATE_VETOED, state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL},
+        {GATE_TARGET_MAINTENANCE,
+         under_maintenance(state, service, region) || under_maintenance(state, service, s->active)},
+        {GATE_TARGET_HEALTHY, !votes_say_alive(state, service, region)},
+        {GATE_TARGET_READY, !target_has_room(state, service, region)},
+        {GATE_DEBTS, debts_count(s) >= DEBT_MAX},
+        {GATE_FLAPPING,
+         redirects_again && service_recent_moves(state, service) >= spec->policy.max_moves},
+        {GATE_MODE, spec->mode != MODE_AUTO && !is_approved},
+    };
+    for (size_t i = 0; i < sizeof gates / sizeof gates[0]; i++) {
+        if (gates[i].fails) {
+            return gates[i].gate;
+        }
+    }
+    return GATE_COUNT;
+}
+
+/* --- the next failover --- */
+
+/* A move to the active region has switched, or puts an earlier move right. If that region fails,
+ * the move can't help anybody. */
+static bool gives_way(const struct service *service, bool automatic) {
+    const struct execution *execution = &service->execution;
+    const struct step *force = execution_find_step(execution, STEP_FORCE);
+    return execution->has_stages && execution->phase == EXECUTION_RUNNING &&
+           execution->to == service->active && !(automatic && is_failover_by_person(execution)) &&
+           (force == NULL || step_is_ended(force->phase)) && debts_count(service) < DEBT_MAX;
+}
+
+bool move_holds_failover(const struct service *service, bool automatic) {
+    return execution_is_moving(&service->execution) && !gives_way(service, automatic);
+}
+
+bool move_needs_person(const struct service *service) {
+    return service->half_moved && !gives_way(service, true) &&
+           !is_lapsed_takeover(&service->execution);
+}

@@ -1,0 +1,80 @@
+#include "old_moves.h"
+
+#include "core/errors.h"
+#include "core/steady.h"
+#include "plan_rules.h"
+#include "words.h"
+
+enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enum step_kind kind) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    const struct step *change = execution_find_step(execution, STEP_SWITCH);
+    const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
+    if ((kind != STEP_SWITCH && kind != STEP_BEFORE_SWITCH) || !execution->automatic ||
+        !execution_is_open(execution) || execution->phase == EXECUTION_CANCELLING ||
+        change == NULL || change->phase != STEP_WAITING) {
+        return HOLD_NONE;
+    }
+    bool is_down = steady_is_voted_down(state, service, execution->to);
+    if (!steady_region_is(state, service, execution->to)) {
+        return is_down ? HOLD_DOWN : HOLD_RETURNED;
+    }
+    if (!votes_say_alive(state, service, s->active)) {
+        return HOLD_NONE;
+    }
+    if (is_down && capacity != NULL && capacity->phase == STEP_DONE) {
+        return HOLD_DOWN; /* a cold standby that has had its time */
+    }
+    bool is_no_better = errors_are_seen(state, service, execution->to) &&
+                        !errors_region_is_better(state, service, execution->to);
+    return is_no_better && !move_has_promoted(execution) ? HOLD_SICK : HOLD_NONE;
+}
+
+void old_move_note_time(struct apply *a, uint32_t service) {
+    const struct state *state = a->state;
+    const struct service *s = &state->services[service];
+    if (old_move_hold_of(state, service, STEP_SWITCH) != HOLD_NONE &&
+        s->execution.phase == EXECUTION_RUNNING && !move_has_promoted(&s->execution) &&
+        votes_say_alive(state, service, s->active) && steady_region_is(state, service, s->active)) {
+        execution_withdraw(a, service, WORDS_WITHDRAWN);
+    }
+}
+
+bool old_move_keeps_users(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    return !s->execution.has_stages && votes_say_alive(state, service, s->active);
+}
+
+/* Requests of an automatic repair name the region that a failover leaves. */
+static bool has_only_debts_of_repair(const struct service *service) {
+    bool has = service->repairs.epoch != 0;
+    for (uint32_t i = 0; i < service->debt_count; i++) {
+        const struct debt *debt = &service->debts[i];
+        has = has && (debt->of_latch || debt->of_set || debt->epoch == service->repairs.epoch);
+    }
+    return has;
+}
+
+bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uint32_t to) {
+    const struct spec_service *spec = &state->spec.services[service];
+    bool by_latch = spec_has_latch(spec) && (to == spec->latch.region || to == spec->home);
+    return state->feature_level >= 3 &&
+           (by_latch || has_only_debts_of_repair(&state->services[service]));
+}
+
+void old_move_count(struct apply *a, uint32_t service) {
+    struct service *s = &a->state->services[service];
+    const struct execution *execution = &s->execution;
+    if (execution->begun_index == 0 || execution->withdrawn) {
+        return;
+    }
+    if (execution->automatic || a->state->feature_level < 2) {
+        /* Between two TICKs committed time stands, perhaps since days: the next TICK dates the end
+         * of a person's move. */
+        bool timed = a->state->tick_index > execution->decide_index || execution->automatic;
+        s->last_move_end_ms = timed ? time_or_one(a->state) : MOVE_END_UNTIMED_MS;
+    }
+    if (execution->automatic) {
+        service_note_move(a->state, service);
+    }
+}

@@ -1,0 +1,64 @@
+/* What `cooldown`, `max_moves` and the count of false alarms remember of a service. */
+#include "apply/apply.h"
+#include "core/move.h"
+#include "plan_rules.h"
+
+bool move_counts(const struct execution *execution) {
+    bool has_begun =
+        execution->has_stages ? move_has_cut_over(execution) : execution->begun_index != 0;
+    return execution->automatic && execution_kind_moves(execution->kind) && has_begun &&
+           !execution->is_counted;
+}
+
+void service_note_move(struct state *state, uint32_t service) {
+    struct service *s = &state->services[service];
+    s->recent_move_ms[s->recent_move_next] = time_or_one(state);
+    s->recent_move_next = (s->recent_move_next + 1) % RECENT_MOVE_MAX;
+}
+
+static bool may_start_cooldown(const struct execution *execution) {
+    return execution->automatic && execution_kind_moves(execution->kind) &&
+           execution->turn != TURN_UNDO;
+}
+
+void move_count(struct state *state, uint32_t service) {
+    struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    bool is_given_up = execution->withdrawn || execution->gave_way;
+    if (may_start_cooldown(execution) && execution->begun_index != 0 && !is_given_up) {
+        s->last_move_end_ms = time_or_one(state);
+    }
+    if (move_counts(execution)) {
+        service_note_move(state, service);
+    }
+}
+
+uint64_t service_last_move_ms(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    bool has_moved = execution_is_moving(execution)
+                         ? execution->has_stages && move_has_redirected(s)
+                         : execution_is_open(execution) && s->active == execution->to;
+    return has_moved && may_start_cooldown(execution) && state->time_ms > 0 ? state->time_ms
+                                                                            : s->last_move_end_ms;
+}
+
+static uint32_t count_within(const uint64_t times_ms[RECENT_MOVE_MAX], uint64_t window_ms,
+                             uint64_t now_ms) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
+        count += times_ms[i] != 0 && times_ms[i] + window_ms > now_ms;
+    }
+    return count;
+}
+
+uint32_t service_recent_moves(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    uint64_t window_ms = state->spec.services[service].policy.max_moves_window_ms;
+    return count_within(s->recent_move_ms, window_ms, state->time_ms) +
+           (execution_is_open(&s->execution) && move_counts(&s->execution));
+}
+
+uint32_t service_recent_unsuspects(const struct state *state, uint32_t service) {
+    return count_within(state->services[service].unsuspect_ms, FLAP_WINDOW_MS, state->time_ms);
+}

@@ -1,0 +1,86 @@
+/* Two times for each region make its standing: `back_ms` says whether the region is down and since
+ * when it is back, and `down_ms` says for how long it has been down. */
+#include "core/standing.h"
+
+#include "apply/apply.h"
+#include "core/capacity.h"
+#include "core/errors.h"
+#include "core/steady.h"
+
+bool standing_is_starting(const struct state *state, uint32_t service, uint32_t region) {
+    const struct execution *execution = &state->services[service].execution;
+    const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
+    return region == capacity_warming_region(state, service) && capacity != NULL &&
+           !step_is_ended(capacity->phase);
+}
+
+enum standing standing_of(const struct state *state, uint32_t service, uint32_t region) {
+    const struct service *s = &state->services[service];
+    if (s->back_ms[region] == STEADY_DOWN) {
+        bool is_dead =
+            s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting(state, service, region);
+        return is_dead ? STANDING_DEAD : STANDING_FAILING;
+    }
+    if (!steady_region_is(state, service, region)) {
+        return STANDING_RETURNED;
+    }
+    return errors_are_seen(state, service, region) ? STANDING_SICK : STANDING_WELL;
+}
+
+static bool is_becoming_dead(const struct state *state, uint32_t service, uint32_t region) {
+    const struct service *s = &state->services[service];
+    return state->feature_level >= 4 && s->back_ms[region] == STEADY_DOWN &&
+           s->down_ms[region] != DOWN_FOR_LONG && steady_is_voted_down(state, service, region);
+}
+
+uint64_t standing_changes_ms(const struct state *state, uint32_t service, uint32_t region) {
+    const struct service *s = &state->services[service];
+    uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;
+    uint64_t back_ms = s->back_ms[region];
+    if (is_becoming_dead(state, service, region)) {
+        return s->down_ms[region] == 0 ? 0 : s->down_ms[region] + confirm_ms;
+    }
+    if (back_ms == 0 || back_ms == STEADY_DOWN) {
+        return UINT64_MAX;
+    }
+    return back_ms == STEADY_UNDATED ? 0 : back_ms + confirm_ms;
+}
+
+void standing_note_votes(struct state *state, uint32_t service, uint32_t region) {
+    struct service *s = &state->services[service];
+    if (state->feature_level < 3) {
+        return;
+    }
+    if (steady_is_voted_down(state, service, region)) {
+        s->back_ms[region] = STEADY_DOWN;
+    } else if (s->back_ms[region] == STEADY_DOWN && votes_say_alive(state, service, region)) {
+        s->back_ms[region] = STEADY_UNDATED;
+        s->down_ms[region] = 0;
+    }
+}
+
+/* Nobody has probed the standby at rest. It is dead unless it answers before `capacity` ends. */
+void standing_note_move(struct state *state, uint32_t service) {
+    uint32_t cold = capacity_warming_region(state, service);
+    if (cold != NONE_INDEX && !votes_say_alive(state, service, cold)) {
+        state->services[service].back_ms[cold] = STEADY_DOWN;
+        state->services[service].down_ms[cold] = DOWN_FOR_LONG;
+    }
+}
+
+/* Not by committed time: after clocks were ahead it stands still, perhaps for hours. A time that
+ * lies ahead is undated, or the clocks went back. */
+void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms) {
+    struct service *s = &state->services[service];
+    uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;
+    for (uint32_t r = 0; r < state->spec.region_count && clocks_ms != 0; r++) {
+        if (is_becoming_dead(state, service, r)) {
+            bool is_dated = s->down_ms[r] != 0 && s->down_ms[r] <= clocks_ms;
+            uint64_t since_ms = is_dated ? s->down_ms[r] : clocks_ms;
+            s->down_ms[r] = since_ms + confirm_ms <= clocks_ms ? DOWN_FOR_LONG : since_ms;
+        } else if (s->back_ms[r] != 0 && s->back_ms[r] != STEADY_DOWN) {
+            uint64_t since_ms = s->back_ms[r] <= clocks_ms ? s->back_ms[r] : clocks_ms;
+            s->back_ms[r] = since_ms + confirm_ms <= clocks_ms ? 0 : since_ms;
+        }
+    }
+}
