@@ -1,6 +1,7 @@
 /* The step `before_switch` of a move is a run of the service's own runbook. The step's INTENT
  * begins the run, and whichever of the two ends first ends the other in the same entry. The run may
- * make the new region writable, so from its beginning the step counts as a promotion (invariant 2).
+ * make the new region writable, so from its beginning the step counts as a promotion (invariant
+ * 36).
  */
 #include "core/before_switch.h"
 

@@ -1,5 +1,6 @@
-/* DECIDE and an operator's MOVE or ADOPT: besides REPAIR, only these raise an epoch. The leader's
- * judgement is checked here against committed facts; what it says of gates is kept as evidence. */
+/* DECIDE and an operator's MOVE or ADOPT: besides REPAIR and TURN, only these raise an epoch. The
+ * leader's judgement is checked here against committed facts; what it says of gates is kept as
+ * evidence. */
 #include <string.h>
 
 #include "apply.h"
@@ -137,7 +138,7 @@ static bool target_is_healthy(const struct state *state, uint32_t service, uint3
 }
 
 /* By the facts that the command carries: what no move may do, whoever asked for it (invariants 6
- * and 7). */
+ * and 37). */
 static bool set_may_move(const struct state *state, uint32_t service, uint32_t to, uint32_t skip,
                          const struct mongo_view *view) {
     struct gate_reading gates[GATE_COUNT];

@@ -212,7 +212,7 @@ static void test_it_is_withdrawn_until_its_change_is_accepted(void **state) {
     assert_int_equal(group_execution(group)->phase, EXECUTION_RUNNING);
     group_carry_out(group);
 
-    run_s(group, west_down, 1);
+    run_s(group, west_down, 33);
     assert_int_equal(repair(group), CORE_OK);
     advance_to(group, 0, STEP_ATTEMPTED);
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
