@@ -1,5 +1,7 @@
 #include "core/move.h"
 
+#include <string.h>
+
 #include "apply/apply.h"
 #include "core/before_switch.h"
 #include "core/capacity.h"
@@ -114,24 +116,24 @@ static bool is_redirected_now(const struct state *state, uint32_t service) {
     return is;
 }
 
-/* The destination's check may fail only because the destination has no primary yet, or because
- * `before_switch` has to start it. So these steps go on while the origin is down, too. Records
- * take users only from a region that is dead. */
+/* Nobody is taken to a region that is down, unless the region where they are is dead. Then the
+ * steps before `switch` go on: the destination's check may fail only because the destination has no
+ * primary yet, or because `before_switch` has to start it. */
 static bool may_go_to_down_region(const struct state *state, uint32_t service, enum step_kind kind,
                                   enum standing origin) {
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
-        return execution->users_in == NONE_INDEX ||
+        return execution->users_in != execution->to && execution->users_in != NONE_INDEX &&
                standing_of(state, service, execution->users_in) == STANDING_DEAD;
     }
     if (kind != STEP_SWITCH) {
-        return !standing_is_alive(origin) || (is_failover_by_person(execution) &&
-                                              standing_is_starting(state, service, execution->to));
+        return origin == STANDING_DEAD || (is_failover_by_person(execution) &&
+                                           standing_is_starting(state, service, execution->to));
     }
     /* A cold standby that has had its time may pass its checks only once it is active. */
     return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
            capacity_is_cold(state, service, execution->to) &&
-           !standing_is_starting(state, service, execution->to) &&
+           standing_of(state, service, execution->to) == STANDING_DEAD &&
            !is_redirected_now(state, service);
 }
 
@@ -207,26 +209,47 @@ bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t regi
     if (region == s->active) {
         return way == WAY_UNDO;
     }
-    return way == WAY_REDIRECT && spec_may_serve(&state->spec, service, region) &&
-           standing_of(state, service, region) == STANDING_WELL &&
+    if (way != WAY_REDIRECT || region == s->execution.to ||
+        !spec_may_serve(&state->spec, service, region)) {
+        return false;
+    }
+    if (capacity_is_cold(state, service,
+                         region)) { /* one more is tried, so that none is tried twice */
+        return s->execution.turn != TURN_REDIRECT;
+    }
+    return standing_is_settled(standing_of(state, service, region)) &&
            votes_say_alive(state, service, region);
 }
 
-uint32_t move_turn_target(const struct state *state, uint32_t service) {
+uint32_t move_list_turns(const struct state *state, uint32_t service,
+                         uint32_t regions[REGION_MAX]) {
     const struct spec_service *spec = &state->spec.services[service];
-    uint32_t first = NONE_INDEX;
-    for (uint32_t i = 0; i <= spec->target_count; i++) {
+    uint32_t count = 0;
+    uint32_t well_count = 0;
+    for (uint32_t i = 0; i <= spec->target_count && count < REGION_MAX; i++) {
         uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
         if (!move_may_turn_to(state, service, region)) {
             continue;
         }
-        enum gate gate = move_turn_gate(state, service, region);
-        if (gate == GATE_COUNT || gate == GATE_MODE) {
-            return region;
-        }
-        first = first == NONE_INDEX ? region : first;
+        bool is_well = votes_say_alive(state, service, region) &&
+                       standing_of(state, service, region) == STANDING_WELL;
+        uint32_t place = is_well ? well_count++ : count;
+        memmove(&regions[place + 1], &regions[place], (count++ - place) * sizeof regions[0]);
+        regions[place] = region;
     }
-    return first;
+    return count;
+}
+
+uint32_t move_turn_target(const struct state *state, uint32_t service) {
+    uint32_t regions[REGION_MAX];
+    uint32_t count = move_list_turns(state, service, regions);
+    for (uint32_t i = 0; i < count; i++) {
+        enum gate gate = move_turn_gate(state, service, regions[i]);
+        if (gate == GATE_COUNT || gate == GATE_MODE) {
+            return regions[i];
+        }
+    }
+    return count == 0 ? NONE_INDEX : regions[0];
 }
 
 enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t region) {
@@ -244,7 +267,7 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
         {GATE_VETOED, state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL},
         {GATE_TARGET_MAINTENANCE,
          under_maintenance(state, service, region) || under_maintenance(state, service, s->active)},
-        {GATE_TARGET_HEALTHY, !votes_say_alive(state, service, region)},
+        {GATE_TARGET_HEALTHY, !target_is_healthy(state, service, region)},
         {GATE_TARGET_READY, !target_has_room(state, service, region)},
         {GATE_DEBTS, debts_count(s) >= DEBT_MAX},
         {GATE_FLAPPING,

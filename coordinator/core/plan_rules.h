@@ -22,6 +22,7 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
  * (max_active). */
 uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region);
 bool target_has_room(const struct state *state, uint32_t service, uint32_t region);
+bool target_is_healthy(const struct state *state, uint32_t service, uint32_t region);
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
 
 /* verdict/recent.c */

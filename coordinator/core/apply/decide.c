@@ -132,11 +132,6 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
     return CORE_OK;
 }
 
-/* A cold standby is judged when it has been raised: capacity_objection. */
-static bool target_is_healthy(const struct state *state, uint32_t service, uint32_t to) {
-    return votes_say_alive(state, service, to) || capacity_is_cold(state, service, to);
-}
-
 /* By the facts that the command carries: what no move may do, whoever asked for it (invariants 6
  * and 37). */
 static bool set_may_move(const struct state *state, uint32_t service, uint32_t to, uint32_t skip,
@@ -418,8 +413,9 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     if (c->kind == EXECUTION_READMIT && mongo_readmit_refusal(state, service, &c->mongo) != NULL) {
         return CORE_GATE;
     }
+    bool is_old_side = state->feature_level >= 4 && mongo_is_old_side(s, &c->mongo);
     if (execution_kind_moves(c->kind) &&
-        (!operator_gates_pass(state, service, to, c->skipped_gates) ||
+        (is_old_side || !operator_gates_pass(state, service, to, c->skipped_gates) ||
          !set_may_move(state, service, to, c->skipped_gates, &c->mongo))) {
         return CORE_GATE;
     }

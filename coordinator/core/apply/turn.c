@@ -68,7 +68,8 @@ enum core_error apply_turn(struct apply *a) {
     struct service *s = &a->state->services[c->service];
     struct execution *execution = &s->execution; /* the old move, and then the new one */
     bool undoes = c->to == s->active;
-    bool is_counted = undoes || (execution->turn != TURN_REDIRECT && move_counts(execution));
+    bool was_counted = !execution->automatic || execution->is_counted || move_counts(execution);
+    bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
     char actor[ACTOR_SIZE] = "";
     (void)TEXT_COPY(actor, is_approved ? execution->approved_by : WORDS_AUTO);

@@ -44,6 +44,11 @@ bool target_has_room(const struct state *state, uint32_t service, uint32_t regio
     return room == 0 || services_at_region(state, service, region) < room;
 }
 
+/* A cold standby is judged when it has been raised. */
+bool target_is_healthy(const struct state *state, uint32_t service, uint32_t region) {
+    return votes_say_alive(state, service, region) || capacity_is_cold(state, service, region);
+}
+
 bool policy_lacks_history(const struct state *state, const struct policy_input *input,
                           uint32_t service) {
     return input->fence_epochs[service] > state->services[service].epoch;
@@ -322,14 +327,12 @@ static enum gate read_turn_gates(const struct state *state, const struct policy_
 enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]) {
-    const struct spec_service *spec = &state->spec.services[service];
+    uint32_t regions[REGION_MAX];
+    uint32_t count = move_list_turns(state, service, regions);
     enum gate best = GATE_COUNT;
     *ret_to = NONE_INDEX;
-    for (uint32_t i = 0; i <= spec->target_count; i++) {
-        uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
-        if (!move_may_turn_to(state, service, region)) {
-            continue;
-        }
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t region = regions[i];
         enum gate gate = read_turn_gates(state, input, service, region, gates);
         if (*ret_to == NONE_INDEX || gate == GATE_COUNT ||
             (gate == GATE_MODE && best != GATE_MODE)) {

@@ -136,6 +136,17 @@ static void test_apply_takes_no_decision_towards_the_old_side(void **state) {
     assert_int_equal(group_do(scene.group, decide), CORE_OK);
 }
 
+static void test_apply_takes_no_person_s_move_towards_the_old_side(void **state) {
+    struct scene scene = scene_of(state);
+    const uint32_t skip = GATE_BIT(GATE_MONGO_CONFIG);
+    scene.facts.fence_epoch = 4;
+    look(&scene);
+    group_service(scene.group)->forced_epoch = 5;
+    assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, skip), CORE_GATE);
+    scene.group->state->feature_level = 3;
+    assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, skip), CORE_OK);
+}
+
 static bool config_gate_fails(struct scene *scene, uint64_t fence_epoch, bool automatic) {
     struct gate_reading gates[GATE_COUNT];
     const uint32_t bit = GATE_BIT(GATE_MONGO_CONFIG);
@@ -196,6 +207,7 @@ int main(void) {
         ADOPTED(test_history_keeps_the_w1_write),
         ADOPTED(test_apply_takes_no_decision_by_the_older_rules),
         ADOPTED(test_apply_takes_no_decision_towards_the_old_side),
+        ADOPTED(test_apply_takes_no_person_s_move_towards_the_old_side),
         ADOPTED(test_the_old_side_fails_a_gate_that_nobody_skips),
         ADOPTED(test_a_delayed_member_gets_its_vote_when_others_carry_the_writes),
     };

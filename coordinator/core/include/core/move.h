@@ -39,7 +39,9 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service);
 
 /* Whether the way out of the open move is a TURN, and may lead to this region. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
-/* The first such region, in the spec's order; NONE_INDEX: there is none. */
+/* All such regions, in the spec's order, but those that are well first. Returns their number. */
+uint32_t move_list_turns(const struct state *state, uint32_t service, uint32_t regions[REGION_MAX]);
+/* The first of them that an approval could open, else the first; NONE_INDEX: there is none. */
 uint32_t move_turn_target(const struct state *state, uint32_t service);
 /* The first gate that holds such a TURN; GATE_COUNT: none. GATE_MODE comes last, and means that
  * only an approval is missing. The gates of a replica set need a view, and aren't among these. */
