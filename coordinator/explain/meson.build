@@ -2,7 +2,9 @@ explain_dep = declare_dependency(
   link_with: static_library(
     'explain',
     'backups.c',
+    'course.c',
     'dns.c',
+    'ending.c',
     'heir.c',
     'heir_reach.c',
     'outage.c',
@@ -18,6 +20,7 @@ explain_dep = declare_dependency(
     'concerns/outage.c',
     'concerns/runs.c',
     'concerns/targets.c',
+    'concerns/turns.c',
     'concerns/writes.c',
     'documents/capacity.c',
     'documents/checks.c',

@@ -1,9 +1,11 @@
 /* A move is over in seconds. When a step makes no progress (a dead control plane, a role that was
  * taken away, a replica set that takes no write), users stay with the region that was left. This
- * file measures for how long; explain/concerns/moves.c judges it. */
+ * file measures for how long; explain/concerns/ judges it. */
 #include "waiting_steps.h"
 
+#include "core/move.h"
 #include "core/pending.h"
+#include "explain/course.h"
 
 static bool waits(const struct execution *execution, uint32_t i) {
     const struct step *step = &execution->steps[i];
@@ -12,13 +14,15 @@ static bool waits(const struct execution *execution, uint32_t i) {
 }
 
 /* Leases and capacity take the time that the spec gives them, and a member that comes back may have
- * to copy all data first. */
+ * to copy all data first. A step that the regions' standings hold has a concern of its own. */
 static bool should_be_quick(const struct state *state, uint32_t s, uint32_t i) {
     const struct execution *execution = &state->services[s].execution;
     enum step_kind kind = execution->steps[i].kind;
     bool takes_time = step_is(kind, CLASS_WAIT) || step_kinds[kind].stage == STAGE_CAPACITY ||
                       kind == STEP_READMIT;
-    return !takes_time && !execution_is_preparing(execution);
+    bool is_held =
+        execution->steps[i].phase == STEP_WAITING && move_hold_of(state, s, kind) != HOLD_NONE;
+    return !takes_time && !is_held && !execution_is_preparing(execution);
 }
 
 static uint32_t find_waiting(const struct state *state, uint32_t s) {
@@ -39,6 +43,11 @@ void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts
         uint64_t epoch = step == NONE_INDEX ? 0 : state->services[s].execution.epoch;
         if (waiting->epoch != epoch || waiting->step != step) {
             *waiting = (struct waiting_step){epoch, step, facts->now_ms};
+        }
+        struct stalled_move *move = &node->waiting_steps->moves[s];
+        uint64_t progress = s < state->spec.service_count ? course_progress(state, s) : 0;
+        if (move->progress != progress) {
+            *move = (struct stalled_move){progress, facts->now_ms};
         }
     }
 }

@@ -1,4 +1,4 @@
-/* Measures for how long a step makes no progress. */
+/* Measures for how long a step, or a whole move, makes no progress. */
 #ifndef MAIN_WAITING_STEPS_H
 #define MAIN_WAITING_STEPS_H
 
@@ -11,8 +11,15 @@ struct waiting_step {
     uint64_t since_ms; /* CLOCK_BOOTTIME when this node saw it first */
 };
 
+/* A move, for as long as course_progress stays the same. */
+struct stalled_move {
+    uint64_t progress; /* 0: there is none */
+    uint64_t since_ms;
+};
+
 struct waiting_steps {
     struct waiting_step of_service[SERVICE_MAX]; /* by place */
+    struct stalled_move moves[SERVICE_MAX];      /* likewise */
 };
 
 void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts);

@@ -367,7 +367,8 @@ static uint64_t value_open(const struct service *service) {
 }
 
 static uint64_t value_half_moved(const struct service *service) {
-    return service->half_moved;
+    const struct execution *execution = &service->execution;
+    return service->half_moved && !(execution_is_open(execution) && execution->turn != TURN_NONE);
 }
 
 static uint64_t value_debts(const struct service *service) {

@@ -32,13 +32,16 @@ static const struct row rows[] = {
     ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           blocked,           NULL),
     ROW("DOWN",                SERVICE,  NOW,  DOWN,              down,              NULL),
     ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   approval,          NULL),
+    ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           turn_blocked,      NULL),
+    ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   turn_approval,     NULL),
     ROW("SUSPECT",             SERVICE,  NOW,  SUSPECT,           suspect,           NULL),
     ROW("DOWN",                SERVICE,  NOW,  NONE,              observed,          NULL),
     ROW("ERRORS",              SERVICE,  NOW,  ERRORS,            errors,            NULL),
     ROW("HALF MOVED",          SERVICE,  NOW,  MOVE_STOPPED,      half_moved,        "is between two regions"),
     ROW("STOPPED",             SERVICE,  NOW,  MOVE_STOPPED,      stopped,           "has an operation that stopped"),
-    ROW("SWITCH WAITS",        SERVICE,  NOW,  MOVE_STOPPED,      switch_waits,      NULL),
+    ROW("SWITCH WAITS",        SERVICE,  NOW,  MOVE_STOPPED,      move_waits,        NULL),
     ROW("STEP WAITS",          SERVICE,  NOW,  MOVE_STOPPED,      step_waits,        "has an operation that makes no progress"),
+    ROW("STORE WRITABLE",      SERVICE,  NOW,  STORE_WRITABLE,    store_writable,    NULL),
     ROW("TOO LITTLE CAPACITY", SERVICE,  NOW,  CAPACITY,          capacity,          "runs fewer copies than its move wanted"),
     ROW("RECORDS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, records_elsewhere, "has DNS records that send users to another region"),
     ROW("ANSWERS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, answers_elsewhere, "has name servers that send users to another region"),
@@ -47,6 +50,7 @@ static const struct row rows[] = {
     ROW("RUNBOOK WAITS",       RUN,      NOW,  RUN_WAITS,         run_waits,         "has a runbook that waits for a person"),
     ROW("RUNBOOK FAILED",      RUN,      NOW,  RUN_FAILED,        run_failed,        "has a runbook that failed"),
     ROW("RUNBOOK LATE",        RUN,      NOW,  RUN_LATE,          run_late,          "has a runbook that takes longer than expected"),
+    ROW("MOVE ENDED",          SERVICE,  NOW,  MOVE_TURNED,       move_turned,       NULL),
     ROW("BACKUP MISSING",      SERVICE,  NOW,  BACKUP_MISSING,    backup_missing,    "has missed two backups in a row"),
     ROW("BACKUP LATE",         SERVICE,  NOW,  BACKUP_LATE,       backup_bad,        "has no recent backup in S3"),
     ROW("BACKUP SMALL",        SERVICE,  NOW,  BACKUP_SMALL,      backup_bad,        "has a backup that is much smaller than usual"),
@@ -174,7 +178,7 @@ static bool is_pending(const struct api_facts *facts, enum alarm alarm, uint32_t
     case ALARM_NOT_READY:
         return !concern_targets_are_read(facts, service);
     case ALARM_MOVE_STOPPED:
-        return facts->waiting[service].for_ms > 0;
+        return facts->waiting[service].for_ms > 0 || facts->waiting[service].stalled_ms > 0;
     case ALARM_DOWN:
         return !execution_is_moving(&s->execution) &&
                (own == NULL || own->spec_index != facts->state->spec_index ||
@@ -208,6 +212,14 @@ void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...) {
 
 void concern_advise(struct concern *concern, const char *command) {
     (void)TEXT_COPY(concern->command, command);
+}
+
+void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
+    /* The words may be cut; half a command is none. */
+    size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
+    concern_say(concern->sentence, "%.*s. %s: %s",
+                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words, purpose,
+                concern->command);
 }
 
 void concern_take_line(struct concern *concern, const char *line) {

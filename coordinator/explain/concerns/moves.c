@@ -4,14 +4,13 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
-#include "core/move.h"
 #include "core/pending.h"
-#include "core/steady.h"
-#include "documents/errors.h"
 #include "cure.h"
 #include "dns.h"
 #include "recent.h"
+#include "explain/course.h"
 #include "explain/document_parts.h"
+#include "explain/ending.h"
 
 #define SYNC_LATE_MS 180000        /* for Route 53's proof: mostly there within 60 s */
 #define OTHERS_LATER_MS 10000      /* the leader tells first: only it knows why */
@@ -45,15 +44,16 @@ static bool has_stopped(const struct api_facts *facts, uint32_t service, struct 
     const struct step *step = find_failed_step(execution);
     bool open = execution_is_open(execution);
     bool stopped = execution->phase == EXECUTION_ENDED && execution->result == RESULT_STOPPED;
-    if (!s->half_moved && !stopped && (!open || step == NULL)) {
+    bool half_moved = ending_left_half_moved(facts->state, service);
+    if (!half_moved && !stopped && (!open || step == NULL)) {
         return false;
     }
     concern->region = region_left(execution);
     concern->since_wall_ms = open ? 0 : execution->end_wall_ms;
     concern_say(concern->text, "epoch %" PRIu64 "%s", open ? execution->epoch : s->epoch,
-                open            ? ""
-                : s->half_moved ? " is between two regions"
-                                : " stopped");
+                open         ? ""
+                : half_moved ? " is between two regions"
+                             : " stopped");
     if (open && step == NULL) {
         concern_say(concern->text, " is open, and an earlier move ended between two regions");
     }
@@ -70,11 +70,11 @@ static bool has_stopped(const struct api_facts *facts, uint32_t service, struct 
 }
 
 bool concern_half_moved(const struct api_facts *facts, uint32_t service, struct concern *concern) {
-    return facts->state->services[service].half_moved && has_stopped(facts, service, concern);
+    return ending_left_half_moved(facts->state, service) && has_stopped(facts, service, concern);
 }
 
 bool concern_stopped(const struct api_facts *facts, uint32_t service, struct concern *concern) {
-    return !facts->state->services[service].half_moved && has_stopped(facts, service, concern);
+    return !ending_left_half_moved(facts->state, service) && has_stopped(facts, service, concern);
 }
 
 /* --- an operation that goes on --- */
@@ -117,50 +117,11 @@ static void say_why_it_waits(const struct api_facts *facts, const struct service
     }
 }
 
-/* The new region of an automatic move has failed, too. */
-bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
-                          struct concern *concern) {
-    const struct state *state = facts->state;
-    const struct service *s = &state->services[service];
-    const struct execution *execution = &s->execution;
-    char confirm[DURATION_TEXT_SIZE];
-    enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
-    if (hold == HOLD_NONE || hold == HOLD_PREPARING || execution->to == s->active ||
-        standing_is_starting(state, service, execution->to)) {
-        return false;
-    }
-    const char *from = document_region_name(state, execution->from);
-    const char *to = document_region_name(state, execution->to);
-    (void)document_duration(state->spec.services[service].policy.confirm_ms, confirm);
-    concern->region = region_left(execution);
-    concern_advise(concern, ADVICE(explain, s->name));
-    if (steady_region_is(state, service, execution->to)) {
-        document_say_errors(facts, service, execution->to, concern->text);
-        concern_say(concern->text, ", so users stay in %s", from);
-        concern_say(concern->sentence, "The move of %s waits: %s.", s->name, concern->text);
-        return true;
-    }
-    concern_say(concern->text, "%s %s down, so users stay in %s until %s has been up for %s", to,
-                steady_is_voted_down(state, service, execution->to) ? "is" : "was", from, to,
-                confirm);
-    if (move_has_promoted(execution) && !state->spec.services[service].mongo.used) {
-        concern_say(concern->text, ". `before_switch` may have made %s writable already", to);
-    } else if (move_has_promoted(execution)) {
-        concern_say(concern->text, ". The primary is moving to %s already, or is there", to);
-    } else {
-        concern_say(concern->text, ". The move ends if %s is up for %s first", from, confirm);
-    }
-    concern_say(concern->sentence, "The move of %s waits: %s.", s->name, concern->text);
-    return true;
-}
-
 /* A forgotten pause holds the step, or its target does. */
 bool concern_step_waits(const struct api_facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct waiting_facts *waiting = &facts->waiting[service];
-    if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count ||
-        (s->execution.steps[waiting->step].kind == STEP_SWITCH &&
-         move_hold_of(facts->state, service, STEP_SWITCH) != HOLD_NONE)) {
+    if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count) {
         return false;
     }
     const struct step *step = &s->execution.steps[waiting->step];
@@ -173,10 +134,37 @@ bool concern_step_waits(const struct api_facts *facts, uint32_t service, struct 
     if (waiting->for_ms < limit_ms + (facts->leads ? 0 : OTHERS_LATER_MS)) {
         return false;
     }
+    struct course course;
+    bool is_move = course_judge(facts, service, &course);
+    if (is_move && course_is_held(&course)) {
+        return false;
+    }
     concern->region = region_left(&s->execution);
     concern->since_wall_ms = facts->wall_ms - waiting->for_ms;
     say_why_it_waits(facts, s, step, trouble, concern);
+    if (is_move) {
+        concern_say(concern->text, ". %s", course.users);
+    }
     return true;
+}
+
+static void say_moving(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const char *to = document_region_name(facts->state, s->execution.to);
+    char words[CONCERN_TEXT_SIZE] = "";
+    struct course course;
+    if (s->execution.phase == EXECUTION_CANCELLING) {
+        concern_say(concern->sentence, "The move of %s to %s is being cancelled.", s->name, to);
+        return;
+    }
+    concern_say(words, "%s is moving from %s to %s", s->name,
+                document_region_name(facts->state, s->execution.from), to);
+    if (course_judge(facts, service, &course) && course.wait > COURSE_LEASE) {
+        concern_say(words, ", and waits: ");
+        course_say(&course, words);
+    }
+    concern_advise(concern, ADVICE(cancel, s->name));
+    concern_end_sentence(concern, words, "To stop it");
 }
 
 bool concern_moving(const struct api_facts *facts, uint32_t service, struct concern *concern) {
@@ -200,13 +188,8 @@ bool concern_moving(const struct api_facts *facts, uint32_t service, struct conc
                     "; users wait for %s (run %" PRIu64 ", step %" PRIu32 " of %" PRIu32 ")",
                     run->runbook, run->number, run->step + 1, run->step_count);
     }
+    say_moving(facts, service, concern);
     concern_advise(concern, ADVICE(watch, s->name));
-    if (execution->phase == EXECUTION_CANCELLING) {
-        concern_say(concern->sentence, "The move of %s to %s is being cancelled.", s->name, to);
-    } else {
-        concern_say(concern->sentence, "%s is moving from %s to %s. To stop it: %s", s->name, from,
-                    to, ADVICE(cancel, s->name));
-    }
     return true;
 }
 

@@ -1,18 +1,16 @@
 /* The concerns of a service whose active region is down. Screens show one of them at a time. */
-#include <string.h>
-
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
 #include "core/errors.h"
 #include "core/pace.h"
 #include "core/steady.h"
+#include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 
 /* Nodes notice an outage one after the other, and a leader may have died with the region. */
 #define DOWN_PAGE_AFTER_MS 30000
-#define PURPOSE_SIZE 24 /* ". The silent nodes: " */
 
 static const char *name_of(const struct api_facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -35,6 +33,11 @@ static void begin(const struct api_facts *facts, const struct outage *outage,
     outage_say_down(facts, outage, concern->text);
     outage_say_evidence(facts, outage, concern->text);
     outage_say_down(facts, outage, concern->sentence);
+    uint32_t users = course_users_region(&facts->state->services[outage->service]);
+    if (users != outage->region) {
+        concern_say(concern->sentence, ", and users are still in %s",
+                    document_region_name(facts->state, users));
+    }
 }
 
 /* Only a person may say which members are dead: the page asks, with the command to answer. */
@@ -70,14 +73,10 @@ static bool say_stays(const struct api_facts *facts, const struct outage *outage
     }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
     concern_say(concern->sentence, ". %s does not move by itself: ", name);
-    /* Reasons may be cut; half a command is none. */
-    size_t taken = strlen(concern->sentence) + strlen(concern->command) + PURPOSE_SIZE;
-    concern_say(concern->sentence, "%.*s. %s: %s",
-                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, why,
-                moves              ? "To move it"
-                : outage->is_alone ? "The silent nodes"
-                                   : "The choices",
-                concern->command);
+    concern_end_sentence(concern, why,
+                         moves              ? "To move it"
+                         : outage->is_alone ? "The silent nodes"
+                                            : "The choices");
     return true;
 }
 

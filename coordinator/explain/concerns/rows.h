@@ -21,8 +21,11 @@ concern_test concern_no_quorum, concern_halted, concern_clocks_differ, concern_c
     concern_certificate, concern_few_observers, concern_pause_forgotten, concern_veto,
     concern_pause, concern_maintenance;
 /* moves.c */
-concern_test concern_half_moved, concern_stopped, concern_switch_waits, concern_step_waits,
-    concern_moving, concern_capacity;
+concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving,
+    concern_capacity;
+/* turns.c */
+concern_test concern_turn_blocked, concern_turn_approval, concern_move_waits, concern_move_turned,
+    concern_store_writable;
 /* targets.c */
 concern_test concern_records_elsewhere, concern_records_repaired, concern_answers_elsewhere,
     concern_foreign_change, concern_immovable, concern_primary_elsewhere, concern_unwatched,
@@ -40,6 +43,8 @@ void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* command: by ADVICE. */
 void concern_advise(struct concern *concern, const char *command);
+/* Appends "WORDS. PURPOSE: COMMAND" to the concern's sentence. */
+void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
 /* Takes text and command from a line that ends with its command: "epoch 8 stopped; noctuactl ...".
  */
 void concern_take_line(struct concern *concern, const char *line);

@@ -10,8 +10,10 @@
 #include "checks.h"
 #include "errors.h"
 #include "forced.h"
+#include "explain/course.h"
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
+#include "explain/ending.h"
 #include "explain/outage.h"
 
 #define EVIDENCE_MAX 16
@@ -135,9 +137,9 @@ static json_t *gates_headline(const struct story *story, const char *word) {
 static json_t *open_headline(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
-    const char *word = execution->phase == EXECUTION_CANCELLING
-                           ? "CANCELLING"
-                           : execution_kinds[execution->kind].open;
+    const char *word = execution->phase == EXECUTION_CANCELLING ? "CANCELLING"
+                       : execution->turn == TURN_UNDO           ? "UNDOING A MOVE"
+                                                      : execution_kinds[execution->kind].open;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (!step_is_ended(step->phase)) {
@@ -159,6 +161,13 @@ static json_t *ended_headline(const struct story *story) {
                            ? execution->end_wall_ms - execution->start_wall_ms
                            : 0;
     (void)document_duration(took_ms, took);
+    const struct ending ending =
+        ending_of_epoch(state, state->services[story->service].name, execution->epoch);
+    if (ending.kind != ENDING_NONE) {
+        char words[CONCERN_TEXT_SIZE] = "";
+        ending_say(&ending, words);
+        return document_format("NOT MOVED: epoch %" PRIu64 ": %s", execution->epoch, words);
+    }
     switch (execution->result) {
     case RESULT_DONE:
     case RESULT_RELEASED:
@@ -244,10 +253,24 @@ static void choose(json_t *choices, const char *words, const char *command) {
                     document_format("%s%s%s", words, words[0] == '\0' ? "" : ": ", command));
 }
 
+/* An undo or a redirection is due, and a person can let it begin. A pause has its own choice. */
+static void choose_turn(const struct story *story, const struct course *course, json_t *choices) {
+    bool undoes = course->turn_to == story->facts->state->services[story->service].active;
+    if (course->turn_gate == GATE_MODE || course->turn_gate == GATE_VETOED ||
+        course->turn_gate == GATE_TARGET_MAINTENANCE) {
+        choose(choices, undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
+               course->command);
+    }
+}
+
 static void choices_of_open(const struct story *story, json_t *choices) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
     const char *name = state->services[story->service].name;
+    struct course course;
+    if (course_judge(story->facts, story->service, &course) && course.wait >= COURSE_GATE) {
+        choose_turn(story, &course, choices);
+    }
     choose(choices, "wait", ADVICE(watch, name));
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
@@ -408,7 +431,7 @@ static json_t *choices_of(const struct story *story) {
         document_choose_after_force(story->facts, story->service, choices)) {
         return choices;
     }
-    if (s->half_moved && story->asked == NULL) {
+    if (ending_left_half_moved(state, story->service) && story->asked == NULL) {
         if (!document_choose_of_set(story->facts, move, true, choices)) {
             choices_of_half_moved(story, choices);
         }

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "explain/document_mongo.h"
+#include "explain/ending.h"
 
 const struct event *document_find_event(const struct state *state, uint64_t number) {
     bool kept =
@@ -177,14 +178,31 @@ static uint64_t took_ms(const struct state *state, const struct event *event, ui
     return UINT64_MAX;
 }
 
+/* "half-moved" would send a person to mend what the next epoch is mending. */
+static void add_ending(const struct state *state, const struct event *event, json_t *row) {
+    const struct ending ending = ending_of_epoch(state, event->service, event->epoch);
+    char words[CONCERN_TEXT_SIZE] = "";
+    ending_say(&ending, words);
+    document_set(row, "ending", document_text(ending_word(ending.kind)));
+    if (ending.kind != ENDING_NONE) {
+        document_set(row, "text", document_format("epoch %" PRIu64 ": %s", event->epoch, words));
+    }
+}
+
 json_t *document_timed_event(const struct state *state, uint64_t number) {
     const struct event *event = document_find_event(state, number);
     json_t *row = document_event(event, number);
     document_set(row, "took_ms", document_known(took_ms(state, event, number)));
+    if (event->kind == EVENT_MOVE_ENDED) {
+        add_ending(state, event, row);
+    }
     return row;
 }
 
-static json_t *move_row(const struct move *move) {
+static json_t *move_row(const struct state *state, const struct move *move) {
+    const struct ending ending = ending_of(state, move);
+    char words[CONCERN_TEXT_SIZE] = "";
+    ending_say(&ending, words);
     uint32_t passing = 0;
     uint32_t total = 0;
     json_t *row = json_object();
@@ -200,6 +218,8 @@ static json_t *move_row(const struct move *move) {
     document_set(row, "took_ms", move->would_have ? NULL : document_number(move->took_ms));
     document_fill_lost(move, row);
     document_set(row, "result", document_text(result));
+    document_set(row, "ending", document_text(ending_word(ending.kind)));
+    document_set(row, "ending_text", document_text(words));
     document_set(row, "reason", document_text(move->reason));
     document_set(row, "index", document_number(move->index));
     document_set(row, "gates", document_gates(move->gates, &passing, &total));
@@ -243,7 +263,7 @@ static void append_done_but_raising(const struct state *state, const struct hist
     (void)TEXT_COPY(move.actor, execution->actor);
     (void)TEXT_COPY(move.reason, execution->reason);
     memcpy(move.gates, execution->gates, sizeof move.gates);
-    document_append(rows, move_row(&move));
+    document_append(rows, move_row(state, &move));
 }
 
 /* Newest first. */
@@ -256,7 +276,7 @@ static json_t *history_moves(const struct state *state, const struct history_que
         bool fits = service_matches(query, move->service) &&
                     (query->epoch == 0 || query->epoch == move->epoch);
         if (fits) {
-            document_append(rows, move_row(move));
+            document_append(rows, move_row(state, move));
         }
         if (query->limit != 0 && json_array_size(rows) >= query->limit) {
             break;

@@ -87,7 +87,8 @@ static json_t *operation_of(const struct api_facts *facts, uint32_t service) {
         earlier != NULL && time_earlier_steps(facts->state, execution, earlier, usual_ms);
     json_t *document = document_execution(facts, service);
     json_t *operation = document_pick(
-        document, "kind phase result open from to actor reason automatic began_at ended_at");
+        document, "kind phase result ending turn course open from to actor reason automatic "
+                  "began_at ended_at");
     json_t *steps =
         pick_rows(document, "steps",
                   "name kind target phase attempts needs detail trouble started_at ended_at");
@@ -207,9 +208,10 @@ static json_t *timeline_of(const struct state *state, const char *service) {
         if (!is_in_timeline(event, service)) {
             continue;
         }
-        json_t *row = pick_keys(document_event_for_http(state, n),
-                                "number at kind operation result service region to subject actor "
-                                "detail text took_ms");
+        json_t *row =
+            pick_keys(document_event_for_http(state, n),
+                      "number at kind operation result ending service region to subject actor "
+                      "detail text took_ms");
         if (event->kind == EVENT_MOVE_ENDED) {
             add_operation(state, event, row);
         }
@@ -289,7 +291,7 @@ static json_t *page_of_service(const struct api_facts *facts, uint32_t service) 
     document_set(page, "runs", document_runs_for_http(facts, name));
     document_set(page, "moves",
                  pick_rows(document_history(facts, &history), "moves",
-                           "at from to kind by took_ms lost result reason"));
+                           "at from to kind by took_ms lost result ending reason"));
     document_set(page, "events", timeline_of(facts->state, name));
     return page;
 }

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "core/move.h"
 #include "explain/document_memory.h"
 
 void document_set(json_t *object, const char *key, json_t *value) {
@@ -193,7 +194,7 @@ uint64_t document_confirming_ms(const struct api_facts *facts, uint32_t service)
 
 bool document_is_moving(const struct service *service) {
     const struct execution *execution = &service->execution;
-    return execution_is_moving(execution) ||
+    return move_holds_failover(service, true) ||
            (execution_is_open(execution) && !service->suspect.open);
 }
 

@@ -8,14 +8,17 @@
 #include "dns.h"
 #include "explain/backups.h"
 #include "core/pace.h"
+#include "core/standing.h"
 #include "core/steady.h"
 #include "capacity.h"
 #include "core/capacity.h"
 #include "checks.h"
 #include "errors.h"
 #include "forced.h"
+#include "explain/course.h"
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
+#include "explain/ending.h"
 #include "summary.h"
 
 static json_t *opinions_row(const struct api_facts *facts, uint32_t service, uint32_t region) {
@@ -49,6 +52,11 @@ static bool serves(const struct spec_service *spec, uint32_t region) {
     return found;
 }
 
+static const char *standing_word(enum standing standing) {
+    static const char *const words[] = {"well", "sick", "returned", "failing", "dead"};
+    return words[standing];
+}
+
 static json_t *region_row(const struct api_facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -62,6 +70,9 @@ static json_t *region_row(const struct api_facts *facts, uint32_t service, uint3
     document_set(row, "home", document_bool(state->spec.services[service].home == region));
     document_set(row, "maintenance", document_bool(maintenance != NULL));
     document_set(row, "verdict", document_text(opinion_text(votes_verdict(&votes))));
+    document_set(row, "standing",
+                 document_text(standing_word(standing_of(state, service, region))));
+    document_set(row, "may_be_writable", document_bool((s->writable >> region & 1) != 0));
     document_set(row, "votes", votes_object(&votes));
     document_set(row, "opinions", opinions_row(facts, service, region));
     document_set(row, "worst", document_worst_check(facts, service, region));
@@ -197,7 +208,7 @@ static json_t *service_sentence(const struct api_facts *facts, uint32_t service,
                                execution->epoch, execution_kind_text(execution->kind),
                                execution_phase_text(execution->phase), ADVICE(watch, s->name));
     }
-    if (execution_is_moving(execution)) {
+    if (execution_is_moving(execution) && document_is_moving(s)) {
         return document_format("Moving to %s: epoch %" PRIu64 ", %s. %s",
                                document_region_name(state, execution->to), execution->epoch,
                                execution_phase_text(execution->phase), ADVICE(watch, s->name));
@@ -211,7 +222,7 @@ static json_t *service_sentence(const struct api_facts *facts, uint32_t service,
                                "Remove the service from the spec, or: %s",
                                ADVICE(adopt, s->name, document_region_name(state, s->active)));
     }
-    if (s->half_moved) {
+    if (ending_left_half_moved(state, service)) {
         return half_moved_sentence(state, service);
     }
     if (s->suspect.open) {
@@ -319,6 +330,11 @@ static json_t *declared_dead(const struct mongo_view *view) {
     return hosts;
 }
 
+static const char *turn_word(enum execution_turn turn) {
+    static const char *const words[EXECUTION_TURN_COUNT] = {"", "undo", "redirect", "takeover"};
+    return words[turn];
+}
+
 json_t *document_execution(const struct api_facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
@@ -334,6 +350,12 @@ json_t *document_execution(const struct api_facts *facts, uint32_t service) {
     document_set(object, "kind", document_text(execution_kind_text(execution->kind)));
     document_set(object, "phase", document_text(execution_phase_text(execution->phase)));
     document_set(object, "result", document_text(execution_result_text(execution->result)));
+    document_set(
+        object, "ending",
+        document_text(ending_word(
+            ending_of_epoch(state, state->services[service].name, execution->epoch).kind)));
+    document_set(object, "turn", document_text(turn_word(execution->turn)));
+    document_set(object, "course", course_document(facts, service));
     document_set(object, "open", document_bool(execution_is_open(execution)));
     document_set(object, "only_raises", document_bool(capacity_only_continues(execution)));
     document_set(object, "from", document_region(state, execution->from));

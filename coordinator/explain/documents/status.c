@@ -9,7 +9,9 @@
 #include "core/steady.h"
 #include "concerns/cure.h"
 #include "errors.h"
+#include "explain/course.h"
 #include "explain/document_mongo.h"
+#include "explain/ending.h"
 #include "summary.h"
 #include "explain/outage.h"
 
@@ -49,7 +51,7 @@ const char *document_service_state(const struct api_facts *facts, uint32_t servi
     if (s->released) {
         return "released";
     }
-    if (s->half_moved) {
+    if (ending_left_half_moved(facts->state, service)) {
         return "half-moved";
     }
     struct target_facts elsewhere;
@@ -175,6 +177,10 @@ static json_t *move_of_service(const struct api_facts *facts, uint32_t service) 
                                    ? "raising"
                                    : execution_phase_text(execution->phase)));
     document_set(move, "result", document_text(execution_result_text(execution->result)));
+    document_set(
+        move, "ending",
+        document_text(ending_word(
+            ending_of_epoch(state, state->services[service].name, execution->epoch).kind)));
     document_set(move, "from", document_region(state, execution->from));
     document_set(move, "to", document_region(state, execution->to));
     document_set(move, "step", document_text(open ? current_step(execution) : ""));
@@ -217,6 +223,7 @@ static json_t *status_of_service(const struct api_facts *facts, uint32_t service
     document_set(row, "verdict", verdict_of_active(state, service));
     document_set(row, "errors", document_errors(facts, service));
     document_set(row, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
+    document_set(row, "course", course_document(facts, service));
     document_set(row, "move", move_of_service(facts, service));
     return row;
 }

@@ -23,7 +23,7 @@ struct summary {
  */
 static int rank_of(const struct concern *concern) {
     if (concern->level == CONCERN_NOW) {
-        return concern->region != NONE_INDEX ? 4 : 3;
+        return concern->region != NONE_INDEX && concern->alarm != ALARM_MOVE_TURNED ? 4 : 3;
     }
     return concern->alarm == ALARM_MOVING ? 2 : (int)concern->level;
 }
@@ -68,7 +68,8 @@ static void add_line(void *context, const struct concern *concern) {
     }
     weigh(summary, concern);
     /* The sentence of an outage says all that its line would. */
-    if (concern->region == NONE_INDEX || concern->alarm == ALARM_MOVE_STOPPED) {
+    if (concern->region == NONE_INDEX || concern->alarm == ALARM_MOVE_STOPPED ||
+        concern->alarm == ALARM_MOVE_TURNED) {
         document_append(summary->rows,
                         document_format("%s%s %s%s%s", concern->word,
                                         concern->service == NONE_INDEX ? "" : ":", concern->text,

@@ -13,6 +13,7 @@ explain_scene = static_library(
 foreach name : [
   'backups',
   'concerns',
+  'course',
   'dns',
   'explain',
   'heir',

@@ -282,7 +282,8 @@ static void test_a_step_that_waits(void **state) {
     facts.waiting[0].for_ms = 30000;
     keep(document_status(&facts));
     EXPECT_CONCERNS({"STEP WAITS", "nocturnal",
-                     "epoch 2: step dns waits: AccessDenied. The step goes on once that is fixed",
+                     "epoch 2: step dns waits: AccessDenied. The step goes on once that is fixed. "
+                     "Users are in us-east-1, which is up",
                      "noctuactl status nocturnal"},
                     MOVING);
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);

@@ -86,7 +86,8 @@ static inline bool target_points_elsewhere(const struct target_facts *target) {
 /* A step of an open execution that doesn't get on. */
 struct waiting_facts {
     uint32_t step;
-    uint64_t for_ms; /* by this node's stopwatch; 0: none waits */
+    uint64_t for_ms;     /* by this node's stopwatch; 0: none waits */
+    uint64_t stalled_ms; /* likewise: the whole move has made no progress (course_progress) */
 };
 
 /* What runs of a capacity in a region, as the leader read it last. */

@@ -1,0 +1,164 @@
+/* The concerns about a move that waits or was given up, and about what it may have left behind. */
+#include <inttypes.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "rows.h"
+#include "core/before_switch.h"
+#include "explain/course.h"
+#include "explain/document_parts.h"
+#include "explain/ending.h"
+#include "explain/outage.h"
+#include "recent.h"
+
+#define GATE_PAGE_AFTER_MS 5000 /* a replica set that elects closes a gate for a moment */
+#define TURN_TOLD_MS 300000     /* no command acknowledges it, and it may be over in a second */
+
+/* --- a move that waits --- */
+
+static void describe_wait(const struct api_facts *facts, uint32_t service,
+                          const struct course *course, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct execution *execution = &s->execution;
+    const char *to = document_region_name(facts->state, execution->to);
+    const char *back = execution->turn == TURN_UNDO ? "back " : "";
+    char words[CONCERN_TEXT_SIZE] = "";
+    course_say(course, words);
+    concern->region = execution->kind == EXECUTION_FAILOVER ? execution->from : NONE_INDEX;
+    concern_advise(concern, course->command);
+    concern_say(concern->text, "the move %sto %s waits: %s", back, to, words);
+    concern_say(concern->sentence, "The move of %s %sto %s waits: ", s->name, back, to);
+    concern_end_sentence(concern, words, course->purpose);
+}
+
+static bool waits_for(const struct api_facts *facts, uint32_t service, enum course_wait wait,
+                      struct concern *concern) {
+    struct course course;
+    if (!course_judge(facts, service, &course) || course.wait != wait) {
+        return false;
+    }
+    describe_wait(facts, service, &course, concern);
+    return true;
+}
+
+bool concern_turn_blocked(const struct api_facts *facts, uint32_t service,
+                          struct concern *concern) {
+    concern->page_after_ms = GATE_PAGE_AFTER_MS;
+    return waits_for(facts, service, COURSE_GATE, concern);
+}
+
+bool concern_turn_approval(const struct api_facts *facts, uint32_t service,
+                           struct concern *concern) {
+    return waits_for(facts, service, COURSE_APPROVAL, concern);
+}
+
+/* The destination is in trouble, or the move has made no progress for a minute (invariant 30). */
+bool concern_move_waits(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    uint64_t stalled_ms = facts->waiting[service].stalled_ms;
+    struct course course;
+    if (!course_judge(facts, service, &course)) {
+        return false;
+    }
+    struct concern of_step = {0};
+    if (!course_is_held(&course) &&
+        (stalled_ms < COURSE_STALLED_MS || concern_step_waits(facts, service, &of_step))) {
+        return false;
+    }
+    concern->hidden = course.wait >= COURSE_GATE; /* the rows above say the same */
+    concern->word = course.has_switched ? "RECORDS WAIT" : concern->word;
+    concern->since_wall_ms = course_is_held(&course) ? 0 : facts->wall_ms - stalled_ms;
+    describe_wait(facts, service, &course, concern);
+    return true;
+}
+
+/* --- a move that Noctua gave up --- */
+
+static struct ending find_recent_turn(const struct api_facts *facts, const char *service) {
+    const struct state *state = facts->state;
+    for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
+        const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
+        if (is_recent(facts, move->wall_ms + move->took_ms, TURN_TOLD_MS) &&
+            text_equal(move->service, service)) {
+            struct ending ending = ending_of(state, move);
+            if (ending.kind >= ENDING_ENDED) {
+                return ending;
+            }
+        }
+    }
+    return ending_of(state, NULL);
+}
+
+bool concern_move_turned(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    struct ending ending = find_recent_turn(facts, s->name);
+    struct course course;
+    if (ending.kind == ENDING_NONE || !service_is_managed(s)) {
+        return false;
+    }
+    concern->word = ending.kind == ENDING_UNDONE       ? "MOVE UNDONE"
+                    : ending.kind == ENDING_REDIRECTED ? "MOVE REDIRECTED"
+                                                       : concern->word;
+    concern->region = spec_find_region(&state->spec, ending.move->to);
+    concern->since_wall_ms = ending.move->wall_ms + ending.move->took_ms;
+    concern->news = ending.move->epoch;
+    ending_say(&ending, concern->text);
+    if (course_judge(facts, service, &course)) {
+        concern_say(concern->text, ". Epoch %" PRIu64 " is under way: ", s->execution.epoch);
+        course_say(&course, concern->text);
+    } else if (!s->half_moved) { /* else the records are a guess, and another row pages */
+        concern_say(concern->text, ". ");
+        course_say_users(state, service, concern->text);
+        if (!execution_is_open(&s->execution) && s->execution.epoch > ending.move->epoch) {
+            concern_say(concern->text, ". Epoch %" PRIu64 " has ended: %s", s->execution.epoch,
+                        execution_result_text(s->execution.result));
+        }
+    }
+    concern_advise(concern, ADVICE(status, s->name));
+    concern_say(concern->sentence, "%s: ", s->name);
+    concern_end_sentence(concern, concern->text, "The details");
+    return true;
+}
+
+/* --- a store that `before_switch` may have left writable --- */
+
+/* A move to the active region runs the runbook, and puts the rest right as well. */
+static void advise_move_home(const struct api_facts *facts, uint32_t service,
+                             struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    struct move_preview move;
+    if (preview_move(facts, service, EXECUTION_SWITCHOVER, s->active, 0, &move) == CORE_OK &&
+        move.failing == 0) {
+        concern_advise(concern,
+                       ADVICE(switchover, s->name, document_region_name(facts->state, s->active)));
+    } else if (!outage_find_failover(facts, service, s->active, concern->command)) {
+        concern_advise(concern, ADVICE(explain, s->name));
+    }
+}
+
+bool concern_store_writable(const struct api_facts *facts, uint32_t service,
+                            struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    const char *runbook = state->spec.services[service].before_switch;
+    uint32_t stray = before_switch_stray_region(s);
+    if (stray == NONE_INDEX || !service_is_managed(s) ||
+        (execution_kind_moves(s->execution.kind) && execution_is_moving(&s->execution))) {
+        return false;
+    }
+    const char *other = document_region_name(state, stray);
+    const char *active = document_region_name(state, s->active);
+    concern_say(concern->text,
+                "before_switch may have left the store writable in %s, and the active region is "
+                "%s. Runbook %s must succeed from %s to %s",
+                other, active, runbook, other, active);
+    if (s->half_moved) {
+        concern_say(concern->text, "; a move to %s runs it", active);
+        advise_move_home(facts, service, concern);
+    } else {
+        concern_advise(concern, ADVICE(run, s->name, runbook));
+    }
+    concern_say(concern->sentence, "%s: ", s->name);
+    concern_end_sentence(concern, concern->text, "To put it right");
+    return true;
+}

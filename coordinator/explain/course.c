@@ -1,0 +1,468 @@
+#include "explain/course.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "concerns/rows.h"
+#include "core/before_switch.h"
+#include "core/capacity.h"
+#include "core/lease.h"
+#include "core/move.h"
+#include "core/pending.h"
+#include "core/steady.h"
+#include "documents/errors.h"
+#include "explain/document_parts.h"
+
+/* --- how far the move has come --- */
+
+static bool is_open_move(const struct execution *execution) {
+    return execution_kind_moves(execution->kind) &&
+           (execution_is_moving(execution) || execution_is_preparing(execution));
+}
+
+static bool is_step_open(const struct execution *execution, enum step_kind kind) {
+    const struct step *step = execution_find_step(execution, kind);
+    return step != NULL && !step_is_ended(step->phase);
+}
+
+static bool has_lease_policy(const struct state *state, uint32_t service) {
+    return state->spec.services[service].policy.lease_ms > 0;
+}
+
+/* A switchover that prepares gives way to a failover, so an outage of its origin has the usual
+ * alarms. */
+static bool only_prepares(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    bool serves = standing_is_settled(standing_of(state, service, s->active)) &&
+                  !steady_is_voted_down(state, service, s->active) && !s->half_moved &&
+                  (!has_lease_policy(state, service) || lease_region(state, service) == s->active);
+    return execution_is_preparing(execution) ||
+           (serves && execution->to != s->active && is_step_open(execution, STEP_CAPACITY) &&
+            !move_has_cut_over(execution) && !move_has_promoted(execution));
+}
+
+/* Only a step of the move that ends is progress. Another attempt is none, and neither is a step of
+ * `before_switch`: users wait for the whole runbook. */
+uint64_t course_progress(const struct state *state, uint32_t service) {
+    const struct execution *execution = &state->services[service].execution;
+    if (!is_open_move(execution) || only_prepares(state, service)) {
+        return 0;
+    }
+    uint64_t progress = execution->epoch * (STEP_MAX + 1);
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        progress += step->kind != STEP_SCALE && step_is_ended(step->phase);
+    }
+    return progress;
+}
+
+/* --- where the users are --- */
+
+uint32_t course_users_region(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    bool old_records_wait = !execution->has_stages && is_open_move(execution) &&
+                            execution->to == service->active && !service->half_moved &&
+                            !move_has_redirected(service);
+    return old_records_wait ? execution->from : move_users_region(service);
+}
+
+void course_say_users(const struct state *state, uint32_t service, char text[CONCERN_TEXT_SIZE]) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    uint32_t users = course_users_region(s);
+    uint32_t holder = lease_region(state, service);
+    enum standing standing = standing_of(state, service, users);
+    bool is_down = !standing_is_alive(standing) || steady_is_voted_down(state, service, users);
+    concern_say(text, "Users are in %s, which %s", document_region_name(state, users),
+                is_down                     ? "is down"
+                : standing == STANDING_SICK ? "has errors"
+                                            : "is up");
+    if (holder == users) {
+        concern_say(text, " and has the lease");
+    } else if (holder != NONE_INDEX) {
+        concern_say(text, "; %s has the lease", document_region_name(state, holder));
+    } else if (has_lease_policy(state, service)) {
+        concern_say(text, "; no region has the lease");
+    }
+    if (is_open_move(execution) && execution->to != users && move_has_promoted(execution)) {
+        concern_say(text,
+                    spec_promotes(&state->spec.services[service].mongo)
+                        ? "; the primary may be in %s already"
+                        : "; before_switch may have made %s writable",
+                    document_region_name(state, execution->to));
+    }
+}
+
+/* --- why the move waits, and what happens next --- */
+
+struct telling {
+    const struct api_facts *facts;
+    const struct state *state;
+    uint32_t service;
+    const struct service *s;
+    const struct execution *execution;
+    const char *from, *to;
+    char confirm[DURATION_TEXT_SIZE];
+    struct course *course;
+};
+
+static void advise(struct course *course, const char *purpose, const char *command) {
+    course->purpose = purpose;
+    (void)TEXT_COPY(course->command, command);
+}
+
+static void say_destination_down(const struct telling *t) {
+    bool is_cold = t->execution->to == capacity_warming_region(t->state, t->service);
+    concern_say(t->course->why, "%s %s", t->to, is_cold ? "doesn't pass its checks" : "is down");
+}
+
+/* Appends the reason, and advises the command that ends the override. */
+static void say_override(const struct telling *t, const struct override *held) {
+    bool of_all = held->service[0] == '\0';
+    if (held->kind == OVERRIDE_MAINTENANCE) {
+        concern_say(t->course->why, "%.64s put %s into maintenance", held->actor, held->region);
+        advise(t->course, "To allow it", ADVICE(unmaintenance, held->region, held->service));
+    } else if (held->kind == OVERRIDE_VETO) {
+        concern_say(t->course->why, "%.64s vetoed moves", held->actor);
+        advise(t->course, "To allow it", of_all ? ADVICE(unveto_all) : ADVICE(unveto, t->s->name));
+    } else {
+        concern_say(t->course->why, "%.64s paused moves", held->actor);
+        advise(t->course, "To go on", of_all ? ADVICE(resume_all) : ADVICE(resume, t->s->name));
+    }
+}
+
+/* NULL: the gate isn't a person's order. */
+static const struct override *find_override(const struct telling *t, enum gate gate) {
+    const char *name = t->s->name;
+    if (gate == GATE_PAUSED || gate == GATE_VETOED) {
+        return state_override(t->state, gate == GATE_PAUSED ? OVERRIDE_PAUSE : OVERRIDE_VETO, name,
+                              NULL);
+    }
+    const uint32_t regions[] = {t->course->turn_to, t->s->active};
+    const struct override *held = NULL;
+    for (size_t i = 0; gate == GATE_TARGET_MAINTENANCE && held == NULL && i < 2; i++) {
+        held = state_override(t->state, OVERRIDE_MAINTENANCE, name,
+                              document_region_name(t->state, regions[i]));
+    }
+    return held;
+}
+
+/* Only the leader has the reports that the gates of a replica set need. */
+static void find_turn(const struct telling *t) {
+    struct course *course = t->course;
+    struct gate_reading gates[GATE_COUNT];
+    course->turn_to = move_turn_target(t->state, t->service);
+    course->turn_gate = GATE_COUNT;
+    if (course->turn_to != NONE_INDEX) {
+        course->turn_gate = t->facts->policy != NULL
+                                ? policy_choose_turn(t->state, t->facts->policy, t->service,
+                                                     &course->turn_to, gates)
+                                : move_turn_gate(t->state, t->service, course->turn_to);
+    }
+}
+
+static void tell_turn(const struct telling *t) {
+    struct course *course = t->course;
+    const char *target = document_region_name(t->state, course->turn_to);
+    const struct override *held = find_override(t, course->turn_gate);
+    const char *when = " now";
+    say_destination_down(t);
+    course->wait = COURSE_DOWN;
+    if (course->turn_gate == GATE_MODE) {
+        course->wait = COURSE_APPROVAL;
+        when = " when you approve";
+        advise(course, "To approve", ADVICE(approve, t->s->name, target));
+    } else if (course->turn_gate != GATE_COUNT) {
+        course->wait = COURSE_GATE;
+        when = " when nothing holds that any more";
+        concern_say(course->why, ", and ");
+        if (held != NULL) {
+            say_override(t, held);
+        } else {
+            concern_say(course->why, "gate %s fails for %s", gate_word(course->turn_gate), target);
+        }
+    }
+    concern_say(course->next,
+                course->turn_to == t->s->active ? "Noctua undoes the move, back to %s,%s"
+                                                : "Noctua redirects the move to %s%s",
+                target, when);
+}
+
+/* A step that needs a promotion or the runbook isn't held before these have ended: they may be what
+ * makes the destination pass its checks. */
+static enum move_hold find_hold(const struct telling *t) {
+    const struct execution *execution = t->execution;
+    bool is_at_work = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool is_asked =
+            step->kind == STEP_DNS ? step->phase < STEP_ACCEPTED : step->phase == STEP_WAITING;
+        bool is_next = step_can_start(execution, i) ||
+                       (step->kind != STEP_DNS && (!is_at_work || !execution->has_stages));
+        enum move_hold hold =
+            is_asked && is_next ? move_hold_of(t->state, t->service, step->kind) : HOLD_NONE;
+        if (hold != HOLD_NONE) {
+            return hold;
+        }
+        is_at_work = is_at_work || (step_kinds[step->kind].stage == STAGE_DATA &&
+                                    !step_is_ended(step->phase) && step_can_start(execution, i));
+    }
+    return HOLD_NONE;
+}
+
+static bool has_third_region(const struct telling *t) {
+    bool has = false;
+    for (uint32_t r = 0; r < t->state->spec.region_count; r++) {
+        has = has || (r != t->execution->to && r != t->s->active &&
+                      spec_may_serve(&t->state->spec, t->service, r));
+    }
+    return has;
+}
+
+/* What move_way_out_of will answer if the destination stays down. */
+static void say_way_out(const struct telling *t) {
+    const struct execution *execution = t->execution;
+    char *next = t->course->next;
+    bool has_traces = t->s->half_moved || move_has_promoted(execution);
+    const char *verb = has_traces ? "undoes" : "ends";
+    if (execution->kind == EXECUTION_FAILOVER && !execution->automatic) {
+        concern_say(next, ". Noctua never gives up a person's failover");
+    } else if (execution->to == t->s->active) {
+        concern_say(next, ". If it stays down, the next failover takes this move's place");
+    } else if (standing_is_settled(standing_of(t->state, t->service, execution->from)) ||
+               (!execution->automatic && !has_traces)) {
+        concern_say(next, ". If it stays down, Noctua %s the move", verb);
+    } else {
+        concern_say(next, ". If %s is up for %s first, Noctua %s the move", t->from, t->confirm,
+                    verb);
+        if (execution->automatic && has_third_region(t)) {
+            concern_say(next, ". If both stay down, it goes to another region that is well");
+        }
+    }
+}
+
+static void tell_hold(const struct telling *t, enum move_hold hold) {
+    struct course *course = t->course;
+    bool may_end =
+        !move_has_promoted(t->execution) && (!t->execution->has_stages || !t->s->half_moved);
+    concern_say(course->next, "%s when %s ",
+                course->has_switched ? "The records follow" : "The move goes on", t->to);
+    if (hold == HOLD_SICK) {
+        course->wait = COURSE_SICK;
+        document_say_errors(t->facts, t->service, t->execution->to, course->why);
+        concern_say(course->next, "is clearly better than %s", t->from);
+    } else if (hold == HOLD_RETURNED) {
+        course->wait = COURSE_RETURNED;
+        concern_say(course->why, "%s was down a moment ago", t->to);
+        concern_say(course->next, "has been up for %s", t->confirm);
+    } else {
+        course->wait = COURSE_DOWN;
+        say_destination_down(t);
+        bool must_stay = t->execution->automatic && !course->has_switched &&
+                         !capacity_is_cold(t->state, t->service, t->execution->to);
+        concern_say(course->next, "%s%s", must_stay ? "has been up for " : "is up",
+                    must_stay ? t->confirm : "");
+    }
+    if (hold == HOLD_DOWN && t->execution->has_stages) {
+        say_way_out(t);
+    } else if (may_end) {
+        concern_say(course->next, ". If %s is up for %s first, Noctua ends the move", t->from,
+                    t->confirm);
+    }
+}
+
+static bool tell_pause(const struct telling *t, const struct run *run) {
+    const struct override *pause = state_override(t->state, OVERRIDE_PAUSE, t->s->name, NULL);
+    if (pause == NULL || (t->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) != 0) {
+        return false;
+    }
+    if (run != NULL && before_switch_is_paused(t->state, run)) {
+        concern_say(t->course->next,
+                    "After the pause, runbook %s goes on with step %" PRIu32 " of %" PRIu32,
+                    run->runbook, run->step + 1, run->step_count);
+    }
+    for (uint32_t i = 0; i < t->execution->step_count && t->course->next[0] == '\0'; i++) {
+        const struct step *step = &t->execution->steps[i];
+        if (step->phase == STEP_WAITING && step_can_start(t->execution, i)) {
+            concern_say(t->course->next, "After the pause, the move goes on with step %s",
+                        step->name);
+        }
+    }
+    if (t->course->next[0] == '\0') {
+        return false;
+    }
+    t->course->wait = COURSE_PAUSE;
+    say_override(t, pause);
+    return true;
+}
+
+/* The node of a stopped program that the run waits for; NONE_INDEX: it waits for none. */
+static uint32_t find_awaited_node(const struct telling *t, const struct run *run) {
+    const struct started_program *program = before_switch_stopped_program(t->state, t->service);
+    uint32_t node = program == NULL ? NONE_INDEX : state_find_node(t->state, program->node_id);
+    bool awaits = node != NONE_INDEX && run->steps[run->step].phase == RUN_STEP_WAITING &&
+                  before_switch_awaits_program(t->state, run, document_report(t->facts, node));
+    return awaits ? node : NONE_INDEX;
+}
+
+static void tell_runbook(const struct telling *t, const struct run *run) {
+    struct course *course = t->course;
+    char number[24];
+    char end[CLOCK_TEXT_SIZE];
+    uint32_t node = find_awaited_node(t, run);
+    (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
+    advise(course, "The run", ADVICE(runs, number));
+    course->wait = node == NONE_INDEX ? COURSE_RUNBOOK : COURSE_PROGRAM;
+    if (node != NONE_INDEX) {
+        const char *name = t->state->nodes[node].name;
+        concern_say(course->why, "a stopped program of runbook %s may still run on %s",
+                    run->runbook, name);
+        concern_say(course->next, "The runbook goes on when that program ends, or %s falls silent",
+                    name);
+        return;
+    }
+    concern_say(course->why, "runbook %s %s step %" PRIu32 " of %" PRIu32, run->runbook,
+                run_waits_for_person(run) ? "has stopped at" : "is at", run->step + 1,
+                run->step_count);
+    if (run_waits_for_person(run)) {
+        concern_say(course->next, "The move goes on when a person retries or skips that step");
+        return;
+    }
+    concern_say(course->next, "If the runbook hasn't ended by %s, %s",
+                document_clock_or_date(t->facts, run->timed_wall_ms + run->timeout_ms, end),
+                run->of_failover && !run->of_undo ? "the move goes on without it"
+                                                  : "it asks a person");
+}
+
+static void tell_copies(const struct telling *t) {
+    struct course *course = t->course;
+    bool is_cold = capacity_awaits_checks(t->state, t->service);
+    course->wait = COURSE_COPIES;
+    concern_say(course->why, "%s %s", t->to,
+                is_cold ? "is a cold standby, and doesn't pass its checks yet"
+                        : "has too few copies ready");
+    concern_say(course->next, "The %s when %s is ready",
+                course->only_prepares ? "cut-over begins" : "move goes on", t->to);
+    if (t->execution->kind == EXECUTION_SWITCHOVER) {
+        concern_say(course->next, ". If ready_within is over first, the move stops");
+    } else if (is_cold) {
+        concern_say(course->next, ". After ready_within, Noctua counts it as down");
+    } else {
+        concern_say(course->next, ", or when ready_within is over");
+    }
+    advise(course, "The copies", ADVICE(capacity, t->s->name));
+}
+
+/* The first step at work; NULL: all wait for the copies. */
+static const struct step *find_working_step(const struct telling *t) {
+    for (uint32_t i = 0; i < t->execution->step_count; i++) {
+        const struct step *step = &t->execution->steps[i];
+        bool works = step->phase != STEP_WAITING ||
+                     (step_can_start(t->execution, i) &&
+                      move_hold_of(t->state, t->service, step->kind) == HOLD_NONE);
+        if (works && !step_is_ended(step->phase) &&
+            step_kinds[step->kind].stage != STAGE_CAPACITY) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+static void tell_step(const struct telling *t, const struct step *step) {
+    struct course *course = t->course;
+    if (step == NULL) {
+        concern_say(course->why, "a step has not ended");
+    } else if (step->kind == STEP_LEASE) {
+        course->wait = COURSE_LEASE;
+        concern_say(course->why, "the last lease of %s has not run out", t->from);
+    } else if (step->kind == STEP_DNS && step->phase == STEP_ACCEPTED) {
+        concern_say(course->why, "step %s is accepted, but not yet in force everywhere",
+                    step->name);
+    } else {
+        concern_say(course->why, "step %s has not ended", step->name);
+    }
+    concern_say(course->next, "The move %s after that",
+                t->execution->phase == EXECUTION_CANCELLING ? "is cancelled" : "goes on");
+}
+
+static void tell(const struct telling *t) {
+    const struct run *run = state_find_before_switch(t->state, t->service);
+    const struct step *step = find_working_step(t);
+    enum move_hold hold = find_hold(t);
+    bool is_starting = standing_is_starting(t->state, t->service, t->execution->to) &&
+                       capacity_awaits_checks(t->state, t->service);
+    if (t->course->turn_to != NONE_INDEX) {
+        tell_turn(t);
+    } else if (hold != HOLD_NONE && hold != HOLD_PREPARING && !is_starting) {
+        tell_hold(t, hold);
+    } else if (tell_pause(t, run)) {
+        return;
+    } else if (run != NULL) {
+        tell_runbook(t, run);
+    } else if (step == NULL && is_step_open(t->execution, STEP_CAPACITY)) {
+        tell_copies(t);
+    } else {
+        tell_step(t, step);
+    }
+}
+
+bool course_judge(const struct api_facts *facts, uint32_t service, struct course *ret) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    if (!is_open_move(&s->execution)) {
+        return false;
+    }
+    *ret = (struct course){.only_prepares = only_prepares(state, service),
+                           .has_switched = !is_step_open(&s->execution, STEP_SWITCH) &&
+                                           s->execution.to == s->active};
+    struct telling t = {.facts = facts,
+                        .state = state,
+                        .service = service,
+                        .s = s,
+                        .execution = &s->execution,
+                        .from = document_region_name(state, s->execution.from),
+                        .to = document_region_name(state, s->execution.to),
+                        .course = ret};
+    (void)document_duration(state->spec.services[service].policy.confirm_ms, t.confirm);
+    advise(ret, "The choices", ADVICE(explain, s->name));
+    course_say_users(state, service, ret->users);
+    find_turn(&t);
+    tell(&t);
+    return true;
+}
+
+void course_say(const struct course *course, char text[CONCERN_TEXT_SIZE]) {
+    concern_say(text, "%s. %s. %s", course->why, course->users, course->next);
+}
+
+json_t *course_document(const struct api_facts *facts, uint32_t service) {
+    static const char *const waits[] = {"step", "lease",    "copies", "runbook", "program", "pause",
+                                        "sick", "returned", "down",   "gate",    "approval"};
+    _Static_assert(ARRAY_LENGTH(waits) == COURSE_APPROVAL + 1, "a word for each");
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    struct course course;
+    char text[CONCERN_TEXT_SIZE] = "The move waits: ";
+    if (!course_judge(facts, service, &course)) {
+        return NULL;
+    }
+    course_say(&course, text);
+    json_t *object = json_object();
+    document_set(object, "waits_for", document_text(waits[course.wait]));
+    document_set(object, "held", document_bool(course_is_held(&course)));
+    document_set(object, "only_prepares", document_bool(course.only_prepares));
+    document_set(object, "stalled_ms", document_number(facts->waiting[service].stalled_ms));
+    document_set(object, "users_in", document_region(state, course_users_region(s)));
+    document_set(object, "lease_in", document_region(state, lease_region(state, service)));
+    document_set(object, "turn_to", document_region(state, course.turn_to));
+    document_set(object, "turn_gate",
+                 course.turn_gate == GATE_COUNT ? NULL
+                                                : document_text(gate_word(course.turn_gate)));
+    document_set(object, "text", document_format("%s.", text));
+    document_set(object, "command", document_text(course.command));
+    return object;
+}

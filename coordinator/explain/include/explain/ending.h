@@ -1,0 +1,41 @@
+/* How a move ended that neither its own steps nor a person ended. A move's result says only what
+ * stands of it: `cancelled` or `half-moved`. */
+#ifndef EXPLAIN_ENDING_H
+#define EXPLAIN_ENDING_H
+
+#include "explain/concerns.h"
+
+enum ending_kind {
+    ENDING_NONE,
+    ENDING_GAVE_WAY, /* to another operation */
+    /* From here on, Noctua gave the destination up. */
+    ENDING_ENDED,
+    ENDING_UNDONE,
+    ENDING_REDIRECTED
+};
+
+struct ending {
+    enum ending_kind kind;
+    const struct move *move;
+    const char *next_to; /* the destination of the operation that took its place; else "" */
+};
+
+/* move: a row of the state's history, or NULL. */
+struct ending ending_of(const struct state *state, const struct move *move);
+/* The same for the service's move of that epoch. */
+struct ending ending_of_epoch(const struct state *state, const char *service, uint64_t epoch);
+
+/* "undone"; NULL for ENDING_NONE. */
+const char *ending_word(enum ending_kind kind);
+/* Appends "us-west-2 was down, so Noctua undid the failover: epoch 9 goes back to us-east-1". */
+void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]);
+
+/* The oldest of the moves whose place the service's last move has taken, one after the other; NULL:
+ * it took no move's place. */
+const struct move *ending_first_replaced(const struct state *state, uint32_t service);
+
+/* Whether the service is between two regions, and the open move isn't the one that took the place
+ * of the move that left it there. */
+bool ending_left_half_moved(const struct state *state, uint32_t service);
+
+#endif

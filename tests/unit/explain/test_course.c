@@ -1,0 +1,481 @@
+/* What people are told of a move that waits, or that Noctua ends, undoes or redirects. Expected
+ * texts are what operators read. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/text.h"
+#include "explain/course.h"
+#include "shown.h"
+
+#define NORTH 3
+#define HELP (ALARM_BIT(ALARM_MOVE_STOPPED))
+#define TURNED ALARM_BIT(ALARM_MOVE_TURNED)
+
+static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+static const enum opinion_value only_north[REGION_MAX] = {OPINION_DOWN,
+                                                          OPINION_DOWN, [NORTH] = OPINION_UP};
+static uint64_t stalled_ms;
+
+enum { WITH_RUNBOOK = 1, WITH_COPIES = 2, WITH_NORTH = 4 };
+
+/* The service has a lease. */
+static void open_with(unsigned features) {
+    struct spec *spec = spec_example();
+    struct spec_service *service = &spec->services[0];
+    service->policy.lease_ms = 5000;
+    if ((features & WITH_COPIES) != 0) {
+        (void)spec_add_capacity(spec, "app");
+    }
+    if ((features & WITH_NORTH) != 0) {
+        assert_int_equal(spec_add_region(spec, "ca-central-1"), NORTH);
+        (void)TEXT_COPY(service->checks[0].url[NORTH], "http://north/health");
+    }
+    group_close(&group);
+    group_open_with(&group, spec,
+                    (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
+    group_adopt_all(&group);
+    if ((features & WITH_RUNBOOK) != 0) {
+        struct spec_runbook *runbook = &service->runbooks[service->runbook_count++];
+        (void)TEXT_COPY(runbook->name, "prepare");
+        (void)TEXT_COPY(service->before_switch, "prepare");
+        runbook->timeout_ms = 600000;
+        runbook->step_count = 2;
+        runbook->steps[0] = runbook->steps[1] =
+            (struct spec_run_step){.kind = RUN_PROGRAM, .text = "a.sh", .on_failure = FAILURE_STOP};
+        assert_int_equal(group_spec(&group, spec), CORE_OK);
+    }
+    free(spec);
+    stalled_ms = 0;
+}
+
+static void pass(const enum opinion_value seen[REGION_MAX], uint32_t seconds) {
+    (void)group_run(&group, EVERYBODY, seen, seconds, 1000, NULL);
+}
+
+/* Carries the move out, up to the first step of that kind. */
+static void carry_on_until(enum step_kind kind) {
+    for (struct command *next; (next = group_next_step(&group, 0)) != NULL;) {
+        if (group_execution(&group)->steps[next->step.step].kind == kind) {
+            free(next);
+            return;
+        }
+        assert_int_equal(group_do(&group, next), CORE_OK);
+    }
+}
+
+static void begin_step(enum step_kind kind) {
+    const struct execution *execution = group_execution(&group);
+    struct command_step fields = {
+        .epoch = execution->epoch,
+        .step = (uint32_t)(execution_find_step(execution, kind) - execution->steps)};
+    assert_int_equal(group_step(&group, COMMAND_INTENT, &fields), CORE_OK);
+}
+
+static void tell_of_program(enum run_step_phase phase) {
+    const struct run *run = state_find_before_switch(group.state, 0);
+    struct command *command = group_new(COMMAND_RUN_STEP);
+    command->run_step = (struct command_run_step){
+        .number = run->number, .step = run->step, .phase = phase, .node_id = EU + 1};
+    assert_int_equal(group_do(&group, command), CORE_OK);
+}
+
+static void finish_runbook(void) {
+    while (state_find_before_switch(group.state, 0) != NULL) {
+        tell_of_program(RUN_STEP_STARTED);
+        tell_of_program(RUN_STEP_DONE);
+    }
+}
+
+static void begin_switchover(enum step_kind until) {
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    carry_on_until(until);
+}
+
+static void begin_failover(const enum opinion_value seen[REGION_MAX]) {
+    assert_true(group_run(&group, EVERYBODY, seen, 60, 1000, is_moving));
+}
+
+static void look(struct api_facts *ret, uint32_t node) {
+    scene_facts(&group, node, ret);
+    ret->waiting[0] = (struct waiting_facts){.step = NONE_INDEX, .stalled_ms = stalled_ms};
+}
+
+static void hear(void *context, const struct concern *concern) {
+    *(uint64_t *)context |= ALARM_BIT(concern->alarm);
+}
+
+/* Of those that a move can cause, without `moving`. */
+static void expect_alarms(uint64_t expected) {
+    const uint64_t of_moves = HELP | TURNED | ALARM_BIT(ALARM_STORE_WRITABLE) |
+                              ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_APPROVAL_WANTED);
+    for (uint32_t node = 1; node < 3; node++) {
+        struct api_facts facts;
+        uint64_t alarms = 0;
+        look(&facts, node);
+        concerns_of_alarms(&facts, of_moves, hear, &alarms);
+        assert_int_equal(alarms, expected);
+    }
+}
+
+/* The first sentence of `status`, and the word of its first concern. */
+static void expect_status(const char *word, const char *summary) {
+    struct api_facts facts;
+    look(&facts, LEADER_PLACE);
+    keep(document_status(&facts));
+    expect_text("summary", summary);
+    expect_text("concerns.0.word", word);
+}
+
+static void expect_course(const char *waits_for, const char *text) {
+    struct api_facts facts;
+    look(&facts, LEADER_PLACE);
+    keep(course_document(&facts, 0));
+    expect_text("text", text);
+    expect_text("waits_for", waits_for);
+}
+
+static void expect_ending(const char *word) {
+    struct api_facts facts;
+    look(&facts, LEADER_PLACE);
+    keep(document_history(&facts, &(struct history_query){.service = "nocturnal", .epoch = 2}));
+    if (word == NULL) {
+        expect_null("moves.0.ending");
+    } else {
+        expect_text("moves.0.ending", word);
+    }
+}
+
+/* --- no progress --- */
+
+static void test_a_runbook_that_hangs_pages_after_a_minute(void **state) {
+    (void)state;
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    uint64_t before = course_progress(group.state, 0);
+    carry_on_until(STEP_SWITCH);
+    uint64_t progress = course_progress(group.state, 0);
+    assert_true(before != 0 && progress != before);
+    tell_of_program(RUN_STEP_STARTED);
+    assert_int_equal(course_progress(group.state, 0), progress);
+    stalled_ms = COURSE_STALLED_MS - 1;
+    expect_alarms(0);
+    stalled_ms = COURSE_STALLED_MS;
+    expect_alarms(HELP);
+    expect_status("SWITCH WAITS",
+                  "The move of nocturnal to us-west-2 waits: runbook prepare is at step 1 of 2. "
+                  "Users are in us-east-1, which is down; no region has the lease; before_switch "
+                  "may have made us-west-2 writable. If the runbook hasn't ended by 22:23:54Z, the "
+                  "move goes on without it. The run: noctuactl runs 28");
+}
+
+static void test_a_failover_that_waits_for_copies_pages(void **state) {
+    (void)state;
+    open_with(WITH_COPIES);
+    begin_failover(east_down);
+    begin_step(STEP_CAPACITY);
+    begin_step(STEP_LEASE);
+    struct command_step lease = {.epoch = 2, .outcome = STEP_DONE};
+    while (group_execution(&group)->steps[lease.step].kind != STEP_LEASE) {
+        lease.step++;
+    }
+    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &lease), CORE_OK);
+    assert_int_not_equal(course_progress(group.state, 0), 0);
+    stalled_ms = COURSE_STALLED_MS;
+    expect_alarms(HELP);
+    expect_course("copies", "The move waits: us-west-2 has too few copies ready. Users are in "
+                            "us-east-1, which is down; no region has the lease. The move goes on "
+                            "when us-west-2 is ready, or when ready_within is over.");
+}
+
+static void test_a_move_that_only_prepares_pages_nobody(void **state) {
+    (void)state;
+    open_with(WITH_COPIES);
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    begin_step(STEP_CAPACITY);
+    assert_int_equal(course_progress(group.state, 0), 0);
+    expect_status("moving",
+                  "nocturnal is moving from us-east-1 to us-west-2, and waits: us-west-2 has too "
+                  "few copies ready. Users are in us-east-1, which is up and has the lease. The "
+                  "cut-over begins when us-west-2 is ready. If ready_within is over first, the "
+                  "move stops. To stop it: noctuactl cancel nocturnal --reason \"...\"");
+    pass(west_down, 5);
+    expect_alarms(0);
+
+    open_with(WITH_COPIES);
+    group.errors[EAST] = ERRORS_TOO_MANY;
+    group.is_better[WEST] = true;
+    begin_failover(all_up);
+    begin_step(STEP_CAPACITY);
+    assert_int_equal(course_progress(group.state, 0), 0);
+    expect_alarms(0);
+    expect_course("copies", "The move waits: us-west-2 has too few copies ready. Users are in "
+                            "us-east-1, which has errors and has the lease. The cut-over begins "
+                            "when us-west-2 is ready, or when ready_within is over.");
+    pass(east_down, 5);
+    assert_int_not_equal(course_progress(group.state, 0), 0);
+}
+
+static void test_a_pause_inside_the_runbook(void **state) {
+    (void)state;
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    tell_of_program(RUN_STEP_DONE);
+    stalled_ms = COURSE_STALLED_MS;
+    expect_status("SWITCH WAITS",
+                  "The move of nocturnal to us-west-2 waits: alice paused moves. Users are in "
+                  "us-east-1, which is up; no region has the lease; before_switch may have made "
+                  "us-west-2 writable. After the pause, runbook prepare goes on with step 2 of 2. "
+                  "To go on: noctuactl resume nocturnal");
+}
+
+/* --- a destination in trouble --- */
+
+static void test_a_switchover_waits_and_is_ended(void **state) {
+    (void)state;
+    open_with(0);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 5);
+    expect_alarms(HELP);
+    expect_status(
+        "SWITCH WAITS",
+        "The move of nocturnal to us-west-2 waits: us-west-2 is down. Users are in us-east-1, "
+        "which is up; no region has the lease. The move goes on when us-west-2 is up. If it stays "
+        "down, Noctua ends the move. The choices: noctuactl explain nocturnal");
+    pass(west_down, 30);
+    expect_alarms(TURNED);
+    expect_status("MOVE ENDED",
+                  "nocturnal: us-west-2 could not take the users, so Noctua ended the switchover; "
+                  "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
+                  "The details: noctuactl status nocturnal");
+    expect_ending("ended");
+    explain();
+    expect_text("headline", "NOT MOVED: epoch 2: us-west-2 could not take the users, so Noctua "
+                            "ended the switchover; nothing was promoted");
+    pass(all_up, 300);
+    expect_alarms(0);
+}
+
+static void test_a_cancel_is_no_ending(void **state) {
+    (void)state;
+    open_with(0);
+    begin_switchover(STEP_SWITCH);
+    assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
+    expect_alarms(0);
+    expect_ending(NULL);
+}
+
+/* The runbook may have stopped the application on purpose. */
+static void test_a_destination_may_fail_during_the_runbook(void **state) {
+    (void)state;
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 5);
+    expect_alarms(0);
+    finish_runbook();
+    expect_alarms(HELP);
+}
+
+static void test_a_destination_that_has_returned_or_is_sick(void **state) {
+    (void)state;
+    open_with(0);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    pass(both_down, 3);
+    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
+                          "down; no region has the lease. The move goes on when us-west-2 has been "
+                          "up for 30s. If us-east-1 is up for 30s first, Noctua ends the move.");
+    pass(east_down, 3);
+    expect_course("returned",
+                  "The move waits: us-west-2 was down a moment ago. Users are in us-east-1, which "
+                  "is down; no region has the lease. The move goes on when us-west-2 has been up "
+                  "for 30s. If us-east-1 is up for 30s first, Noctua ends the move.");
+    expect_alarms(HELP);
+
+    open_with(0);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    group.errors[WEST] = ERRORS_MANY;
+    pass(all_up, 3);
+    expect_course(
+        "sick", "The move waits: us-west-2 fails many of its probes. Users are in us-east-1, which "
+                "is up; no region has the lease. The move goes on when us-west-2 is clearly better "
+                "than us-east-1. If us-east-1 is up for 30s first, Noctua ends the move.");
+}
+
+static void test_an_undo_asks_nobody_to_mend_the_service(void **state) {
+    (void)state;
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    pass(west_down, 35);
+    assert_true(group_execution(&group)->turn == TURN_UNDO && group_service(&group)->half_moved);
+    carry_on_until(STEP_SWITCH);
+    group.reports[EU]->applied_index = 0;
+    expect_alarms(TURNED);
+    expect_status(
+        "MOVE UNDONE",
+        "nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the switchover, back to "
+        "us-east-1. Epoch 3 is under way: a stopped program of runbook prepare may still run on "
+        "n3. Users are in us-east-1, which is up; no region has the lease. The runbook goes on "
+        "when that program ends, or n3 falls silent. The details: noctuactl status nocturnal");
+    expect_ending("undone");
+    finish_runbook();
+    group_carry_out(&group);
+    expect_alarms(TURNED);
+    expect_status("MOVE UNDONE",
+                  "nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the switchover, "
+                  "back to us-east-1. Users are in us-east-1, which is up and has the lease. Epoch "
+                  "3 has ended: done. The details: noctuactl status nocturnal");
+    expect_ending("undone");
+}
+
+static void test_an_undo_waits_for_a_gate_and_for_approval(void **state) {
+    (void)state;
+    open_with(WITH_RUNBOOK);
+    set_mode(MODE_ADVISE);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 35);
+    expect_alarms(HELP | ALARM_BIT(ALARM_APPROVAL_WANTED));
+    expect_status("WAITS FOR APPROVAL",
+                  "The move of nocturnal to us-west-2 waits: us-west-2 is down. Users are in "
+                  "us-east-1, which is up; no region has the lease; before_switch may have made "
+                  "us-west-2 writable. Noctua undoes the move, back to us-east-1, when you "
+                  "approve. To approve: noctuactl approve nocturnal --to us-east-1");
+    explain();
+    expect_text("choices.0",
+                "let Noctua undo the move: noctuactl approve nocturnal --to us-east-1");
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    expect_alarms(HELP | ALARM_BIT(ALARM_BLOCKED));
+    expect_status(
+        "BLOCKED",
+        "The move of nocturnal to us-west-2 waits: us-west-2 is down, and alice vetoed moves. "
+        "Users are in us-east-1, which is up; no region has the lease; before_switch may have made "
+        "us-west-2 writable. Noctua undoes the move, back to us-east-1, when nothing holds that "
+        "any more. To allow it: noctuactl unveto nocturnal");
+}
+
+static void test_a_redirection(void **state) {
+    (void)state;
+    const enum opinion_value seen[REGION_MAX] = {OPINION_DOWN, OPINION_UP, [NORTH] = OPINION_UP};
+    open_with(WITH_NORTH);
+    begin_failover(seen);
+    carry_on_until(STEP_SWITCH);
+    pass(only_north, 5);
+    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
+                          "down; no region has the lease. The move goes on when us-west-2 has been "
+                          "up for 30s. If us-east-1 is up for 30s first, Noctua ends the move. If "
+                          "both stay down, it goes to another region that is well.");
+    pass(only_north, 30);
+    group_carry_out(&group);
+    expect_alarms(TURNED);
+    expect_status("MOVE REDIRECTED",
+                  "nocturnal: us-west-2 was down, so Noctua redirected the failover to "
+                  "ca-central-1, as epoch 3. Users are in ca-central-1, which is up and has the "
+                  "lease. Epoch 3 has ended: done. The details: noctuactl status nocturnal");
+    expect_ending("redirected");
+}
+
+static void test_records_wait_and_give_way(void **state) {
+    (void)state;
+    open_with(0);
+    begin_switchover(STEP_DNS);
+    pass(west_down, 8);
+    expect_alarms(HELP);
+    expect_status(
+        "SUSPECT",
+        "us-west-2 is down, and users are still in us-east-1. nocturnal moves to us-east-1 in 23s. "
+        "To stop it: noctuactl veto nocturnal --for 30m --reason \"...\"");
+    expect_text("concerns.1.word", "RECORDS WAIT");
+    expect_text("concerns.1.text",
+                "the move to us-west-2 waits: us-west-2 is down. Users are in us-east-1, which is "
+                "up; us-west-2 has the lease. The records follow when us-west-2 is up. If it stays "
+                "down, the next failover takes this move's place");
+    expect_text("services.0.state", "confirming");
+    pass(west_down, 30);
+    assert_int_equal(group_execution(&group)->turn, TURN_TAKEOVER);
+    expect_alarms(0);
+    expect_ending("gave-way");
+}
+
+static void test_a_failover_of_a_person_waits(void **state) {
+    (void)state;
+    open_with(0);
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    carry_on_until(STEP_SWITCH);
+    pass(west_down, 60);
+    expect_alarms(HELP);
+    expect_course(
+        "down",
+        "The move waits: us-west-2 is down. Users are in us-east-1, which is up; no region has the "
+        "lease. The move goes on when us-west-2 is up. Noctua never gives up a person's failover.");
+}
+
+static void test_a_move_below_level_4(void **state) {
+    (void)state;
+    open_with(0);
+    group.state->feature_level = group.supports = 3;
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    pass(both_down, 60);
+    expect_alarms(HELP);
+    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
+                          "down; no region has the lease. The move goes on when us-west-2 has been "
+                          "up for 30s. If us-east-1 is up for 30s first, Noctua ends the move.");
+    pass(east_down, 35);
+    carry_on_until(STEP_DNS);
+    expect_course("step", "The move waits: step dns has not ended. Users are in us-east-1, which "
+                          "is down; us-west-2 has the lease. The move goes on after that.");
+}
+
+/* --- what stays behind --- */
+
+static void test_a_store_that_may_be_writable(void **state) {
+    (void)state;
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    tell_of_program(RUN_STEP_FAILED);
+    expect_alarms(0);
+    group_carry_out(&group);
+    expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
+    expect_status("STORE WRITABLE",
+                  "nocturnal: before_switch may have left the store writable in us-east-1, and the "
+                  "active region is us-west-2. Runbook prepare must succeed from us-east-1 to "
+                  "us-west-2. To put it right: noctuactl run nocturnal prepare");
+
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.1.word", "STORE WRITABLE");
+    expect_text("concerns.1.command", "noctuactl switchover nocturnal --to us-east-1");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        SHOWN(test_a_runbook_that_hangs_pages_after_a_minute),
+        SHOWN(test_a_failover_that_waits_for_copies_pages),
+        SHOWN(test_a_move_that_only_prepares_pages_nobody),
+        SHOWN(test_a_pause_inside_the_runbook),
+        SHOWN(test_a_switchover_waits_and_is_ended),
+        SHOWN(test_a_cancel_is_no_ending),
+        SHOWN(test_a_destination_may_fail_during_the_runbook),
+        SHOWN(test_a_destination_that_has_returned_or_is_sick),
+        SHOWN(test_an_undo_asks_nobody_to_mend_the_service),
+        SHOWN(test_an_undo_waits_for_a_gate_and_for_approval),
+        SHOWN(test_a_redirection),
+        SHOWN(test_records_wait_and_give_way),
+        SHOWN(test_a_failover_of_a_person_waits),
+        SHOWN(test_a_move_below_level_4),
+        SHOWN(test_a_store_that_may_be_writable),
+    };
+    return cmocka_run_group_tests_name("course", tests, NULL, NULL);
+}
