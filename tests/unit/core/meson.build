@@ -1,4 +1,5 @@
 core_group = static_library('test_core_group', 'group.c', dependencies: core_dep)
+core_play = static_library('test_core_play', 'play.c', dependencies: [core_dep, cmocka_dep])
 
 foreach name : [
   'alike',
@@ -11,6 +12,7 @@ foreach name : [
   'evidence',
   'forced',
   'gates',
+  'give_way',
   'history',
   'latch',
   'lease',
@@ -30,6 +32,7 @@ foreach name : [
   'policy',
   'random',
   'read',
+  'remembered',
   'repair',
   'restored',
   'roster',
@@ -37,9 +40,11 @@ foreach name : [
   'runs',
   'schedule',
   'spec_rules',
+  'stages',
   'steady',
   'steps',
   'target',
+  'turns',
   'votes',
   'window',
 ]
@@ -48,7 +53,7 @@ foreach name : [
     executable(
       'test_core_' + name,
       'test_' + name + '.c',
-      link_with: core_group,
+      link_with: [core_play, core_group],
       # The rules that core keeps to itself have tests of their own.
       include_directories: include_directories('../../../coordinator/core'),
       dependencies: [core_dep, cmocka_dep],

@@ -1,0 +1,250 @@
+/* A move to the active region gives way to the next failover when that region dies. */
+#include "core/debts.h"
+#include "plan_rules.h"
+#include "play.h"
+
+/* A failover has switched to the west, and its request for the records has had no answer. */
+static struct group *open_switched(uint32_t features) {
+    struct group *group = play_open(features);
+    play_failover(group);
+    play_until_sent(group, STEP_DNS);
+    return group;
+}
+
+static void swap_health(struct group *group) {
+    play_vote(group, EAST, OPINION_UP);
+    play_kill(group, WEST);
+}
+
+static void assert_takes_over(struct group *group, uint32_t to) {
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
+    assert_int_equal(group_execution(group)->to, to);
+}
+
+static void assert_arrives(struct group *group, uint32_t region) {
+    play_on(group);
+    assert_int_equal(group_execution(group)->result, RESULT_DONE);
+    assert_int_equal(lease_region(group->state, 0), region);
+    assert_int_equal(move_users_region(group_service(group)), region);
+    assert_false(group_service(group)->half_moved);
+    assert_int_equal(group_service(group)->debt_count, 0);
+}
+
+static void test_only_the_records_of_the_next_failover_wait_for_the_debt(void **state) {
+    struct group *group = open_switched(0);
+    (void)state;
+    swap_health(group);
+    assert_int_equal(debts_count(group_service(group)), 1);
+    assert_takes_over(group, EAST); /* no user was moved, so `cooldown` doesn't hold it */
+    assert_true(group_service(group)->half_moved);
+    assert_int_equal(group_service(group)->debt_count, 1);
+    assert_int_equal(move_users_region(group_service(group)), EAST);
+    assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+    assert_int_equal(play_end(group, STEP_LEASE, STEP_DONE), CORE_OK);
+    assert_int_equal(play_start(group, STEP_SWITCH), CORE_OK);
+    const struct step *steps = group_execution(group)->steps;
+    assert_false(
+        step_can_start(group_execution(group), (uint32_t)(play_step(group, STEP_DNS) - steps)));
+    assert_arrives(group, EAST);
+    assert_int_equal(service_recent_moves(group->state, 0), 2);
+}
+
+static void test_records_that_were_never_sent_leave_no_debt(void **state) {
+    struct group *group = play_open(0);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    play_kill(group, WEST);
+    assert_takes_over(group, EAST);
+    assert_int_equal(group_service(group)->debt_count, 0);
+    assert_arrives(group, EAST);
+    assert_int_equal(service_recent_moves(group->state, 0), 1);
+}
+
+static void test_sent_records_and_a_sent_latch_both_become_debts(void **state) {
+    struct group *group = open_switched(WITH_LATCH);
+    const struct execution *execution = group_execution(group);
+    struct command_step latch = {.step = execution->step_count - 1,
+                                 .before = {.used = true, .size_bytes = 4, .bytes = "east"},
+                                 .after = {.used = true, .size_bytes = 4, .bytes = "west"}};
+    (void)state;
+    (void)TEXT_COPY(latch.fence, play_step(group, STEP_DNS)->fence_before);
+    assert_int_equal(group_step(group, COMMAND_INTENT, &latch), CORE_OK);
+    latch = (struct command_step){.step = latch.step, .attempt = 1};
+    assert_int_equal(group_step(group, COMMAND_ATTEMPT, &latch), CORE_OK);
+    swap_health(group);
+    assert_takes_over(group, EAST);
+    assert_int_equal(group_service(group)->debt_count, 2);
+    assert_string_equal(play_step(group, STEP_SETTLE)->debt_eid,
+                        group_service(group)->debts[0].eid);
+    assert_int_equal(debts_place(group_service(group), 0), DEBT_AT_ZONE);
+    assert_int_equal(debts_place(group_service(group), 1), DEBT_AT_LATCH);
+}
+
+/* The move itself stays open all the time, since Route 53 never reports its change in sync. */
+static void test_cooldown_holds_the_way_back_once_the_records_are_accepted(void **state) {
+    struct group *group = open_switched(0);
+    (void)state;
+    play_next(group);
+    assert_int_equal(play_step(group, STEP_DNS)->phase, STEP_ACCEPTED);
+    assert_int_equal(move_users_region(group_service(group)), WEST);
+    swap_health(group);
+    assert_false(play_lead(group, COOLDOWN_S - 2 * CONFIRM_S));
+    assert_true(has_suspect(group));
+    assert_true(play_lead(group, 4 * CONFIRM_S));
+}
+
+static void test_max_moves_holds_the_way_back_until_its_window_has_passed(void **state) {
+    struct group *group = open_switched(0);
+    struct spec_policy *policy = &group->state->spec.services[0].policy;
+    (void)state;
+    policy->max_moves = 1;
+    policy->max_moves_window_ms = 600000;
+    swap_health(group);
+    assert_false(play_lead(group, 600 - 2 * CONFIRM_S));
+    assert_true(play_lead(group, 4 * CONFIRM_S));
+}
+
+static void test_a_failover_by_a_person_gives_way_only_to_a_person(void **state) {
+    struct group *group = play_open(0);
+    (void)state;
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    play_until(group, STEP_SWITCH);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_IN_PROGRESS);
+    play_until_sent(group, STEP_DNS);
+    play_kill(group, WEST);
+    assert_false(play_lead(group, 3 * CONFIRM_S));
+    assert_false(has_suspect(group));
+    assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_IN_PROGRESS);
+    play_order(group, EXECUTION_FAILOVER, EAST);
+    assert_arrives(group, EAST);
+}
+
+static void test_errors_open_no_window_while_the_move_arrives(void **state) {
+    struct group *group = open_switched(0);
+    (void)state;
+    play_revive(group, EAST);
+    play_errors(group, WEST, ERRORS_TOO_MANY, false);
+    play_errors(group, EAST, ERRORS_FEW, true);
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    assert_false(has_suspect(group));
+    play_on(group);
+    assert_false(play_lead(group, 5));
+    assert_true(has_suspect(group));
+}
+
+static void test_the_window_outlasts_steps_and_a_cancel_of_the_move(void **state) {
+    struct group *group = play_open(0);
+    (void)state;
+    play_failover(group);
+    play_until(group, STEP_DNS);
+    play_vote(group, WEST, OPINION_DOWN);
+    assert_false(play_lead(group, 5));
+    uint64_t index = group_service(group)->suspect.index;
+    assert_true(has_suspect(group));
+    play_next(group);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    assert_int_equal(group_service(group)->suspect.index, index);
+    swap_health(group);
+    assert_false(play_lead(group, 2 * COOLDOWN_S)); /* a person has left it half-moved */
+}
+
+static void test_an_undo_gives_way_when_the_origin_dies(void **state) {
+    struct group *group = play_open(WITH_RUNBOOK | WITH_MORE_REGIONS);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    (void)play_begin_run(group);
+    play_kill(group, WEST);
+    assert_int_equal(play_turn(group, EAST), CORE_OK);
+    const struct run *run = play_begin_run(group);
+    play_kill(group, EAST);
+    assert_takes_over(group, NORTH);
+    assert_int_equal(run->phase, RUN_ABORTED);
+    assert_arrives(group, NORTH);
+}
+
+static void test_a_takeover_that_lapses_is_decided_again(void **state) {
+    struct group *group = open_switched(0);
+    (void)state;
+    swap_health(group);
+    assert_takes_over(group, EAST);
+    assert_int_equal(group_leader(group, 3), CORE_OK);
+    assert_int_equal(group_execution(group)->result, RESULT_LAPSED);
+    assert_int_equal(move_users_region(group_service(group)), EAST);
+    assert_takes_over(group, EAST);
+    assert_int_equal(group_execution(group)->users_in, EAST);
+    assert_arrives(group, EAST);
+}
+
+/* Nobody else would put the records right, or give the lease to anybody. */
+static void test_a_takeover_is_undone_rather_than_ended(void **state) {
+    struct group *group = open_switched(WITH_COPIES);
+    (void)state;
+    swap_health(group);
+    assert_takes_over(group, EAST);
+    play_next(group);
+    play_vote(group, WEST, OPINION_UP);
+    play_kill(group, EAST);
+    assert_int_equal(service_recent_moves(group->state, 0), 1);
+    assert_true(play_lead(group, 2));
+    assert_int_equal(group_execution(group)->turn, TURN_UNDO);
+    assert_arrives(group, WEST);
+    assert_int_equal(service_recent_moves(group->state, 0), 2);
+}
+
+static void test_errors_do_not_hold_a_takeover(void **state) {
+    struct group *group = open_switched(0);
+    (void)state;
+    swap_health(group);
+    assert_takes_over(group, EAST);
+    play_next(group);
+    play_errors(group, EAST, ERRORS_MANY, false);
+    play_revive(group, WEST);
+    assert_arrives(group, EAST);
+}
+
+/* The takeover's origin is the west, but the records still name the east. */
+static void test_records_leave_only_a_dead_region_for_one_that_is_down(void **state) {
+    struct group *group = open_switched(WITH_MORE_REGIONS);
+    (void)state;
+    play_kill(group, WEST);
+    assert_takes_over(group, NORTH);
+    play_until(group, STEP_DNS);
+    play_vote(group, NORTH, OPINION_DOWN);
+    assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_NONE);
+    play_vote(group, EAST, OPINION_UP);
+    assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
+}
+
+static void test_the_records_of_a_cancelled_move_stay_in_the_living_region(void **state) {
+    struct group *group = play_open(0);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    play_kill(group, WEST);
+    assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        PLAY(test_only_the_records_of_the_next_failover_wait_for_the_debt),
+        PLAY(test_records_that_were_never_sent_leave_no_debt),
+        PLAY(test_sent_records_and_a_sent_latch_both_become_debts),
+        PLAY(test_cooldown_holds_the_way_back_once_the_records_are_accepted),
+        PLAY(test_max_moves_holds_the_way_back_until_its_window_has_passed),
+        PLAY(test_a_failover_by_a_person_gives_way_only_to_a_person),
+        PLAY(test_errors_open_no_window_while_the_move_arrives),
+        PLAY(test_the_window_outlasts_steps_and_a_cancel_of_the_move),
+        PLAY(test_an_undo_gives_way_when_the_origin_dies),
+        PLAY(test_a_takeover_that_lapses_is_decided_again),
+        PLAY(test_a_takeover_is_undone_rather_than_ended),
+        PLAY(test_errors_do_not_hold_a_takeover),
+        PLAY(test_records_leave_only_a_dead_region_for_one_that_is_down),
+        PLAY(test_the_records_of_a_cancelled_move_stay_in_the_living_region),
+    };
+    return cmocka_run_group_tests_name("giving way", tests, NULL, NULL);
+}
