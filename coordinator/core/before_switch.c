@@ -47,16 +47,15 @@ static uint32_t service_of(const struct state *state, const struct run *run) {
     return is_its ? service : NONE_INDEX;
 }
 
-/* A move's run may leave either region writable. A run that is done has made the old region
- * read-only. A person's run works on the active region, so it counts only if the service has stayed
- * there. */
+/* A run that is done has made the old region read-only. A move's run that has only begun may leave
+ * either region writable, and so may a person's run during which the service has moved. */
 static void note_regions(struct state *state, uint32_t service, const struct run *run) {
     struct service *s = &state->services[service];
     uint32_t from = bit_of(spec_find_region(&state->spec, run->from));
     uint32_t to = bit_of(spec_find_region(&state->spec, run->to));
     if (run->phase == RUN_DONE && (run_is_before_switch(run) || to == bit_of(s->active))) {
         set_writable(s, (writable_regions(s) & ~from) | to, s->active);
-    } else if (run_is_before_switch(run)) {
+    } else {
         set_writable(s, writable_regions(s) | from | to, s->active);
     }
 }

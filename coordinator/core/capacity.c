@@ -59,12 +59,12 @@ uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
 
 uint32_t capacity_probed_regions(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
+    bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
     uint32_t regions = 0;
-    if (execution_is_open(execution) && execution_kind_moves(execution->kind)) {
-        regions |= (uint32_t)capacity_is_cold(state, service, execution->to) << execution->to;
+    for (uint32_t r = 0; moves && r < state->spec.region_count; r++) {
+        bool is_left = execution->has_stages && (r == execution->from || r == execution->users_in);
         regions |=
-            (uint32_t)(execution->has_stages && capacity_is_cold(state, service, execution->from))
-            << execution->from;
+            (uint32_t)((r == execution->to || is_left) && capacity_is_cold(state, service, r)) << r;
     }
     return regions;
 }

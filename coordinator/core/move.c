@@ -123,7 +123,7 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
                                   enum standing origin) {
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
-        return execution->users_in != execution->to && execution->users_in != NONE_INDEX &&
+        return execution->users_in != execution->to &&
                standing_of(state, service, execution->users_in) == STANDING_DEAD;
     }
     if (kind != STEP_SWITCH) {
@@ -289,7 +289,8 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
 static bool gives_way(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
-    return execution->has_stages && execution->phase == EXECUTION_RUNNING &&
+    bool is_held_at_start = execution->phase == EXECUTION_DECIDED && !automatic;
+    return execution->has_stages && (execution->phase == EXECUTION_RUNNING || is_held_at_start) &&
            execution->to == service->active && !(automatic && is_failover_by_person(execution)) &&
            (force == NULL || step_is_ended(force->phase)) && debts_count(service) < DEBT_MAX;
 }

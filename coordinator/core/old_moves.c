@@ -62,6 +62,11 @@ bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uin
            (by_latch || has_only_debts_of_repair(&state->services[service]));
 }
 
+bool old_move_is_uncounted(const struct execution *execution) {
+    return !execution->has_stages && execution_is_open(execution) && execution->automatic &&
+           execution->begun_index != 0 && execution_kind_moves(execution->kind);
+}
+
 void old_move_count(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     const struct execution *execution = &s->execution;

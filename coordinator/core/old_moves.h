@@ -14,6 +14,8 @@ void old_move_note_time(struct apply *a, uint32_t service);
 bool old_move_keeps_users(const struct state *state, uint32_t service);
 /* Whether a failover settles debts at zones beside its other steps. */
 bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uint32_t to);
+/* Whether the execution is an open move that counts for `max_moves`, and is noted at its end. */
+bool old_move_is_uncounted(const struct execution *execution);
 /* Notes a move that has just ended, for `cooldown` and `max_moves`. */
 void old_move_count(struct apply *a, uint32_t service);
 

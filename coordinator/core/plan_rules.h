@@ -26,14 +26,16 @@ bool target_is_healthy(const struct state *state, uint32_t service, uint32_t reg
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
 
 /* verdict/recent.c */
-/* Whether the move counts for `max_moves`, by what it has done so far. */
-bool move_counts(const struct execution *execution);
-/* Notes a move with stages that has just ended, for `cooldown` and `max_moves`. */
-void move_count(struct state *state, uint32_t service);
+/* For a move with stages. A step has started: the cut-over counts for `max_moves`. */
+void move_note_step(struct state *state, uint32_t service);
+/* The switch is done, or records or the latch have taken a change: `cooldown` may start. */
+void move_note_redirect(struct state *state, uint32_t service);
+/* The move has ended: `cooldown` starts anew, unless Noctua gave the move up. */
+void move_note_end(struct state *state, uint32_t service);
 /* One more move for `max_moves`. */
 void service_note_move(struct state *state, uint32_t service);
-/* When the last automatic move ended, for the cooldown. It is now while a move that has moved the
- * users is still open. 0: never. */
+/* When the last automatic move ended, for the cooldown. It is now while that move only raises
+ * copies behind its switch. 0: never. */
 uint64_t service_last_move_ms(const struct state *state, uint32_t service);
 /* Automatic moves of a service within its max_moves window, and suspicions that ended without a
  * move within FLAP_WINDOW_MS. */

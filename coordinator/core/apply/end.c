@@ -104,7 +104,7 @@ static void execution_end(struct apply *a, uint32_t service) {
         s->half_moved = execution->result == RESULT_HALF_MOVED || (s->half_moved && !through);
     }
     if (execution->has_stages) {
-        move_count(a->state, service);
+        move_note_end(a->state, service);
     } else if (execution_kind_moves(execution->kind)) {
         old_move_count(a, service);
     }
@@ -132,13 +132,11 @@ static void end_steps(struct apply *a, struct execution *execution, bool of_capa
 }
 
 void execution_give_way(struct apply *a, uint32_t service) {
-    struct service *s = &a->state->services[service];
-    struct execution *execution = &s->execution;
+    struct execution *execution = &a->state->services[service].execution;
     if (!execution_is_open(execution)) {
         return;
     }
     if (execution->has_stages && !execution->withdrawn && execution_is_moving(execution)) {
-        s->last_move_end_ms = service_last_move_ms(a->state, service);
         execution->gave_way = true;
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {

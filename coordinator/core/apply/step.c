@@ -8,6 +8,7 @@
 #include "core/mongo_steer.h"
 #include "core/move.h"
 #include "core/pending.h"
+#include "plan_rules.h"
 #include "words.h"
 
 /* The open execution and the step that a command names. */
@@ -108,6 +109,7 @@ static void begin(struct apply *a, struct service *service, struct step *step) {
     }
     if (execution->has_stages) {
         step->start_index = a->index;
+        move_note_step(a->state, a->command->step.service);
     }
     if (move_holds_failover(service, true)) {
         /* From here on only cancel and pause act. */
@@ -361,6 +363,9 @@ enum core_error apply_accepted(struct apply *a) {
     memcpy(step->change_id, c->change_id, sizeof step->change_id);
     memcpy(step->detail, c->detail, sizeof step->detail);
     step_event(a, EVENT_ACCEPTED, step);
+    if (step->kind == STEP_DNS) {
+        move_note_redirect(a->state, c->service);
+    }
     return CORE_OK;
 }
 
@@ -525,6 +530,9 @@ enum core_error apply_outcome(struct apply *a) {
         debt_remove(service, step->debt_eid);
         step_event(a, EVENT_DEBT_SETTLED, step);
     }
+    if (step->kind == STEP_DNS && row->to == STEP_DONE) {
+        move_note_redirect(a->state, c->service);
+    }
     if (step->kind == STEP_DNS && row->to == STEP_DONE && step->zone != PLACE_OF_LATCH) {
         service->armed = false; /* both records of a pair name the active region */
     }
@@ -566,6 +574,7 @@ enum core_error apply_switch(struct apply *a) {
     bool stays = service->active == service->execution.to;
     before_switch_note_switch(a, c->service);
     service->active = service->execution.to;
+    move_note_redirect(a->state, c->service);
     service->promoted_away = false;
     service->adopted = true;
     service->released = service->execution.kind == EXECUTION_RELEASE;

@@ -19,7 +19,14 @@ static void note_failed_start(struct state *state, uint32_t service) {
 }
 
 void move_note_time(struct apply *a, uint32_t service) {
-    if (!a->state->services[service].execution.has_stages) {
+    struct execution *execution = &a->state->services[service].execution;
+    if (execution->approved_by[0] != '\0' &&
+        standing_of(a->state, service, execution->to) != STANDING_DEAD) {
+        memset(execution->approved_by, 0,
+               sizeof execution->approved_by); /* it was for that failure */
+        execution->approved_to = 0;
+    }
+    if (!execution->has_stages) {
         old_move_note_time(a, service);
     } else if (move_way_out_of(a->state, service) == WAY_END) {
         note_failed_start(a->state, service);
@@ -68,7 +75,7 @@ enum core_error apply_turn(struct apply *a) {
     struct service *s = &a->state->services[c->service];
     struct execution *execution = &s->execution; /* the old move, and then the new one */
     bool undoes = c->to == s->active;
-    bool was_counted = !execution->automatic || execution->is_counted || move_counts(execution);
+    bool was_counted = !execution->automatic || execution->is_counted;
     bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
     char actor[ACTOR_SIZE] = "";

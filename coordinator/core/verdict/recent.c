@@ -1,14 +1,8 @@
 /* What `cooldown`, `max_moves` and the count of false alarms remember of a service. */
 #include "apply/apply.h"
 #include "core/move.h"
+#include "old_moves.h"
 #include "plan_rules.h"
-
-bool move_counts(const struct execution *execution) {
-    bool has_begun =
-        execution->has_stages ? move_has_cut_over(execution) : execution->begun_index != 0;
-    return execution->automatic && execution_kind_moves(execution->kind) && has_begun &&
-           !execution->is_counted;
-}
 
 void service_note_move(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
@@ -21,26 +15,41 @@ static bool may_start_cooldown(const struct execution *execution) {
            execution->turn != TURN_UNDO;
 }
 
-void move_count(struct state *state, uint32_t service) {
+/* The times are noted as things happen: a move may stay open for good, and must not hold the next
+ * failover for as long. */
+void move_note_step(struct state *state, uint32_t service) {
+    struct service *s = &state->services[service];
+    struct execution *execution = &s->execution;
+    if (execution->has_stages && execution->automatic && !execution->is_counted &&
+        move_has_cut_over(execution)) {
+        execution->is_counted = true;
+        service_note_move(state, service);
+    }
+}
+
+void move_note_redirect(struct state *state, uint32_t service) {
+    struct service *s = &state->services[service];
+    if (s->execution.has_stages && may_start_cooldown(&s->execution) && move_has_redirected(s)) {
+        s->last_move_end_ms = time_or_one(state);
+    }
+}
+
+void move_note_end(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     bool is_given_up = execution->withdrawn || execution->gave_way;
     if (may_start_cooldown(execution) && execution->begun_index != 0 && !is_given_up) {
         s->last_move_end_ms = time_or_one(state);
     }
-    if (move_counts(execution)) {
-        service_note_move(state, service);
-    }
 }
 
 uint64_t service_last_move_ms(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    bool has_moved = execution_is_moving(execution)
-                         ? execution->has_stages && move_has_redirected(s)
-                         : execution_is_open(execution) && s->active == execution->to;
-    return has_moved && may_start_cooldown(execution) && state->time_ms > 0 ? state->time_ms
-                                                                            : s->last_move_end_ms;
+    bool only_raises = execution_is_open(execution) && !execution_is_moving(execution) &&
+                       s->active == execution->to;
+    return only_raises && may_start_cooldown(execution) && state->time_ms > 0 ? state->time_ms
+                                                                              : s->last_move_end_ms;
 }
 
 static uint32_t count_within(const uint64_t times_ms[RECENT_MOVE_MAX], uint64_t window_ms,
@@ -56,7 +65,7 @@ uint32_t service_recent_moves(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     uint64_t window_ms = state->spec.services[service].policy.max_moves_window_ms;
     return count_within(s->recent_move_ms, window_ms, state->time_ms) +
-           (execution_is_open(&s->execution) && move_counts(&s->execution));
+           old_move_is_uncounted(&s->execution);
 }
 
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service) {

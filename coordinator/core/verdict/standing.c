@@ -16,6 +16,9 @@ bool standing_is_starting(const struct state *state, uint32_t service, uint32_t 
 
 enum standing standing_of(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
+    if (region >= state->spec.region_count) {
+        return STANDING_DEAD; /* an earlier move's region that has left the spec */
+    }
     if (s->back_ms[region] == STEADY_DOWN) {
         bool is_dead =
             s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting(state, service, region);

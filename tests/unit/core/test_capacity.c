@@ -467,6 +467,7 @@ static void test_a_cancel_of_raising_leaves_it_moved(void **state) {
 
 static void test_a_move_counts_while_it_raises(void **state) {
     struct group *group = *state;
+    group->state->feature_level = group->supports = 3; /* later, a move counts at its cut-over */
     begin_raising(group);
     assert_int_equal(service_recent_moves(group->state, 0), 0);
     group_service(group)->execution.automatic = true;
