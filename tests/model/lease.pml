@@ -12,7 +12,8 @@
  *
  * A grant takes effect at once, since a late one only holds for less; with DELAYS the asker is there too: it asks,
  * restarts, and gets answers late. With PROMOTES a move takes the primary of a replica set along: what an ATTEMPT
- * sends takes effect at any later time, again and again, or never. WRONG_ flags: see README.md. */
+ * sends takes effect at any later time, again and again, or never. With PREPARES a move leaves the lease alone until the
+ * INTENT of its step `lease`, and with UNDOES a TURN takes a move back. WRONG_ flags: see README.md. */
 #ifndef LENGTH
 #define LENGTH 2
 #endif
@@ -50,6 +51,7 @@ bool never_reached = true;
 mtype = { SPEC, DECIDE, OUTCOME_LEASE_DONE, SWITCH, CANCEL };
 /* DECIDE_BACK: to the region that still serves. An OUTCOME ends what was cancelled behind its ATTEMPT. */
 mtype = { DECIDE_BACK, ATTEMPT_PREFER, ATTEMPT_PROMOTE, OUTCOME_UNKNOWN, OUTCOME_REFUSED };
+mtype = { INTENT_LEASE, TURN_BACK };
 
 /* Raft */
 byte voter_term[VOTERS];
@@ -68,6 +70,14 @@ byte applied[VOTERS + 1];
 bool serves[VOTERS + 1];        /* the region */
 bool leaving[VOTERS + 1];       /* an execution is open, to the other region */
 bool returning[VOTERS + 1];     /* ... to the one that serves */
+#ifdef PREPARES
+bool preparing[VOTERS + 1];     /* its step `lease` is STEP_WAITING */
+#define PREPARING(v) preparing[v]
+#define SET_PREPARING(v, value) preparing[v] = value
+#else
+#define PREPARING(v) false
+#define SET_PREPARING(v, value) skip
+#endif
 bool outlasted[VOTERS + 1];     /* its step `lease` is STEP_DONE */
 mtype attempted[VOTERS + 1];    /* its step by which the primary may move */
 bool promoted_away[VOTERS + 1]; /* one ended by which the primary may have moved: no lease until `switch` */
@@ -152,7 +162,12 @@ byte restarts = RESTARTS, specs = SPECS;
 #elif defined(WRONG_CANCEL_GIVES_BACK)
 #define GRANTED(v) !leaving[v]
 #else
-#define GRANTED(v) (!leaving[v] && !promoted_away[v])
+#define GRANTED(v) ((!leaving[v] || PREPARING(v)) && !promoted_away[v])
+#endif
+#ifdef WRONG_WAIT_BEFORE_INTENT
+#define OUTLASTS(v) leaving[v]
+#else
+#define OUTLASTS(v) (leaving[v] && !PREPARING(v))
 #endif
 #ifdef WRONG_NO_BARRIER
 #define READY(v) true
@@ -244,7 +259,7 @@ inline begin(v) {
 
 /* execution_end */
 inline end(v) {
-    leaving[v] = false; returning[v] = false; attempted[v] = 0;
+    leaving[v] = false; returning[v] = false; attempted[v] = 0; SET_PREPARING(v, false);
     NEW_STEP(v)
 }
 
@@ -264,9 +279,16 @@ inline apply(v, what) {
     :: what == SPEC && !OPEN(v) -> /* CORE_SPEC_IN_USE otherwise */
         is_short[v] = !is_short[v];
         longest_short[v] = longest_short[v] && is_short[v]
-    :: what == DECIDE && !OPEN(v) -> leaving[v] = true; begin(v)
+    :: what == DECIDE && !OPEN(v) -> leaving[v] = true; SET_PREPARING(v, true); begin(v)
+#ifdef PREPARES
+    :: what == INTENT_LEASE && PREPARING(v) -> preparing[v] = false
+#endif
+#ifdef UNDOES
+    :: what == TURN_BACK && leaving[v] && attempted[v] != 0 ->
+        promoted_away[v] = true; end(v); returning[v] = true; begin(v)
+#endif
     :: what == DECIDE_BACK && !OPEN(v) && promoted_away[v] -> returning[v] = true; begin(v)
-    :: what == OUTCOME_LEASE_DONE && leaving[v] -> outlasted[v] = true
+    :: what == OUTCOME_LEASE_DONE && OUTLASTS(v) -> outlasted[v] = true; SET_PREPARING(v, false)
     :: (what == ATTEMPT_PREFER || what == ATTEMPT_PROMOTE) && MAY_ATTEMPT(v) ->
         attempted[v] = what;
         if
@@ -433,7 +455,13 @@ end_idle:
             fixed[v] = until[v];
 #endif
             propose(v, DECIDE) }
-        :: atomic { leads[v] && leaving[v] && !outlasted[v] && WAITED(v) ->
+#ifdef PREPARES
+        :: atomic { leads[v] && PREPARING(v) -> propose(v, INTENT_LEASE) }
+#endif
+#ifdef UNDOES
+        :: atomic { leads[v] && leaving[v] && attempted[v] != 0 -> propose(v, TURN_BACK) }
+#endif
+        :: atomic { leads[v] && OUTLASTS(v) && !outlasted[v] && WAITED(v) ->
             propose(v, OUTCOME_LEASE_DONE) }
         :: atomic { leads[v] && OPEN(v) && attempted[v] == 0 -> propose(v, CANCEL) }
 #ifndef PROMOTES
