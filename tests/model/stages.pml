@@ -31,6 +31,7 @@
 #define CUT_OFF 32768    /* the node of a stopped program is expired, and the program goes on */
 #define STOPS_APP 65536  /* the check of a region fails once the runbook has made its store read-only */
 #define LAST_SENT 131072 /* Noctua doesn't know that a debt has changed the records */
+#define STRICT 262144    /* neither a lapsed takeover nor a second redirection that isn't made is an excuse */
 
 /* Rules. The file `searches` names the search without each, and README.md has a sentence for that search. */
 #define PREPARE_FIRST 1
@@ -59,7 +60,7 @@
 #define PERSON_STANDS 24
 #define GIVE_WAY 25
 #define GIVE_WAY_HALF_MOVES 26
-#define GIVE_WAY_BEGINS 27
+#define TAKEOVER_REPEATS 27
 #define UNDO_BEFORE_ERRORS 28
 #define NO_COOLDOWN 29
 #define PASS_DEBTS 30
@@ -136,6 +137,7 @@ byte active_region = A;
 bool is_cold, is_starting;    /* B; it hasn't answered since the move to it was opened */
 bool promoted;                /* since the last switch, something may have been promoted outside the active region */
 bool half_moved, paused, cooldown, start_failed;
+bool takeover_lapsed;         /* the last move was a failover that took another's place, and it has lapsed */
 byte remembered, counted;
 
 /* The open move. */
@@ -143,7 +145,7 @@ mtype kind, step;
 byte from, to, run_from, users_in;
 bool capacity_is_open, may_lapse;
 bool origin_died;             /* its cut-over began beside the preparation, because the origin was dead */
-bool was_redirected, has_cut_over, is_uncounted; /* for `max_moves` */
+bool was_redirected, has_cut_over, is_uncounted;
 bool run_is_half_done, run_is_done;
 bool by_hand;                 /* a person has released `before_switch`, and makes the store writable at the switch */
 
@@ -205,7 +207,7 @@ inline vote(r) {
                       (RULE(COLD_NEEDS_DEAD) -> DEAD(from) : down[from]) && !REDIRECTION_IS_DUE)
 #define MAY_SWITCH (ALIVE(to) -> !SICK_HOLDS && !RETURNED_HOLDS : COLD_GOES_ON)
 #define LEFT (RULE(RECORDS_ASK_USERS) -> (HAS(LAST_SENT) -> users_in : users) : from)
-#define MAY_SEND (!RULE(ASK_AT_RECORDS) || ALIVE(to) || (RULE(RECORDS_NEED_DEAD) -> DEAD(LEFT) : down[LEFT]))
+#define MAY_SEND (!RULE(ASK_AT_RECORDS) || ALIVE(to) || (LEFT != to && (RULE(RECORDS_NEED_DEAD) -> DEAD(LEFT) : down[LEFT])))
 
 #define HAS_STRAY ((remembered & ~BIT(active_region)) != 0)
 #define HAS_DEBT (request != NOWHERE && step != SENT)
@@ -220,17 +222,17 @@ inline vote(r) {
                      (RULE(END_SWITCHOVER) && kind == SWITCHOVER && DEAD(to))))
 #define SWITCH_IS_HELD (down[to] || SICK_HOLDS || RETURNED_HOLDS)
 #define UNDO_IS_DUE (RULE(UNDO) && MAY_TURN && !IS_UNTOUCHED && DEAD(to) && STEADY(from))
-#define IS_TARGET(r) (STEADY(r) || IS_COLD(r))
 #define OTHER (A + B + C - from - to)
 #define REDIRECTION_IS_DUE (RULE(REDIRECT) && MAY_TURN && IS_AUTOMATIC && DEAD(from) && DEAD(to) && HAS(THIRD) && \
-                            (RULE(REDIRECT_TO_ANY) -> IS_TARGET(OTHER) : WELL(OTHER)))
+                            (RULE(REDIRECT_TO_ANY) -> STEADY(OTHER) || (IS_COLD(OTHER) && !was_redirected) : WELL(OTHER)))
 #define MOVES_ARE_LEFT (!COUNTS || counted < MAX_MOVES)
 #define GIVES_WAY (RULE(GIVE_WAY) && IS_OPEN && to == active_region)
 #define IS_PREPARING_SWITCHOVER (kind == SWITCHOVER && capacity_is_open && to != active_region)
 
 #define MAY_DECIDE (!paused && !cooldown && MOVES_ARE_LEFT && \
-                    (((!IS_OPEN || IS_PREPARING_SWITCHOVER) && !half_moved) || (GIVES_WAY && kind != PERSONS_FAILOVER)))
-#define MAY_FAIL_OVER(r) (MAY_DECIDE && SERVES(r) && r != active_region && DEAD(active_region) && IS_TARGET(r))
+                    (((!IS_OPEN || IS_PREPARING_SWITCHOVER) && !half_moved) || (GIVES_WAY && kind != PERSONS_FAILOVER) || \
+                     (takeover_lapsed && RULE(TAKEOVER_REPEATS))))
+#define MAY_FAIL_OVER(r) (MAY_DECIDE && SERVES(r) && r != active_region && DEAD(active_region) && (STEADY(r) || IS_COLD(r)))
 #define MAY_LEAVE_ERRORS(r) (MAY_DECIDE && SERVES(r) && r != active_region && SICK(active_region) && \
                              (!GIVES_WAY || !RULE(UNDO_BEFORE_ERRORS)) && \
                              (IS_COLD(r) -> !start_failed || !RULE(FAILED_START_WAITS) : WELL(r)))
@@ -260,7 +262,7 @@ inline break_off() {
 inline open(what, origin, destination) {
     new_from = origin; new_to = destination;
     users_in = (!HAS(LAST_SENT) -> 0 : (IS_OPEN && !IS_PREPARING_SWITCHOVER -> users_in : active_region));
-    break_off();
+    break_off(); takeover_lapsed = false;
     kind = what; from = new_from; to = new_to; step = TO_END_LEASE; capacity_is_open = (kind != UNDOING);
     if
     :: IS_COLD(to) -> is_starting = true; down[B] = true; lasted[B] = false
@@ -281,7 +283,7 @@ inline decide(what, r) {
     :: else ->
         open(what, active_region, r);
         is_uncounted = COUNTS;
-        may_lapse = HAS(LAPSES) && (!flag || !RULE(GIVE_WAY_BEGINS));
+        may_lapse = HAS(LAPSES);
         decisions = decisions + (HAS(COLD) && COUNTS);
         CLAIM(a_calm_world_rests, decisions <= 3)
     fi
@@ -353,7 +355,7 @@ inline observe() {
                                   (primary == holder && (promotion == NOWHERE || promotion == holder)));
     CLAIM(lease_is_with_the_data, holder == NOWHERE || !HAS(RUNBOOK) || store_is_excused ||
                                   (IN(writable, holder) && (!WORKS_AGAINST(holder) || is_expired)));
-    CLAIM(preparing_costs_nothing, !PREPARES || !HAS(LEASE) || holder == from || was_cancelled);
+    CLAIM(preparing_costs_nothing, !PREPARES || !HAS(LEASE) || holder == from || was_cancelled || (HAS(LAPSES) && half_moved));
     CLAIM(writable_is_remembered, !HAS(RUNBOOK) || (writable & ~BIT(active_region) & ~remembered) == 0)
 }
 
@@ -364,7 +366,8 @@ inline observe() {
 #define IS_EXCUSED (paused || step == ASKING || was_cancelled || users_were_moved || !MOVES_ARE_LEFT || \
                     (kind == PERSONS_FAILOVER && DEAD(to)) || \
                     (kind == SWITCHOVER && !HAS_SWITCHED && !IS_UNTOUCHED && DEAD(from) && DEAD(to)) || \
-                    (kind == SWITCHOVER && HAS_DEBT && api_is_dead))
+                    (kind == SWITCHOVER && HAS_DEBT && api_is_dead) || (takeover_lapsed && ALIVE(active_region) && !HAS(STRICT)) || \
+                    (was_redirected && !HAS_SWITCHED && DEAD(from) && DEAD(to) && IS_COLD(OTHER) && !HAS(STRICT)))
 #define COULD_SERVE(r) (SERVES(r) && health[r] != OUTAGE)
 
 #define FOR_EACH_REGION(EVENT) EVENT(A) EVENT(B) EVENT(C)
@@ -400,7 +403,7 @@ end_idle:
         :: d_step { HAS(API_DIES) -> api_is_dead = !api_is_dead; printf("WORLD Route 53 takes changes: %d\n", !api_is_dead) }
         :: d_step { cooldown || start_failed || users_were_moved ->
             cooldown = false; start_failed = false; users_were_moved = false; decisions = 0; printf("TIME `cooldown` is over\n") }
-        :: d_step { may_lapse -> printf("LOG the decision lapses\n"); break_off() }
+        :: d_step { may_lapse -> printf("LOG the decision lapses\n"); break_off(); takeover_lapsed = half_moved }
         :: d_step { HAS_DEBT && !api_is_dead -> users = request; request = NOWHERE; printf("TARGET a debt takes users to region %d\n", users) }
         :: d_step { HAS(TIMEOUTS) && step == RUNNING && !paused ->
             printf("LOG the run fails or times out\n"); fail_run(); store_is_excused = store_is_excused || (kind != SWITCHOVER && kind != UNDOING) }
@@ -502,8 +505,8 @@ end_idle:
                 note_failed_start(); flag = is_uncounted;
                 open(UNDOING, to, active_region); is_uncounted = flag && RULE(TURNS_INHERIT_COUNT) }
             :: d_step { REDIRECTION_IS_DUE && !paused && (!was_redirected || MOVES_ARE_LEFT || !RULE(REDIRECTIONS_COUNT)) ->
-                flag = (is_uncounted && RULE(TURNS_INHERIT_COUNT)) || (was_redirected && RULE(REDIRECTIONS_COUNT));
-                note_failed_start(); open(FAILOVER, from, OTHER); is_uncounted = flag; was_redirected = COUNTS }
+                flag = (is_uncounted && RULE(TURNS_INHERIT_COUNT)) || (COUNTS && was_redirected && RULE(REDIRECTIONS_COUNT));
+                note_failed_start(); open(FAILOVER, from, OTHER); is_uncounted = flag; was_redirected = COUNTS || HAS(COLD) }
 
             :: else -> /* at rest. While Route 53 is dead, users are those who follow the endpoints */
                 flag = WORKS((api_is_dead -> active_region : users)) || IS_EXCUSED || !(COULD_SERVE(A) || COULD_SERVE(B) || COULD_SERVE(C));
