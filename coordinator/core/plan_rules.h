@@ -17,17 +17,28 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
                    uint32_t to, uint32_t skipped_gates, const struct mongo_view *view,
                    const struct plan *plan);
 
-/* When the last automatic move ended, for the cooldown: still now, while it only raises capacity
- * behind its switch. 0: never. */
-uint64_t service_last_move_ms(const struct state *state, uint32_t service);
-
+/* verdict/gates.c */
 /* Services that serve from a region, or are moving there; and whether it can carry this one too
  * (max_active). */
 uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region);
 bool target_has_room(const struct state *state, uint32_t service, uint32_t region);
+bool target_is_healthy(const struct state *state, uint32_t service, uint32_t region);
+bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
 
-/* Automatic moves of a service that ended within its max_moves window, and suspicions that ended
- * without a move within FLAP_WINDOW_MS. */
+/* verdict/recent.c */
+/* For a move with stages. A step has started: the cut-over counts for `max_moves`. */
+void move_note_step(struct state *state, uint32_t service);
+/* The switch is done, or records or the latch have taken a change: `cooldown` may start. */
+void move_note_redirect(struct state *state, uint32_t service);
+/* The move has ended: `cooldown` starts anew, unless Noctua gave the move up. */
+void move_note_end(struct state *state, uint32_t service);
+/* One more move for `max_moves`. */
+void service_note_move(struct state *state, uint32_t service);
+/* When the last automatic move ended, for the cooldown. It is now while that move only raises
+ * copies behind its switch. 0: never. */
+uint64_t service_last_move_ms(const struct state *state, uint32_t service);
+/* Automatic moves of a service within its max_moves window, and suspicions that ended without a
+ * move within FLAP_WINDOW_MS. */
 uint32_t service_recent_moves(const struct state *state, uint32_t service);
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service);
 
