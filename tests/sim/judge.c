@@ -236,25 +236,14 @@ static bool is_automatic_move(const struct execution *execution) {
     return execution->automatic && execution->kind != EXECUTION_REPAIR;
 }
 
-static void judge_decision(struct sim *sim, const struct state *state, uint32_t s) {
-    struct judged_service *kept = &sim->judged->services[s];
+static void judge_window_of(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct judged_service *kept = &sim->judged->services[s];
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
-    if (!is_automatic_move(execution) || execution->decide_index != state->applied_index) {
-        return;
-    }
-    kept->decide_leader_term = state->leader_term;
-    sim->judged->decisions++;
-    faults_at_moment(sim, 3);
-    people_hear_of_decision(sim, s);
     uint64_t suspect_us = kept->suspect_us;
     if (kept->suspect_index != execution->suspect_index) {
         sim_broken(sim, "evidence (5)", "%s decided for a suspicion that was never seen",
                    service->name);
-    }
-    if (judged_is_forbidden(sim->judged, state, service)) {
-        sim_broken(sim, "no DECIDE under an override (8)", "%s epoch %llu", service->name,
-                   (unsigned long long)execution->epoch);
     }
     if (sim->now_us - suspect_us < sim->confirm_ms * 995) { /* clocks drift by 0.45 % */
         sim_broken(sim, "confirmed (5)", "%s was decided %.3f s after the suspicion", service->name,
@@ -270,6 +259,50 @@ static void judge_decision(struct sim *sim, const struct state *state, uint32_t 
     if (mode != MODE_AUTO && !asked) {
         sim_broken(sim, "one approval a window (7)", "%s moved by itself in mode %s", service->name,
                    mode_text(mode));
+    }
+}
+
+/* A turn has no window. judge_users_moves.c judges the health of its regions. */
+static void judge_turn(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct judged_service *kept = &sim->judged->services[s];
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    enum service_mode mode = state->spec.services[s].mode;
+    bool undoes = execution->to == service->active;
+    bool was_switchover = kept->open.kind == EXECUTION_SWITCHOVER;
+    if (kept->open_index == 0 || !kept->open.has_stages || kept->open.is_to_active ||
+        kept->open.forces || kept->open.skips_check ||
+        !(kept->open.automatic || (undoes && was_switchover))) {
+        sim_broken(sim, "only some moves are turned (10)", "%s: the %s %s was %s", service->name,
+                   kept->open.automatic ? "automatic" : "ordered",
+                   execution_kind_text(kept->open.kind), undoes ? "undone" : "redirected");
+    }
+    if (mode != MODE_AUTO &&
+        (kept->approved_epoch != execution->epoch || kept->approved_to != execution->to)) {
+        sim_broken(sim, "one approval a turn (7)", "%s was turned in mode %s", service->name,
+                   mode_text(mode));
+    }
+}
+
+static void judge_decision(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_service *kept = &sim->judged->services[s];
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    if (!is_automatic_move(execution) || execution->decide_index != state->applied_index) {
+        return;
+    }
+    kept->decide_leader_term = state->leader_term;
+    sim->judged->decisions++;
+    faults_at_moment(sim, 3);
+    people_hear_of_decision(sim, s);
+    if (judged_is_forbidden(sim->judged, state, service)) {
+        sim_broken(sim, "no DECIDE under an override (8)", "%s epoch %llu", service->name,
+                   (unsigned long long)execution->epoch);
+    }
+    if (judged_is_turn(execution)) {
+        judge_turn(sim, state, s);
+    } else {
+        judge_window_of(sim, state, s);
     }
     judge_pace(sim, state, s);
     judge_set_decision(sim, state, s);
@@ -313,7 +346,12 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     bool yields =
         kept->open.yielding == YIELDS_TO_ALL ||
         (kept->open.yielding == YIELDS_TO_FAILOVER && execution->kind == EXECUTION_FAILOVER);
-    if (replaced && !yields) {
+    /* A move to the active region gives way to a failover; an ordered failover only to another. */
+    bool was_ordered = kept->open.kind == EXECUTION_FAILOVER && !kept->open.automatic;
+    bool gives_way = kept->open.has_stages && kept->open.is_to_active &&
+                     execution->kind == EXECUTION_FAILOVER &&
+                     !(was_ordered && execution->automatic);
+    if (replaced && !yields && !gives_way && !judged_is_turn(execution)) {
         sim_broken(sim, "an execution is never lost (16)",
                    "svc%u: that of %llu was open when epoch %llu came", s + 1,
                    (unsigned long long)kept->open_index, (unsigned long long)execution->epoch);
@@ -324,6 +362,12 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     }
     kept->open_index = open ? execution->decide_index : 0;
     kept->open.yielding = judged_yielding(execution);
+    kept->open.kind = execution->kind;
+    kept->open.automatic = execution->automatic;
+    kept->open.has_stages = execution->has_stages;
+    kept->open.is_to_active = execution->to == state->services[s].active;
+    kept->open.forces = execution_find_step(execution, STEP_FORCE) != NULL;
+    kept->open.skips_check = (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0;
     kept->open.only_dns = has_only_dns_left(execution);
 }
 
@@ -433,7 +477,6 @@ static void judge_window(struct sim *sim, const struct service *service,
     if (kept->suspect_index != suspect->index) {
         kept->suspect_index = suspect->index;
         kept->suspect_us = sim->now_us;
-        kept->window_count++;
         if (suspect->approved) {
             sim_broken(sim, "one approval a window (7)", "%s is suspect and approved at once",
                        service->name);
@@ -482,7 +525,8 @@ static void keep_left(struct judged_service *kept, const struct execution *execu
     }
 }
 
-static void judge_service(struct sim *sim, const struct state *state, uint32_t s) {
+static void judge_service(struct sim *sim, const struct state *state, uint32_t s,
+                          const struct command *command) {
     struct judged_service *kept = &sim->judged->services[s];
     const struct service *service = &state->services[s];
     if (service->epoch < kept->last_epoch) {
@@ -496,7 +540,7 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
     judge_repair(sim, state, s);
     judge_begin(sim, state, s);
     judge_open(sim, state, s);
-    judge_note_pace(sim, state, s);
+    judge_note_pace(sim, state, s, command);
     judge_users_applied(sim, state, s);
     store_follow(sim, state, s);
     judge_steps(sim, state, s);
@@ -569,7 +613,7 @@ void judge_applied(struct sim_node *node) {
         }
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        judge_service(sim, state, s);
+        judge_service(sim, state, s, command);
     }
 }
 
@@ -602,6 +646,13 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
     if (left != NULL) {
         (void)error_set(why, ERROR_UNAVAILABLE, "liveness (16, 22): %s %s, epoch %llu",
                         service->name, left, (unsigned long long)service->epoch);
+        return false;
+    }
+    if (sim->stores[s].exists && sim->stores[s].writable != UINT32_C(1) << service->active) {
+        (void)error_set(why, ERROR_UNAVAILABLE,
+                        "the store follows (41): people have done what the pages say, and the "
+                        "store of %s is still wrong",
+                        service->name);
         return false;
     }
     const char *wanted = world_addresses[service->active];

@@ -8,11 +8,6 @@ static bool is_of_capacity(const struct step *step) {
     return step->kind == STEP_SCALE || step->kind == STEP_CAPACITY || step->kind == STEP_LOWER;
 }
 
-static bool is_begun(const struct step *step) {
-    return step->phase != STEP_WAITING && step->phase != STEP_REFUSED &&
-           step->phase != STEP_RELEASED;
-}
-
 static const struct step *find_wait(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_CAPACITY) {
@@ -28,7 +23,7 @@ bool judge_is_of_capacity(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         any = any || is_of_capacity(step);
-        others = others || (!is_of_capacity(step) && is_begun(step));
+        others = others || (!is_of_capacity(step) && judged_is_begun(step));
     }
     return any && !others;
 }
@@ -136,7 +131,8 @@ static uint32_t count_witnesses(const struct state *state, uint32_t s, uint32_t 
 }
 
 /* The wait for capacity has just ended. If no node sees the cold standby alive, only a failover may
- * go on, after `ready_within`, and not from a region that every node sees alive. */
+ * go on, after `ready_within`. Without stages the switch follows, so the origin must not be alive.
+ */
 static void judge_cold_standby(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
@@ -149,7 +145,8 @@ static void judge_cold_standby(struct sim *sim, const struct state *state, uint3
     }
     if (execution->kind != EXECUTION_FAILOVER ||
         waited_us < spec->capacity[0].ready_within_ms * 990 ||
-        count_witnesses(state, s, service->active) == state->node_count) {
+        (!execution->has_stages &&
+         count_witnesses(state, s, service->active) == state->node_count)) {
         sim_broken(sim, "a cold standby passes its checks first (24)",
                    "svc%u: nobody sees %s alive after %.1f s", s + 1, world_regions[execution->to],
                    (double)waited_us / 1e6);
@@ -188,7 +185,7 @@ static void judge_step_of_capacity(struct sim *sim, const struct state *state, u
 static void judge_beginning(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     if (service->suspect.open) {
-        sim_broken(sim, "a preparation holds up nothing (24)",
+        sim_broken(sim, "a preparation holds up nothing (39)",
                    "svc%u: a switchover begins in the middle of a suspicion", s + 1);
     }
 }
@@ -209,8 +206,8 @@ void judge_capacity(struct sim *sim, const struct state *state, uint32_t s) {
         }
         if (is_of_capacity(step)) {
             judge_step_of_capacity(sim, state, s, i);
-        } else if (prepares && is_begun(step)) {
-            sim_broken(sim, "a preparation moves nothing (24)", "svc%u: %s has begun", s + 1,
+        } else if (prepares && judged_is_begun(step)) {
+            sim_broken(sim, "a preparation moves nothing (39)", "svc%u: %s has begun", s + 1,
                        step->name);
         } else if (wait != NULL && step->kind == STEP_SWITCH && step->phase == STEP_DONE &&
                    kept->phases[i] != STEP_DONE) {

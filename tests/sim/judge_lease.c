@@ -1,4 +1,4 @@
-/* Leases, by what those who poll for them were told (invariant 2). */
+/* Leases, by what those who poll for them were told (invariants 2 and 36). */
 #include "base/text.h"
 #include "judge_private.h"
 
@@ -32,7 +32,7 @@ static void judge_beside(struct sim *sim, uint32_t service, uint32_t place, uint
     uint64_t until_us = sim->judged->held_until_us[service][place][region];
     if (promotion->open && region != promotion->to && until_us > sim->now_us &&
         until_us > promotion->excused_until_us) {
-        sim_broken(sim, "no lease beside a promotion (2)",
+        sim_broken(sim, "no lease beside a promotion (36)",
                    "svc%u: %s on %s for %llu ms; epoch %llu has promoted %s", service + 1,
                    world_regions[region], sim->nodes[place].name,
                    (unsigned long long)((until_us - sim->now_us) / SIM_MS),

@@ -11,11 +11,6 @@ void judge_plan(struct judged_service *kept, const struct execution *execution) 
     }
 }
 
-static bool is_begun(const struct step *step) {
-    return step->phase != STEP_WAITING && step->phase != STEP_REFUSED &&
-           step->phase != STEP_RELEASED;
-}
-
 /* What needs it may start: it has worked as far as anybody knows, or nobody minds. */
 static bool is_satisfied(const struct judged_service *kept, uint32_t i) {
     switch (kept->phases[i]) {
@@ -61,7 +56,7 @@ static void judge_switched(struct sim *sim, const struct execution *execution, u
                            s + 1);
             }
         }
-        if (step->kind == STEP_DNS && is_begun(step) && !switched) {
+        if (step->kind == STEP_DNS && judged_is_begun(step) && !switched) {
             sim_broken(sim, "steps in their order (15)", "svc%u: %s before the switch", s + 1,
                        step->name);
         }
@@ -71,7 +66,7 @@ static void judge_switched(struct sim *sim, const struct execution *execution, u
 void judge_order(struct sim *sim, const struct execution *execution, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (kept->phases[i] == STEP_WAITING && is_begun(&execution->steps[i])) {
+        if (kept->phases[i] == STEP_WAITING && judged_is_begun(&execution->steps[i])) {
             judge_start(sim, execution, s, i);
         }
     }

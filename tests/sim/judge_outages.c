@@ -15,9 +15,8 @@
 #define LOOK_EVERY_US SIM_SECOND
 #define MONTH_LOOK_EVERY_US (5 * SIM_SECOND)
 #define PATIENCE_MS 60000
-#define DEFAULT_CONFIRM_MS 30000
 #define DECISION_MS 5000 /* from the end of `confirm` to the decision and its page */
-#define NO_PROGRESS_US (60 * SIM_SECOND)
+#define NO_PROGRESS_US (63 * SIM_SECOND) /* a minute, and the next look at the alarms */
 #define SHOWN_LATELY_US (6 * SIM_SECOND)
 
 /* The manual says of `suspect` and `moving` that nobody has to act. */
@@ -26,7 +25,9 @@
      ALARM_BIT(ALARM_MOVE_STOPPED))
 
 uint64_t judge_outage_within_us(const struct sim *sim, uint32_t service) {
-    return (paces_notice_ms(sim, service) + PATIENCE_MS) * SIM_MS;
+    uint64_t window_ms = sim->confirm_ms + DECISION_MS;
+    return (paces_notice_ms(sim, service) + (window_ms > PATIENCE_MS ? window_ms : PATIENCE_MS)) *
+           SIM_MS;
 }
 
 static bool is_down(const struct sim *sim, uint32_t region) {
@@ -106,16 +107,6 @@ static struct sim_node *note_witnesses(struct sim *sim, const struct state *stat
 
 /* --- what people have learnt --- */
 
-static bool waits_for_capacity(const struct execution *execution) {
-    for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
-        if (execution->steps[i].kind == STEP_CAPACITY &&
-            !step_is_ended(execution->steps[i].phase)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_declined(const struct sim_outage *outage, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct override *veto = state_override(state, OVERRIDE_VETO, service->name, NULL);
@@ -123,22 +114,12 @@ static bool is_declined(const struct sim_outage *outage, const struct state *sta
            (service->suspect.open && service->suspect.rejected);
 }
 
-/* Any page will do for an outage that a person has decided about. A failover waits for capacity no
- * longer than the spec says, so `moving` is the truth then. So is `suspect`, while a `confirm` runs
- * that is longer than the default. */
+/* Any page will do for an outage that a person has decided about (docs/alarms.md). */
 static bool was_paged(const struct sim *sim, const struct state *state, uint32_t s) {
     const struct sim_outage *outage = &sim->outages[s];
     uint64_t enough = CALLS_FOR_HELP;
     if (is_declined(outage, state, s)) {
         enough |= ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
-    }
-    if (sim->confirm_ms > DEFAULT_CONFIRM_MS && state->services[s].suspect.open &&
-        sim->now_us - sim->judged->services[s].suspect_us <
-            (sim->confirm_ms + DECISION_MS) * SIM_MS) {
-        enough |= ALARM_BIT(ALARM_SUSPECT);
-    }
-    if (waits_for_capacity(&state->services[s].execution)) {
-        enough |= ALARM_BIT(ALARM_MOVING);
     }
     /* The outage began after the look before, and a quick check pages before the next look. */
     uint64_t since_us = outage->since_us - LOOK_EVERY_US;
@@ -157,8 +138,7 @@ static bool shows_outage(const json_t *status, const struct service *service, ui
     bool is_named = false;
     for (size_t i = 0; i < json_array_size(concerns); i++) {
         const json_t *concern = json_array_get(concerns, i);
-        bool is_loud =
-            text_equal(text_of(concern, "level"), "now") || waits_for_capacity(&service->execution);
+        bool is_loud = text_equal(text_of(concern, "level"), "now");
         is_named = is_named || (is_loud && text_equal(text_of(concern, "service"), service->name) &&
                                 text_of(concern, "text")[0] != '\0' &&
                                 text_starts_with(text_of(concern, "command"), "noctuactl "));

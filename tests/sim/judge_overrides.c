@@ -155,8 +155,12 @@ static void strike(struct judged *judged, const struct state *state,
 static void judge_approval(struct sim *sim, const struct state *state,
                            const struct command_choice *c) {
     uint32_t service = state_find_service(state, c->service);
-    if (has_happened(state, EVENT_APPROVED) &&
-        c->epoch != sim->judged->services[service].last_epoch + 1) {
+    if (!has_happened(state, EVENT_APPROVED)) {
+        return;
+    }
+    sim->judged->services[service].approved_epoch = c->epoch;
+    sim->judged->services[service].approved_to = world_region_named(c->to);
+    if (c->epoch != sim->judged->services[service].last_epoch + 1) {
         sim_broken(sim, "one approval a window (7)", "epoch %llu of %s was approved after %llu",
                    (unsigned long long)c->epoch, c->service,
                    (unsigned long long)sim->judged->services[service].last_epoch);
@@ -200,10 +204,10 @@ bool judged_is_forbidden(const struct judged *judged, const struct state *state,
                          const struct service *service) {
     for (uint32_t i = 0; i < judged->override_count; i++) {
         const struct override *held = &judged->overrides[i];
-        const char *from = state->spec.regions[service->execution.from].name;
+        const char *active = state->spec.regions[service->active].name;
         const char *to = state->spec.regions[service->execution.to].name;
         bool covers = held->service[0] == '\0' || text_equal(held->service, service->name);
-        bool there = held->kind != OVERRIDE_MAINTENANCE || text_equal(held->region, from) ||
+        bool there = held->kind != OVERRIDE_MAINTENANCE || text_equal(held->region, active) ||
                      text_equal(held->region, to);
         if (covers && there) {
             return true;

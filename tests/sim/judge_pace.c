@@ -11,7 +11,14 @@ bool judged_is_of_cut_over(enum step_kind kind) {
 }
 
 bool judged_may_have_promoted(const struct service *service) {
-    return service->half_moved || service->promoted_away;
+    const struct execution *execution = &service->execution;
+    bool may_have = service->half_moved || service->promoted_away;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        may_have = may_have || (judged_is_of_cut_over(step->kind) && step->attempts > 0 &&
+                                step->phase != STEP_REFUSED);
+    }
+    return may_have;
 }
 
 /* A group of the first release counts also what people moved. */
@@ -19,88 +26,147 @@ bool judged_is_cooling(const struct judged *judged, const struct state *state, u
     const struct judged_pace *pace = &judged->services[s].pace;
     uint64_t end_ms = state->feature_level < 2 ? pace->end_ms : pace->cooled_ms;
     bool untimed = state->feature_level < 2 && pace->end_untimed;
-    end_ms = pace->cools_at_once ? state->time_ms : end_ms;
+    end_ms = pace->only_raises ? state->time_ms : end_ms;
     return untimed ||
            (end_ms != 0 && state->time_ms < end_ms + state->spec.services[s].policy.cooldown_ms);
 }
 
-bool judged_has_used_moves(const struct judged *judged, const struct state *state, uint32_t s) {
-    const struct judged_pace *pace = &judged->services[s].pace;
-    const struct spec_policy *policy = &state->spec.services[s].policy;
-    uint32_t recent = 0;
-    for (uint32_t i = 0; i < pace->count && i < MOVE_END_KEPT_MAX; i++) {
-        recent += pace->counted_ms[i] + policy->max_moves_window_ms > state->time_ms;
+static uint32_t count_within(const uint64_t times_ms[MOVE_END_KEPT_MAX], uint64_t window_ms,
+                             const struct state *state) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < MOVE_END_KEPT_MAX; i++) {
+        count += times_ms[i] != 0 && times_ms[i] + window_ms > state->time_ms;
     }
-    return recent >= policy->max_moves;
+    return count;
+}
+
+bool judged_has_used_moves(const struct judged *judged, const struct state *state, uint32_t s) {
+    const struct spec_policy *policy = &state->spec.services[s].policy;
+    return count_within(judged->services[s].pace.counted_ms, policy->max_moves_window_ms, state) >=
+           policy->max_moves;
 }
 
 uint64_t judged_window_ms(const struct judged *judged, const struct state *state, uint32_t s) {
     uint64_t confirm_ms = state->spec.services[s].policy.confirm_ms;
-    return judged->services[s].window_count >= FALSE_ALARMS ? LONGER * confirm_ms : confirm_ms;
+    uint32_t count = count_within(judged->services[s].pace.false_alarms_ms, FALSE_ALARMS_MS, state);
+    return count >= FALSE_ALARMS ? LONGER * confirm_ms : confirm_ms;
 }
 
+/* An undo and the first redirection belong to the move whose place they take. */
 void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
-    if (judged_is_cooling(sim->judged, state, s)) {
-        sim_broken(sim, "cooldown (9)", "svc%u was decided too soon after the end of its last move",
-                   s + 1);
+    const struct execution *execution = &state->services[s].execution;
+    bool is_turn = judged_is_turn(execution);
+    bool redirects_again =
+        execution->turn == TURN_REDIRECT && sim->judged->services[s].pace.is_redirection;
+    if (!is_turn && judged_is_cooling(sim->judged, state, s)) {
+        sim_broken(sim, "cooldown (9)", "svc%u was decided too soon after its last move", s + 1);
     }
-    if (judged_has_used_moves(sim->judged, state, s)) {
+    if ((!is_turn || redirects_again) && judged_has_used_moves(sim->judged, state, s)) {
         sim_broken(sim, "moves a window (9)", "svc%u has made as many as `max_moves` allows",
                    s + 1);
     }
 }
 
-static bool has_begun_cut_over(const struct execution *execution) {
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        if (judged_is_of_cut_over(step->kind) && step->phase != STEP_WAITING &&
-            step->phase != STEP_REFUSED && step->phase != STEP_RELEASED) {
-            return true;
-        }
-    }
-    return false;
+static uint64_t now_ms(const struct state *state) {
+    return state->time_ms > 0 ? state->time_ms : 1;
 }
 
-static void note_end(struct judged_pace *pace, const struct state *state, bool counts, bool cools) {
-    if (counts) {
-        pace->counted_ms[pace->count++ % MOVE_END_KEPT_MAX] = state->time_ms;
-    }
-    pace->cooled_ms = cools ? state->time_ms : pace->cooled_ms;
+static void count_move(struct judged_pace *pace, const struct state *state) {
+    pace->counted_ms[pace->count++ % MOVE_END_KEPT_MAX] = now_ms(state);
 }
 
-void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s) {
-    struct judged_pace *pace = &sim->judged->services[s].pace;
-    const struct execution *execution = &state->services[s].execution;
-    bool is_open = execution_is_open(execution);
-    bool is_new = execution->decide_index != pace->index;
-    bool moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
-    if (is_new && pace->is_open && pace->is_automatic) {
-        pace->end_ms = state->time_ms;
-        note_end(pace, state, true, true);
+/* A window for `down` that an opinion closes was a false alarm. */
+static void note_window(struct judged_pace *pace, const struct state *state, uint32_t s,
+                        const struct command *command) {
+    const struct suspect *suspect = &state->services[s].suspect;
+    bool by_votes =
+        command == NULL || command->kind == COMMAND_OPINION || command->kind == COMMAND_EXPIRE;
+    if (pace->is_suspected && !suspect->open && by_votes) {
+        pace->false_alarms_ms[pace->false_alarm_count++ % MOVE_END_KEPT_MAX] = now_ms(state);
     }
-    if (is_new) {
-        pace->index = execution->decide_index;
-        pace->has_stages = state->feature_level >= USERS_LEVEL;
-        pace->has_cut_over = false;
-    }
-    pace->has_cut_over = pace->has_cut_over || has_begun_cut_over(execution);
-    if (!is_new && pace->is_open && !is_open && moves) {
-        bool counts = pace->has_stages ? pace->has_cut_over : !execution->withdrawn;
-        note_end(pace, state, execution->automatic && counts,
-                 execution->automatic && !execution->withdrawn);
+    pace->is_suspected = suspect->open && !suspect->of_errors;
+}
+
+/* Below feature level 4, a move counts and starts `cooldown` at its end. */
+static void note_old_move(struct judged_pace *pace, const struct state *state,
+                          const struct execution *execution, bool has_ended) {
+    if (has_ended && !execution->withdrawn) {
         /* By the clocks at DECIDE or since; a person's move may end long after the last TICK. */
-        if (!execution->withdrawn) {
-            pace->end_untimed =
-                !execution->automatic && state->tick_index < execution->decide_index;
-            pace->end_ms = state->time_ms;
+        pace->end_untimed = !execution->automatic && state->tick_index < execution->decide_index;
+        pace->end_ms = state->time_ms;
+        if (execution->automatic) {
+            count_move(pace, state);
+            pace->cooled_ms = state->time_ms;
         }
     } else if (pace->end_untimed && state->tick_index == state->applied_index) {
         pace->end_untimed = false;
         pace->end_ms = state->time_ms;
     }
-    pace->is_open = is_open;
+}
+
+static void note_move(struct judged_pace *pace, const struct state *state,
+                      const struct service *service, bool has_ended) {
+    const struct execution *execution = &service->execution;
+    bool has_cut_over = false;
+    uint32_t redirected = 0;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
+        has_cut_over = has_cut_over || (judged_is_of_cut_over(step->kind) && judged_is_begun(step));
+        if (step->kind == STEP_DNS && is_taken && (!step_is_latch(step) || service->armed)) {
+            redirected += step->phase;
+        }
+    }
+    if (pace->is_automatic && has_cut_over && !pace->is_counted) {
+        pace->is_counted = true;
+        count_move(pace, state);
+    }
+    if (pace->may_cool && (redirected > pace->redirected || (has_ended && !execution->withdrawn))) {
+        pace->cooled_ms = state->time_ms;
+    }
+    pace->redirected = redirected;
+}
+
+/* Another execution has come, perhaps in the place of an open one. */
+static void note_next(struct judged_pace *pace, const struct state *state,
+                      const struct execution *execution) {
+    bool was_old_move = pace->is_open && pace->is_automatic && !pace->has_stages;
+    if (was_old_move) {
+        pace->end_ms = state->time_ms;
+        count_move(pace, state);
+    }
+    if (was_old_move || pace->only_raises) {
+        pace->cooled_ms = state->time_ms;
+    }
+    bool continues =
+        execution->turn == TURN_UNDO || (execution->turn == TURN_REDIRECT && !pace->is_redirection);
+    pace->is_counted = continues && (pace->is_counted || !pace->is_automatic);
+    pace->is_redirection = execution->turn == TURN_REDIRECT;
+    pace->index = execution->decide_index;
+    pace->has_stages = state->feature_level >= USERS_LEVEL;
+    pace->redirected = 0;
+    pace->is_open = false;
+}
+
+void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
+                     const struct command *command) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    bool moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
+    note_window(pace, state, s, command);
+    if (execution->decide_index != pace->index) {
+        note_next(pace, state, execution);
+    }
+    bool has_ended = moves && pace->is_open && !execution_is_open(execution);
+    pace->is_open = execution_is_open(execution);
     pace->is_automatic = moves && execution->automatic;
-    pace->cools_at_once = is_open && pace->is_automatic &&
-                          state->services[s].active == execution->to &&
-                          judged_yielding(execution) == YIELDS_TO_ALL;
+    pace->may_cool = pace->is_automatic && execution->turn != TURN_UNDO;
+    if (pace->has_stages) {
+        note_move(pace, state, service, has_ended);
+    } else {
+        note_old_move(pace, state, execution, has_ended);
+    }
+    pace->only_raises = pace->may_cool && service->active == execution->to &&
+                        judged_yielding(execution) == YIELDS_TO_ALL;
 }

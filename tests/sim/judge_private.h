@@ -127,23 +127,26 @@ struct judged_copies {
 
 /* The book of a service's automatic moves. Times are committed time. */
 struct judged_pace {
-    uint64_t counted_ms[MOVE_END_KEPT_MAX]; /* ends of the moves that `max_moves` counts, a ring */
-    uint32_t count;
+    uint64_t counted_ms[MOVE_END_KEPT_MAX];      /* of the moves that `max_moves` counts, a ring */
+    uint64_t false_alarms_ms[MOVE_END_KEPT_MAX]; /* a ring */
+    uint32_t count, false_alarm_count;
     uint64_t cooled_ms; /* from which `cooldown` counts; 0: never */
-    /* At feature level 1, the end of anybody's move starts it: */
+    /* At feature level 1, the end of anybody's move starts `cooldown`: */
     uint64_t end_ms;
     bool end_untimed;
+    bool is_suspected; /* of being down */
     /* The last execution, as the last command left it: */
     uint64_t index;
-    bool is_open, is_automatic, has_stages, has_cut_over;
-    bool cools_at_once; /* if it gives way */
+    uint32_t redirected; /* rises when records or the latch take its change */
+    bool is_open, is_automatic, has_stages, is_redirection, is_counted;
+    bool may_cool;    /* it is automatic, and no undo */
+    bool only_raises; /* it may cool, and will end when the next one comes */
 };
 
 /* A service's history, as the log tells it. */
 struct judged_service {
     uint64_t repairs_us[4]; /* when its last automatic repairs began, newest first; 0: fewer did */
     uint64_t suspect_index, suspect_us; /* the last suspicion, and when it was applied first */
-    uint32_t window_count;              /* that have opened so far */
     uint64_t decide_leader_term;
     uint64_t last_epoch;
     uint64_t switched_epoch; /* newest one that has switched, all debts settled before */
@@ -153,9 +156,15 @@ struct judged_service {
     uint64_t open_index;                 /* it, while it is open; else 0 */
     struct {                             /* it, as the last command left it */
         enum yielding yielding;
+        enum execution_kind kind;
+        bool automatic, has_stages;
+        bool is_to_active; /* it has switched, or goes back */
+        bool forces, skips_check;
         bool only_dns; /* all else has ended, or raises capacity */
     } open;
     struct judged_copies copies[JUDGED_CAPACITY_MAX][WORLD_SERVING_MAX];
+    uint64_t approved_epoch; /* the last one that a person approved of, and its region */
+    uint32_t approved_to;
     uint64_t approved_index; /* the last suspicion that a person approved of */
     uint64_t needs[STEP_MAX];
     bool goes_on[STEP_MAX]; /* continue, whatever becomes of it */
@@ -250,13 +259,24 @@ void judged_add_eid(struct eids *set, const char *eid);
 /* It stands at the target, or did. */
 bool judged_has_landed(const struct judged *judged, const char *eid);
 
+static inline bool judged_is_begun(const struct step *step) {
+    return step->phase != STEP_WAITING && step->phase != STEP_REFUSED &&
+           step->phase != STEP_RELEASED;
+}
+
+/* It undoes or redirects the move before it. */
+static inline bool judged_is_turn(const struct execution *execution) {
+    return execution->turn == TURN_UNDO || execution->turn == TURN_REDIRECT;
+}
+
 /* judge_order.c: of a plan that has just been opened; and after each command. */
 void judge_plan(struct judged_service *kept, const struct execution *execution);
 void judge_order(struct sim *sim, const struct execution *execution, uint32_t service);
 
 /* judge_pace.c: at a decision; and after each command. */
 void judge_pace(struct sim *sim, const struct state *state, uint32_t service);
-void judge_note_pace(struct sim *sim, const struct state *state, uint32_t service);
+void judge_note_pace(struct sim *sim, const struct state *state, uint32_t service,
+                     const struct command *command);
 bool judged_has_used_moves(const struct judged *judged, const struct state *state,
                            uint32_t service);
 bool judged_is_of_cut_over(enum step_kind kind);

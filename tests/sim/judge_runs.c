@@ -137,9 +137,10 @@ static const char *region_of(const struct state *state, const struct run *run) {
 }
 
 /* An unknown step counts as failed in a run that waits for nobody: one that began by itself, unless
- * it stands before the switch of a switchover. */
+ * it stands before the switch of a switchover or an undo. */
 static bool is_behind(const struct run *run, const struct run_step *step) {
-    bool waits_for_nobody = run->scheduled && (run->epoch == 0 || run->of_failover);
+    bool waits_for_nobody =
+        run->scheduled && (run->epoch == 0 || (run->of_failover && !run->of_undo));
     bool has_failed =
         step->phase == RUN_STEP_FAILED || (step->phase == RUN_STEP_UNKNOWN && waits_for_nobody);
     return step->phase == RUN_STEP_DONE || step->phase == RUN_STEP_SKIPPED ||
@@ -268,8 +269,8 @@ static void judge_before_switch(struct sim *sim, const struct state *state, cons
         sim_broken(sim, "before_switch ends with its move (27)", "run %llu",
                    (unsigned long long)run->number);
     }
-    if (is_failover && run_waits_for_person(run)) {
-        sim_broken(sim, "a failover asks nobody (24)", "run %llu", (unsigned long long)run->number);
+    if (is_failover && execution->turn != TURN_UNDO && run_waits_for_person(run)) {
+        sim_broken(sim, "a failover asks nobody (40)", "run %llu", (unsigned long long)run->number);
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];

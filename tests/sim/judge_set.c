@@ -297,7 +297,7 @@ void judge_set_switch(struct sim *sim, const struct state *state, uint32_t s) {
 bool judge_set_is_well(struct sim *sim, const struct service *service, struct error *why) {
     const char *missing = set_missing(sim->set);
     if (missing != NULL) {
-        (void)error_set(why, ERROR_UNAVAILABLE, "nothing is lost that was acknowledged (2): %s",
+        (void)error_set(why, ERROR_UNAVAILABLE, "nothing is lost that was acknowledged (37): %s",
                         missing);
         return false;
     }

@@ -13,18 +13,17 @@
 #define PATIENCE_US (60 * SIM_SECOND)
 #define PAGE_US (5 * SIM_SECOND)     /* from a reason to its page */
 #define REQUEST_US (30 * SIM_SECOND) /* a request that was lost, and the pause before the next */
-#define ERRORS_US (132 * SIM_SECOND) /* the usual window of a share of errors, with jitter */
 #define SET_US (60 * SIM_SECOND)     /* elections, as in last_failure.c */
 
-#define SERVED_OR_HELPED "users are served, or people are asked for help (users 2)"
-#define BROUGHT "users are brought to a region that can serve them (users 2)"
-#define STORE_TOLD "a wrong store is paged (users 3)"
+#define SERVED_OR_HELPED "users are served, or people are asked for help (30)"
+#define BROUGHT "users are brought to a region that can serve them (22)"
+#define STORE_TOLD "a wrong store is paged (41)"
 
 /* These ask nobody to act, or tell of something else than the users' outage. */
 #define NO_CALL_FOR_HELP                                                                           \
     (ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_MOVING) | ALARM_BIT(ALARM_PAUSE_FORGOTTEN) |       \
      ALARM_BIT(ALARM_NOT_READY) | ALARM_BIT(ALARM_RUN_LATE) | ALARM_BIT(ALARM_BACKUP_MISSING) |    \
-     ALARM_BIT(ALARM_RUN_WAITS) | ALARM_BIT(ALARM_RUN_FAILED) |                                    \
+     ALARM_BIT(ALARM_RUN_WAITS) | ALARM_BIT(ALARM_RUN_FAILED) | ALARM_BIT(ALARM_MOVE_TURNED) |     \
      ALARM_BIT(ALARM_RECORDS_REPAIRED) | ALARM_BIT(ALARM_PRIMARY_ELSEWHERE))
 
 static const char *const excuse_words[] = {
@@ -67,12 +66,12 @@ static const char *name_of(uint32_t region) {
     return region == NONE_INDEX ? "somebody's address" : world_regions[region];
 }
 
-/* Another attempt is no progress. */
+/* Neither another attempt nor a step of the runbook is progress. */
 static uint64_t digest_progress(const struct look *look) {
     const struct execution *execution = &look->service->execution;
-    uint64_t ended = look->run == NULL ? 0 : look->run->step;
+    uint64_t ended = 0;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        ended += (uint64_t)step_is_ended(execution->steps[i].phase) << 8;
+        ended += step_is_ended(execution->steps[i].phase);
     }
     return execution->epoch << 24 | ended << 1 | execution_is_open(execution);
 }
@@ -150,7 +149,8 @@ static bool is_blocked_by_set(const struct suspect *suspect) {
     return is_blocked;
 }
 
-/* `cooldown` and `max_moves` hold a new failover, but no move that is on its way. */
+/* `cooldown` and `max_moves` hold a new failover, but no move that is on its way.
+ * `max_moves` holds a second redirection, too. */
 static bool is_gate_closed(const struct look *look) {
     const struct service *service = look->service;
     const struct execution *execution = &service->execution;
@@ -159,8 +159,12 @@ static bool is_gate_closed(const struct look *look) {
                            truth_down_us(look->sim, look->s, service->active) > 0 &&
                            (judged_is_cooling(look->sim->judged, look->state, look->s) ||
                             judged_has_used_moves(look->sim->judged, look->state, look->s));
-    return look->spec->mode != MODE_AUTO || is_overridden(look) || is_held_by_pace ||
-           (service->suspect.open && service->suspect.rejected) ||
+    bool may_not_redirect = is_on_its_way && execution->turn == TURN_REDIRECT &&
+                            truth_down_us(look->sim, look->s, service->active) > 0 &&
+                            truth_down_us(look->sim, look->s, execution->to) > 0 &&
+                            judged_has_used_moves(look->sim->judged, look->state, look->s);
+    return look->spec->mode != MODE_AUTO || may_not_redirect || is_overridden(look) ||
+           is_held_by_pace || (service->suspect.open && service->suspect.rejected) ||
            is_blocked_by_set(&service->suspect) || look->kept->is_left_to_people ||
            service->debt_count == DEBT_MAX;
 }
@@ -192,25 +196,16 @@ static uint64_t alive_us(const struct look *look, uint32_t region) {
                                      : larger(seen_us, truth_fine_us(look->sim, look->s, region));
 }
 
-/* For how long the region has been able to serve, or as a cold standby to start. A move is
- * redirected only to a region that is known to be well, and errors are remembered for a while. */
+/* For how long the region has been able to serve, or as a cold standby to start. */
 static uint64_t able_us(const struct look *look, uint32_t region) {
     const struct sim *sim = look->sim;
-    const struct execution *execution = &look->service->execution;
-    const struct region_truth *truth = &sim->truth.regions[look->s][region];
-    bool is_third = execution_is_open(execution) && execution->to != look->service->active &&
-                    execution->to != region && look->service->active != region;
-    if ((look->spec->mongo.used && !set_has_voter(sim->set, region)) ||
-        (is_third && look->spec->checks[0].standby == STANDBY_SKIP)) {
+    if (look->spec->mongo.used && !set_has_voter(sim->set, region)) {
         return 0;
     }
-    if (truth->lacks_copies) {
-        return since(look, look->kept->barren_us[region]);
+    if (sim->truth.regions[look->s][region].lacks_copies) {
+        return region == look->service->active ? 0 : since(look, look->kept->barren_us[region]);
     }
-    uint64_t fine_us = truth_fine_us(sim, look->s, region);
-    uint64_t memory_us =
-        truth->trouble_us == 0 ? 0 : larger(ERRORS_US, sim->truth.memory_us[look->s]);
-    return is_third ? fine_us - smaller(fine_us, memory_us) : alive_us(look, region);
+    return alive_us(look, region);
 }
 
 /* For how long the region has been plainly dead, or plainly alive. */
@@ -236,6 +231,15 @@ static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
         truth_down_us(look->sim, look->s, execution->to) > 0 &&
         truth_down_us(look->sim, look->s, look->service->active) > 0) {
         return EXCUSE_BOTH_DOWN;
+    }
+    if (is_open && execution->turn == TURN_REDIRECT &&
+        look->spec->checks[0].standby == STANDBY_SKIP &&
+        truth_down_us(look->sim, look->s, look->service->active) > 0) {
+        return EXCUSE_COLD_LEFT;
+    }
+    if (execution->turn == TURN_TAKEOVER && execution->result == RESULT_LAPSED &&
+        truth_down_us(look->sim, look->s, look->service->active) == 0) {
+        return EXCUSE_LAPSED_TAKEOVER;
     }
     return EXCUSE_COUNT;
 }
@@ -298,13 +302,11 @@ static void judge_store(const struct look *look) {
     struct sim *sim = look->sim;
     const struct service *service = look->service;
     uint32_t writable = sim->stores[look->s].writable;
-    uint64_t alarms = ALARM_BIT(ALARM_MOVE_STOPPED) |
-                      (has_runbook_failed(look) ? ALARM_BIT(ALARM_RUN_FAILED) : 0);
+    uint64_t alarms = ALARM_BIT(ALARM_STORE_WRITABLE);
     bool is_wrong = sim->stores[look->s].exists && writable != UINT32_C(1) << service->active;
     bool is_paged = is_wrong && (pages_about(sim->pages, service->name, sim->now_us) & alarms) != 0;
-    bool moves = execution_is_open(&service->execution) &&
-                 execution_kind_moves(service->execution.kind) &&
-                 !judged_has_switched(&service->execution);
+    bool moves =
+        execution_is_moving(&service->execution) && execution_kind_moves(service->execution.kind);
     sim->users.counts.sights[SIGHT_STORE_PAGED] += is_paged && !look->kept->is_store_paged;
     look->kept->is_store_paged = is_paged;
     if (!is_wrong || is_paged || moves) {

@@ -20,6 +20,8 @@
     X(PERSONS_FAILOVER, "persons-failover")                                                        \
     X(COMES_AND_GOES, "comes-and-goes")                                                            \
     X(BOTH_DOWN, "switchover-both-down")                                                           \
+    X(COLD_LEFT, "only-cold-left")                                                                 \
+    X(LAPSED_TAKEOVER, "lapsed-takeover")                                                          \
     X(LATE_RECORDS, "late-records")                                                                \
     X(ZONE_UNREAD, "zone-unread")                                                                  \
     X(RUNBOOK_FAILED, "runbook-failed")                                                            \
@@ -66,6 +68,7 @@ struct users_move {
     uint32_t to;
     uint64_t begun;              /* bits of its steps */
     uint32_t attempts[STEP_MAX]; /* of its steps */
+    uint64_t run_us;             /* for which its runbook has worked since it was last begun */
     uint64_t cost_us;            /* for which it has kept the lease from a living region */
 };
 
@@ -118,8 +121,6 @@ void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id
 
 /* --- both --- */
 
-/* The execution's first step of that kind; NULL: it has none. */
-const struct step *judged_find_step(const struct execution *execution, enum step_kind kind);
 bool judged_is_open_step(const struct execution *execution, enum step_kind kind);
 bool judged_has_switched(const struct execution *execution);
 

@@ -6,32 +6,24 @@
 #include "judge_private.h"
 #include "judge_users.h"
 
-#define SENT "users are sent by the true health (users 1)"
-#define TAKEN "service is taken by the true health (users 1)"
-#define COSTS "a cut-over costs its stated time (users 1)"
-#define LASTING "Noctua acts on a lasting failure (users 4)"
-#define HELD "a pause holds before_switch (users 4)"
-#define ALONE "before_switch runs once at a time (users 3)"
+#define SENT "users are sent by the true health (38)"
+#define TAKEN "service is taken by the true health (38)"
+#define COSTS "a move between living regions costs its stated time (39)"
+#define LASTING "Noctua acts on a lasting failure (10)"
+#define TIMED "before_switch has its time, and no more (40)"
+#define ALONE "before_switch runs once at a time (42)"
+#define HELD "a pause holds every step (43)"
 
 #define LOOK_SLACK_US SIM_SECOND /* the truth is looked at twice a second */
 #define CUT_OVER_SLACK_US (5 * SIM_SECOND)
 
-const struct step *judged_find_step(const struct execution *execution, enum step_kind kind) {
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (execution->steps[i].kind == kind) {
-            return &execution->steps[i];
-        }
-    }
-    return NULL;
-}
-
 bool judged_is_open_step(const struct execution *execution, enum step_kind kind) {
-    const struct step *step = judged_find_step(execution, kind);
+    const struct step *step = execution_find_step(execution, kind);
     return execution_is_open(execution) && step != NULL && !step_is_ended(step->phase);
 }
 
 bool judged_has_switched(const struct execution *execution) {
-    const struct step *step = judged_find_step(execution, STEP_SWITCH);
+    const struct step *step = execution_find_step(execution, STEP_SWITCH);
     return step != NULL && step->phase == STEP_DONE;
 }
 
@@ -86,6 +78,11 @@ static bool has_lasting_failure(const struct moment *m, uint32_t region) {
     return truth->trouble_us != 0 &&
            m->sim->now_us - truth->trouble_since_us + LOOK_SLACK_US >= m->confirm_us &&
            m->sim->now_us - truth->trouble_us <= m->notice_us + BEGIN_WITHIN_MS * SIM_MS;
+}
+
+static bool is_paused(const struct moment *m) {
+    return (m->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
+           state_override(m->state, OVERRIDE_PAUSE, world_services[m->s], NULL) != NULL;
 }
 
 /* --- rule 1 --- */
@@ -149,6 +146,14 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
     bool raises_by_hand = m->is_cold && !execution->automatic &&
                           execution->kind == EXECUTION_FAILOVER &&
                           judged_is_open_step(execution, STEP_CAPACITY);
+    if (is_paused(m)) {
+        sim_broken(m->sim, HELD, "svc%u: %s starts under a pause", m->s + 1, step->name);
+    }
+    if (judged_is_of_cut_over(step->kind) && m->move->is_of_living &&
+        judged_is_open_step(execution, STEP_CAPACITY)) {
+        sim_broken(m->sim, COSTS, "svc%u: %s of %s starts before the copies are ready", m->s + 1,
+                   step->name, kind_of(m));
+    }
     if (step->kind == STEP_SWITCH) {
         judge_switch_of(m, step);
     } else if (judged_is_of_cut_over(step->kind) && !raises_by_hand) {
@@ -162,9 +167,7 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
 static void judge_steps(const struct moment *m) {
     for (uint32_t i = 0; i < m->execution->step_count; i++) {
         const struct step *step = &m->execution->steps[i];
-        bool is_begun = step->phase != STEP_WAITING && step->phase != STEP_REFUSED &&
-                        step->phase != STEP_RELEASED;
-        if (is_begun && (m->move->begun >> i & 1) == 0) {
+        if (judged_is_begun(step) && (m->move->begun >> i & 1) == 0) {
             m->move->begun |= UINT64_C(1) << i;
             truth_look(m->sim, m->state);
             judge_step_begun(m, step);
@@ -195,6 +198,7 @@ static void note_votes(const struct moment *m) {
     for (uint32_t r = 0; r < world_serving_count(m->sim); r++) {
         if (looks_dead(m, r)) {
             m->sim->users.services[m->s].looked_dead_us[r] = m->sim->now_us;
+            m->move->is_of_living &= !m->execution->automatic || r != m->execution->from;
         }
     }
 }
@@ -227,9 +231,6 @@ static bool keeps_lease_needlessly(const struct moment *m) {
 static void judge_cost(const struct moment *m, uint64_t look_us) {
     const struct service *service = &m->state->services[m->s];
     struct users_move *move = m->move;
-    if (m->execution->automatic && looks_dead(m, m->execution->from)) {
-        move->is_of_living = false;
-    }
     if (!move->is_of_living || move->has_switched ||
         truth_observed_us(m->sim, NONE_INDEX) < m->notice_us) {
         move->cost_us = 0; /* a new leader waits for the lease anew */
@@ -247,6 +248,21 @@ static void judge_cost(const struct moment *m, uint64_t look_us) {
     }
 }
 
+/* The time-out stands still while a pause holds the run between two steps. */
+static void judge_time_of_run(const struct moment *m, uint64_t look_us) {
+    const struct run *run = judged_find_run_of_move(m->state, m->s);
+    if (run == NULL || run_waits_for_person(run) || truth_observed_us(m->sim, NONE_INDEX) == 0) {
+        m->move->run_us = 0;
+        return;
+    }
+    bool is_held = is_paused(m) && run->steps[run->step].phase == RUN_STEP_WAITING;
+    m->move->run_us += is_held ? 0 : look_us;
+    if (m->move->run_us > run->timeout_ms * 1005 + m->notice_us) {
+        sim_broken(m->sim, TIMED, "svc%u: run %llu has worked for %.0f s", m->s + 1,
+                   (unsigned long long)run->number, seconds(m->move->run_us));
+    }
+}
+
 void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t s,
                               uint64_t look_us) {
     struct moment m = moment_of(sim, state, s);
@@ -254,6 +270,7 @@ void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32
     note_votes(&m);
     if (m.move->is_judged && m.move->is_open) {
         judge_cost(&m, look_us);
+        judge_time_of_run(&m, look_us);
     }
     for (uint32_t z = 0; z < sim->zone_count; z++) {
         uint32_t region = truth_users_region(sim, s, z);
@@ -294,6 +311,31 @@ static void judge_failover(const struct moment *m) {
     }
 }
 
+/* A cold standby that hasn't started in its time is dead, however short that time is. */
+static void judge_dead_destination(const struct moment *m, const struct users_move *move,
+                                   const char *action) {
+    if (!m->is_cold) {
+        judge_cause(m, move->to, action);
+    } else if (truth_down_us(m->sim, m->s, move->to) + LOOK_SLACK_US >=
+               m->sim->now_us - move->opened_us) {
+        m->sim->users.services[m->s].failed_start_ms[move->to] = m->state->time_ms;
+    }
+}
+
+static void judge_turn(const struct moment *m, const struct users_move *before) {
+    uint32_t active = m->state->services[m->s].active;
+    uint32_t to = m->execution->to;
+    m->sim->users.counts.sights[to == active ? SIGHT_UNDONE : SIGHT_REDIRECTED]++;
+    judge_dead_destination(m, before, "a move to it is turned");
+    if (to != active) {
+        judge_cause(m, active, "a move from it is redirected");
+    }
+    if ((to == active || !m->is_cold) && is_known_down(m, to) && !is_excused(m, m->notice_us)) {
+        sim_broken(m->sim, LASTING, "svc%u: a move is turned to %s, which has been down for %.0f s",
+                   m->s + 1, world_regions[to], seconds(truth_down_us(m->sim, m->s, to)));
+    }
+}
+
 static void judge_opening(const struct moment *m) {
     const struct service *service = &m->state->services[m->s];
     const struct execution *execution = m->execution;
@@ -314,6 +356,8 @@ static void judge_opening(const struct moment *m) {
         sights[SIGHT_REPAIR]++;
         judge_cause(m, spec_find_region(&m->state->spec, service->repairs.region),
                     "records are repaired");
+    } else if (judged_is_turn(execution)) {
+        judge_turn(m, &before);
     } else {
         judge_failover(m);
         m->move->is_of_living &= !service->promoted_away;
@@ -322,7 +366,7 @@ static void judge_opening(const struct moment *m) {
 
 /* What Noctua can't mend by itself: a person's cancel or release, or a target that has changed. */
 static bool is_given_up(const struct execution *execution) {
-    const struct step *capacity = judged_find_step(execution, STEP_CAPACITY);
+    const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
     bool is_own_doing =
         execution->withdrawn || (capacity != NULL && capacity->phase == STEP_REFUSED);
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -337,16 +381,28 @@ static bool is_given_up(const struct execution *execution) {
     return execution->cancelled && !execution->withdrawn;
 }
 
-static void note_end(const struct moment *m) {
-    struct users_service *kept = &m->sim->users.services[m->s];
+/* Noctua ends a switchover for a dead destination, and its own move also for one that is worse than
+ * the origin. It ends no ordered failover, and nothing that may have promoted. */
+static void judge_end_of_move(const struct moment *m) {
     const struct execution *execution = m->execution;
-    const struct spec_service *spec = &m->state->spec.services[m->s];
-    m->sim->users.counts.sights[SIGHT_ENDED] += execution->withdrawn;
-    if (m->is_cold && !m->move->has_switched && !is_given_up(execution) &&
-        truth_down_us(m->sim, m->s, execution->to) + LOOK_SLACK_US >=
-            m->sim->now_us - m->move->opened_us &&
-        m->sim->now_us - m->move->opened_us >= spec->capacity[0].ready_within_ms * SIM_MS) {
-        kept->failed_start_ms[execution->to] = m->state->time_ms;
+    bool was_ordered = execution->kind == EXECUTION_FAILOVER && !execution->automatic;
+    if (!execution->withdrawn) {
+        return;
+    }
+    m->sim->users.counts.sights[SIGHT_ENDED]++;
+    truth_look(m->sim, m->state);
+    if (was_ordered || judged_may_have_promoted(&m->state->services[m->s])) {
+        sim_broken(m->sim, "only some moves are ended (10)", "svc%u: %s was ended", m->s + 1,
+                   kind_of(m));
+    }
+    if (m->is_cold || !execution->automatic) {
+        judge_dead_destination(m, m->move, "a switchover to it is ended");
+    }
+    if (execution->automatic && is_known_down(m, execution->from) && !is_excused(m, m->notice_us)) {
+        sim_broken(m->sim, LASTING,
+                   "svc%u: a failover is ended, although %s has been down for %.0f s", m->s + 1,
+                   world_regions[execution->from],
+                   seconds(truth_down_us(m->sim, m->s, execution->from)));
     }
 }
 
@@ -368,7 +424,7 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
     if (m.move->is_judged && moves) {
         judge_steps(&m);
         if (m.move->is_open && !is_open) {
-            note_end(&m);
+            judge_end_of_move(&m);
         }
     }
     m.move->is_open = is_open;
@@ -382,13 +438,8 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
 /* --- the runbook --- */
 
 void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run) {
-    const struct users_move *move =
-        &sim->users.services[state_find_service(state, run->service)].move;
-    const struct execution *execution =
-        &state->services[state_find_service(state, run->service)].execution;
-    if (run->epoch != 0 && move->is_judged &&
-        (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
-        state_override(state, OVERRIDE_PAUSE, run->service, NULL) != NULL) {
+    struct moment m = moment_of(sim, state, state_find_service(state, run->service));
+    if (run->epoch != 0 && m.move->is_judged && is_paused(&m)) {
         sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
                    run->step + 1, (unsigned long long)run->number);
     }

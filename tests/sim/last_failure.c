@@ -431,7 +431,7 @@ static uint32_t choose(struct sim *sim, const struct look *before) {
 }
 
 /* The region that is to take over has trouble with its capacity. Somebody asks for a switchover
- * there, which must wait; leases go on meanwhile (24), and the failover that follows takes its
+ * there, which must wait; leases go on meanwhile (39), and the failover that follows takes its
  * place. */
 static void ask_in_vain(struct sim *sim, uint32_t s, struct look *before) {
     uint32_t active = before->services[s].active;
@@ -446,7 +446,7 @@ static void ask_in_vain(struct sim *sim, uint32_t s, struct look *before) {
     world_run_until(sim, sim->now_us + before->services[s].longest_lease_ms * SIM_MS * 101 / 100 +
                              2 * SIM_SECOND);
     if (held && judge_is_prepared(sim, s) && !judge_holds_lease(sim, s, active)) {
-        sim_broken(sim, "a preparation holds up nothing (24)", "svc%u: %s gets no lease", s + 1,
+        sim_broken(sim, "a preparation holds up nothing (39)", "svc%u: %s gets no lease", s + 1,
                    world_regions[active]);
     }
     look_at_services(sim);

@@ -192,7 +192,9 @@ static bool waits_for_move(struct sim *sim, const struct received *received) {
 
 void pages_judge_ends(struct sim_pages *pages) {
     struct sim *sim = pages->sim;
-    bool is_calm = !sim->faults_on && people_leader(sim) != NULL;
+    /* Only a node with a quorum ends an incident, and it must reach the receiver for that. */
+    const struct sim_node *leader = people_leader(sim);
+    bool is_calm = !sim->faults_on && leader != NULL && pages_are_reached(leader);
     for (uint32_t i = 0; i < pages->count; i++) {
         struct received *received = &pages->received[i];
         if (!received->is_open || !is_calm || may_stay_open(sim, received) ||

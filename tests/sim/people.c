@@ -6,6 +6,7 @@
 
 #include "explain/preview.h"
 #include "base/text.h"
+#include "core/move.h"
 #include "parts.h"
 #include "set.h"
 #include "world.h"
@@ -230,11 +231,11 @@ static void choose(const struct act *act, const struct api_facts *facts, enum co
     if (kind == COMMAND_APPROVE) {
         bool of_the_last = service->epoch > 0 && chance_below(&act->sim->chance, 3) == 0;
         c->epoch -= of_the_last; /* that's what stood on the page */
-        memcpy(c->to,
-               facts->state->spec
-                   .regions[world_draw_other(act->sim, service->adopted ? service->active : EAST)]
-                   .name,
-               sizeof c->to);
+        uint32_t to = move_turn_target(facts->state, act->service); /* as the page says */
+        to = to != NONE_INDEX
+                 ? to
+                 : world_draw_other(act->sim, service->adopted ? service->active : EAST);
+        memcpy(c->to, facts->state->spec.regions[to].name, sizeof c->to);
     }
     for (uint32_t i = 0; kind == COMMAND_RELEASE && i < service->execution.step_count; i++) {
         const struct step *step = &service->execution.steps[i];
@@ -722,6 +723,18 @@ void people_prepare(struct sim *sim, uint32_t service, bool repairs) {
     act_as(sim, repairs ? WISH_REPAIR : WISH_PREPARE, service, true);
 }
 
+void people_heed_pages(struct sim *sim) {
+    for (uint32_t s = 0; s < sim->service_count; s++) {
+        uint64_t alarms = pages_about(sim->pages, world_services[s], sim->now_us);
+        if ((alarms & ALARM_BIT(ALARM_APPROVAL_WANTED)) != 0) {
+            people_ask_for(sim, WISH_APPROVE, s);
+        }
+        if ((alarms & ALARM_BIT(ALARM_STORE_WRITABLE)) != 0) {
+            runbooks_mend_store(sim->runbooks, s);
+        }
+    }
+}
+
 void people_look_after(struct sim *sim) {
     people_look_after_nodes(sim);
     const struct state *state = leader_state(sim);
@@ -733,6 +746,9 @@ void people_look_after(struct sim *sim) {
         return;
     }
     runbooks_answer_switchovers(sim->runbooks);
+    if (!sim->faults_on || chance_below(&sim->chance, 2) == 0) {
+        people_heed_pages(sim);
+    }
     if (sim->set != NULL) {
         lead_back(sim, &state->services[0]);
         perhaps_move(sim, &state->services[0]);

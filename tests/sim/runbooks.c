@@ -435,6 +435,16 @@ void runbooks_start_all(struct sim_runbooks *runbooks, uint32_t service) {
     }
 }
 
+void runbooks_mend_store(struct sim_runbooks *runbooks, uint32_t service) {
+    const struct state *state = world_newest_state(runbooks->sim);
+    uint32_t runbook = state == NULL
+                           ? NONE_INDEX
+                           : spec_find_runbook(&state->spec.services[service], STORE_RUNBOOK);
+    if (runbook != NONE_INDEX) {
+        act_as(runbooks, service, runbook);
+    }
+}
+
 /* In the node that led when it was asked. */
 static void on_paged(void *context) {
     struct act act = *(struct act *)context;

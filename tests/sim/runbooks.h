@@ -24,6 +24,9 @@ void runbooks_begin(struct sim_runbooks *runbooks);
 /* Somebody starts every runbook of the service that lets others move it. */
 void runbooks_start_all(struct sim_runbooks *runbooks, uint32_t service);
 
+/* Somebody runs the runbook `before_switch` for the active region. */
+void runbooks_mend_store(struct sim_runbooks *runbooks, uint32_t service);
+
 /* As target_send: what users of a service see. */
 void runbooks_send(struct sim_runbooks *runbooks, struct sim_node *node,
                    const struct sim_request *request, sim_reply_function function, void *context);
@@ -44,7 +47,7 @@ bool runbooks_node_lacks(const struct sim_runbooks *runbooks, const struct sim_n
 
 /* For how long `before_switch` may hold a failover's switch. NULL: a world without runbooks. */
 uint64_t runbooks_hold_switch_us(const struct sim_runbooks *runbooks);
-/* People answer each switchover whose `before_switch` asks them. NULL is fine. */
+/* People answer each switchover or undo whose `before_switch` asks them. NULL is fine. */
 void runbooks_answer_switchovers(struct sim_runbooks *runbooks);
 
 #endif

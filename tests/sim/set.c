@@ -228,7 +228,7 @@ static void on_listening(void *context, size_t process, bool listens) {
     struct sim_set *set = context;
     if (!listens && !set->members[process].expected_down && set->last_connection > 0 &&
         !set_may_abort(set, (uint32_t)process)) {
-        judge_set_broken(set->sim, "nothing is lost that a majority had (2)",
+        judge_set_broken(set->sim, "nothing is lost that a majority had (37)",
                          set->members[process].host);
     }
 }

@@ -73,7 +73,8 @@ void set_on_written(struct sim_set *set, const struct asked *asked) {
     write->acknowledged = true;
     if (member->unaware) { /* a forced config has left it out */
         if (!member->mistaken) {
-            judge_set_broken(set->sim, "one region acknowledges majority writes (2)", member->host);
+            judge_set_broken(set->sim, "one region acknowledges majority writes (37)",
+                             member->host);
         }
         write->lost = true;
         sim_count(set->sim, SIM_WRITE_LOST);
@@ -83,7 +84,7 @@ void set_on_written(struct sim_set *set, const struct asked *asked) {
     /* A write that began after a majority had acknowledged one of a later term can't get one. */
     if (asked->sent_term < set->acked_term && asked->sent_us > set->acked_us &&
         view.term == asked->sent_term) {
-        judge_set_broken(set->sim, "one region acknowledges majority writes (2)",
+        judge_set_broken(set->sim, "one region acknowledges majority writes (37)",
                          set->members[asked->member].host);
     }
     if (asked->sent_term > set->acked_term) {

@@ -1,11 +1,12 @@
 /* The standstill between the faults and the healing. Nodes, disks and links are well again, no new
- * fault comes, and no person does anything. Outages of regions, clusters and Route 53 go on, some
- * of them to the end. So whatever the faults have left, Noctua must deal with it alone, and the
- * judge for users has the minutes that it needs. */
+ * fault comes, and people at most approve, or run a runbook that a page names. Outages of regions,
+ * clusters and Route 53 go on, some of them to the end. So whatever the faults have left, Noctua
+ * must deal with it alone, and the judge for users has the minutes that it needs. */
 #include "set.h"
 #include "world.h"
 
 #define STANDSTILL_US (240 * SIM_SECOND) /* at most */
+#define HEEDED_EVERY_S 8
 #define SETTLED_US (3 * SIM_SECOND)
 
 static void prolong(struct sim *sim, uint32_t region, uint64_t until_us) {
@@ -29,6 +30,7 @@ static bool may_move_for_errors(struct sim *sim, uint64_t begin_us) {
 void standstill(struct sim *sim) {
     uint64_t begin_us = sim->now_us;
     uint64_t unsettled_us = begin_us;
+    bool is_on_call = chance_below(&sim->chance, 2) == 0;
     sim_say(sim, "world", "stands still");
     faults_stop(sim);
     for (uint32_t r = 0; r < world_serving_count(sim); r++) {
@@ -38,6 +40,9 @@ void standstill(struct sim *sim) {
     }
     while (sim->now_us < begin_us + STANDSTILL_US && sim->now_us < unsettled_us + SETTLED_US) {
         world_run_until(sim, sim->now_us + SIM_SECOND);
+        if (is_on_call && (sim->now_us - begin_us) / SIM_SECOND % HEEDED_EVERY_S == 1) {
+            people_heed_pages(sim);
+        }
         if (!judge_users_are_settled(sim) || may_move_for_errors(sim, begin_us)) {
             unsettled_us = sim->now_us;
         }

@@ -45,7 +45,7 @@ static void follow_skips(struct sim *sim, const struct state *state, uint32_t s)
 void store_follow(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
-    const struct step *step = judged_find_step(execution, STEP_BEFORE_SWITCH);
+    const struct step *step = execution_find_step(execution, STEP_BEFORE_SWITCH);
     struct sim_store *store = &sim->stores[s];
     if (!store->exists) {
         store->exists = state->feature_level >= USERS_LEVEL && service->adopted &&

@@ -237,7 +237,7 @@ static void judge_switch(struct sim *sim, uint32_t to, uint32_t second) {
     /* Nothing vouches for a cold standby: it takes over from a dead region after `ready_within`. */
     if (!clusters_have_cold_standby(sim->clusters) && story.dead_s[to] >= NOTICED_S &&
         story.alive_s[to] < CONFIRM_S) {
-        sim_broken(sim, "users go to a steady region (24)",
+        sim_broken(sim, "users go to a steady region (38)",
                    "%s was dead for %u s, and has been alive for %u s", world_regions[to],
                    story.dead_s[to], story.alive_s[to]);
     }

@@ -364,6 +364,8 @@ void people_prepare(struct sim *sim, uint32_t service, bool repairs);
 /* The page says that the replica set's primary isn't where the service is, and no move sees to it.
  */
 void people_lead_back(struct sim *sim);
+/* People approve what waits for that, and run the runbook for a store that is wrong. */
+void people_heed_pages(struct sim *sim);
 /* Adopts what isn't, or has stopped, and puts somebody's records right: who is on call. */
 void people_look_after(struct sim *sim);
 /* The same, and ends every override; in the healing. */
