@@ -52,7 +52,8 @@ static void on_answer(void *context, enum error_code error, enum core_error resu
                 core_error_name(result), (unsigned long long)index);
         count_answer(asked, result);
         judge_command_result(asked->sim, asked->command->origin.client_id, result);
-        if (asked->command->kind == COMMAND_RELEASE && result == CORE_OK) {
+        if ((asked->command->kind == COMMAND_RELEASE || asked->command->kind == COMMAND_CANCEL) &&
+            result == CORE_OK && asked->sim->faults_on) {
             people_follow_up(asked->sim, asked->command->choice.service);
         }
     }

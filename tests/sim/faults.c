@@ -8,6 +8,8 @@
 #include "transport.h"
 #include "world.h"
 
+#define OPENING_US (5 * SIM_SECOND)
+
 static struct sim_node *any_node(struct sim *sim) {
     struct sim_node *node;
     do {
@@ -435,7 +437,7 @@ static void draw_health(struct sim *sim) {
     bool is_sick = chance_below(chance, 4) < (world_with(sim, WITH_ERRORS) ? 3 : 1);
     bool is_broken = chance_below(chance, 4) < (world_with(sim, WITH_COLD) ? 2 : 1);
     bool flaps = chance_below(chance, 3) == 0;
-    sim->every_us[SIM_REGION_SICK] = is_sick ? chance_between(chance, 10, 60) * SIM_SECOND : 0;
+    sim->every_us[SIM_REGION_SICK] = is_sick ? chance_between(chance, 30, 120) * SIM_SECOND : 0;
     sim->every_us[SIM_STANDBY_BROKEN] =
         is_broken ? chance_between(chance, 30, 120) * SIM_SECOND : 0;
     sim->every_us[SIM_REGION_FLAP] = flaps ? chance_between(chance, 10, 60) * SIM_SECOND : 0;
@@ -476,7 +478,8 @@ static void draw_settings(struct sim *sim) {
 void faults_draw(struct sim *sim) {
     const struct sim_options *options = &sim->options;
     struct chance *chance = &sim->chance;
-    bool is_plain = !options->of_set && options->staging == STAGING_NONE;
+    bool is_plain = !options->of_set && options->staging == STAGING_NONE && !options->month &&
+ !options->of_ready && options->story == STORY_NONE;
     sim->is_calm = chance_below(chance, 2) == 0 && is_plain;
     draw_settings(sim);
     /* In some worlds faults are far apart; in others hardly anything works. */
@@ -535,7 +538,23 @@ static void on_happening(void *context) {
            on_happening, context);
 }
 
+/* A calm world loses no time: it opens with errors, a switchover or an outage. */
+static enum sim_fault open_world(struct sim *sim) {
+    if (!sim->is_calm) {
+        return SIM_FAULT_COUNT;
+    }
+    if (sim->every_us[SIM_REGION_SICK] > 0 && world_with(sim, WITH_ERRORS)) {
+        return SIM_REGION_SICK;
+    }
+    if (chance_below(&sim->chance, 2) == 0) {
+        people_plan_switchover(sim);
+        return SIM_FAULT_COUNT;
+    }
+    return SIM_REGION_DOWN;
+}
+
 void faults_begin(struct sim *sim) {
+    enum sim_fault opening = open_world(sim);
     sim->faults_on = true;
     if (sim->set != NULL) {
         set_faults_begin(sim->set);
@@ -549,9 +568,10 @@ void faults_begin(struct sim *sim) {
     }
     for (size_t i = 0; i < sizeof happenings / sizeof happenings[0]; i++) {
         uint64_t every_us = sim->every_us[happenings[i].fault];
+        uint64_t first_us = happenings[i].fault == opening ? OPENING_US : every_us;
         due[i] = (struct happening){sim, i};
         if (every_us > 0) {
-            sim_at(sim, sim->now_us + chance_below(&sim->chance, every_us), on_happening, &due[i]);
+            sim_at(sim, sim->now_us + chance_below(&sim->chance, first_us), on_happening, &due[i]);
         }
     }
 }

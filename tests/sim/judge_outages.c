@@ -157,8 +157,10 @@ static void on_status(void *context) {
         return;
     }
     json_t *status = document_status(&facts);
-    (void)snprintf(outage->status, sizeof outage->status, "%s: %s", node->name,
-                   text_of(status, "summary"));
+    const json_t *first = json_array_get(json_object_get(status, "concerns"), 0);
+    (void)snprintf(outage->status, sizeof outage->status, "%s: %s Its first concern (%s, `%s`): %s",
+                   node->name, text_of(status, "summary"), text_of(first, "level"),
+                   text_of(first, "command"), text_of(first, "text"));
     if (shows_outage(status, &facts.state->services[s], s)) {
         outage->shown_us = node->sim->now_us;
     }

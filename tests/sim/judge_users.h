@@ -65,7 +65,7 @@ struct users_move {
     bool is_judged; /* it was opened at feature level 4 */
     bool is_open, has_switched;
     bool is_of_living; /* a switchover, or a failover from a region that never looked dead */
-    uint32_t to;
+    uint32_t from, to;
     uint64_t begun;              /* bits of its steps */
     uint32_t attempts[STEP_MAX]; /* of its steps */
     uint64_t run_us;             /* for which its runbook has worked since it was last begun */

@@ -296,13 +296,22 @@ static void judge_cause(const struct moment *m, uint32_t region, const char *act
     }
 }
 
-static void judge_failover(const struct moment *m) {
+static void judge_failover(const struct moment *m, const struct users_move *before) {
     const struct execution *execution = m->execution;
     uint64_t failed_ms = m->sim->users.services[m->s].failed_start_ms[execution->to];
     m->move->is_of_living = !looks_dead(m, execution->from);
     m->sim->users.counts.sights[SIGHT_DECISION]++;
     m->sim->users.counts.sights[SIGHT_BY_ERRORS] += m->move->is_of_living;
     judge_cause(m, execution->from, "a failover is decided");
+    /* Nobody probes a cold standby at rest, but the origin of an open move is probed. */
+    bool is_probed =
+        !m->is_cold || (before->is_open && before->is_judged && before->from == execution->to);
+    if (is_probed && is_known_down(m, execution->to) && !is_excused(m, m->notice_us)) {
+        sim_broken(m->sim, LASTING,
+                   "svc%u: a failover to %s is decided, which has been down for %.0f s", m->s + 1,
+                   world_regions[execution->to],
+                   seconds(truth_down_us(m->sim, m->s, execution->to)));
+    }
     if (m->move->is_of_living && failed_ms != 0 &&
         m->state->time_ms < failed_ms + m->state->spec.services[m->s].policy.cooldown_ms) {
         sim_broken(m->sim, LASTING,
@@ -346,6 +355,7 @@ static void judge_opening(const struct moment *m) {
                                    .is_judged = m->state->feature_level >= USERS_LEVEL,
                                    .is_of_living = execution->kind == EXECUTION_SWITCHOVER &&
                                                    !service->promoted_away,
+                                   .from = execution->from,
                                    .to = execution->to};
     sights[SIGHT_GAVE_WAY] += before.is_open && before.has_switched;
     if (!m->move->is_judged || !execution->automatic) {
@@ -359,7 +369,7 @@ static void judge_opening(const struct moment *m) {
     } else if (judged_is_turn(execution)) {
         judge_turn(m, &before);
     } else {
-        judge_failover(m);
+        judge_failover(m, &before);
         m->move->is_of_living &= !service->promoted_away;
     }
 }

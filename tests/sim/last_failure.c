@@ -249,7 +249,7 @@ static bool users_follow(const struct sim *sim, const char *service) {
     for (uint32_t z = 0; z < sim->zone_count; z++) {
         char address[64];
         target_answer(sim->target, z, service, address);
-        if (!text_equal(address, "192.0.2.2")) {
+        if (!text_equal(address, world_addresses[LATCH_REGION])) {
             return false;
         }
     }
@@ -282,7 +282,8 @@ static bool has_come(const struct sim *sim, const struct demand *demand, const s
     case AWAITS_SWITCH:
         return service->active != before->active;
     case AWAITS_USERS:
-        return sim->last_failure.by_latch == 0 || users_follow(sim, service->name);
+        return sim->last_failure.by_latch == 0 || service->active != LATCH_REGION ||
+               users_follow(sim, service->name);
     case AWAITS_END:
         return is_through(sim, state, s);
     case AWAITS_NOTHING:
@@ -309,7 +310,7 @@ static void await_next(struct sim *sim, struct demand *demand, uint32_t s,
             (double)(demand->end_us - demand->since_us) / 1e6);
     demand->phase++;
     if (demand->phase == AWAITS_END && sim->last_failure.by_latch > 0) {
-        sim->last_failure.latched++;
+        sim->last_failure.latched += users_follow(sim, world_services[s]);
         if (--sim->last_failure.by_latch == 0) {
             sim->target_dead_until_us = 0; /* and the records follow */
         }
@@ -376,6 +377,8 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
             }
             if (has_come(sim, demand, state, s, &before->services[s])) {
                 await_next(sim, demand, s, &before->services[s]);
+            } else if (demand->phase == AWAITS_END && sim->last_failure.by_latch > 0) {
+                demand->end_us = sim->now_us + END_SLACK_MS * SIM_MS; /* Route 53 is still dead */
             } else if (sim->now_us >= demand->end_us) {
                 explain_delay(sim, demand, s);
                 state = world_newest_state(sim);
@@ -395,6 +398,9 @@ static void await_return(struct sim *sim, uint32_t region) {
     while (!judge_is_over(sim, &why)) {
         if (sim->now_us >= end_us) {
             sim_broken(sim, "after the last failure", "%s", why.message);
+        }
+        if (sim->now_us / SIM_SECOND % 10 == 0) {
+            people_heed_pages(sim);
         }
         if (sim->now_us >= end_us - PAGED_BEFORE_END_US) {
             people_lead_back(sim);

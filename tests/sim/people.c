@@ -531,13 +531,25 @@ void people_hear_of_decision(struct sim *sim, uint32_t service) {
     }
 }
 
+void people_hear_of_run(struct sim *sim, uint32_t service) {
+    if (sim->faults_on && chance_below(&sim->chance, 5) == 0) {
+        act_later(sim, chance_below(&sim->chance, 2) == 0 ? WISH_CANCEL : WISH_PAUSE, service,
+                  2 * SIM_SECOND);
+    }
+}
+
 void people_follow_up(struct sim *sim, const char *service_name) {
-    static const enum people_wish wishes[] = {WISH_FAILOVER, WISH_SWITCHOVER, WISH_ADOPT};
+    static const enum people_wish wishes[] = {WISH_FAILOVER, WISH_SWITCHOVER, WISH_ADOPT,
+                                              WISH_REPAIR, WISH_REPAIR};
     uint32_t service = (uint32_t)(service_name[3] - '1'); /* svc1, svc2 */
     for (int i = 0; i < 3; i++) {
         act_later(sim, wishes[chance_below(&sim->chance, ARRAY_LENGTH(wishes))], service,
                   10 * SIM_SECOND);
     }
+}
+
+void people_plan_switchover(struct sim *sim) {
+    act_later(sim, WISH_SWITCHOVER, 0, 10 * SIM_SECOND);
 }
 
 void people_first_spec(struct sim *sim) {

@@ -152,9 +152,13 @@ static void fail_in_part(struct sim *sim, uint32_t region, uint32_t percent, uin
             percent, (double)until_us / 1e6);
 }
 
+static bool has_moments(const struct sim *sim) {
+    return (sim->faults_on || sim->now_us < sim->moments_until_us) && !sim->last_failure.is_near;
+}
+
 /* Of the faults that wait for their moment. */
 static bool befalls(struct sim *sim, enum sim_fault fault) {
-    bool does = sim->faults_on && !sim->last_failure.is_near &&
+    bool does = has_moments(sim) &&
                 chance_hits(&sim->chance, sim->per_million[fault]);
     sim->counts[fault] += does;
     return does;
@@ -166,7 +170,7 @@ bool regions_sicken_one(struct sim *sim) {
         return false;
     }
     fail_in_part(sim, region, (uint32_t)chance_between(&sim->chance, 20, 55),
-                 later_us(sim, 20000, 150000));
+                 later_us(sim, 30000, 200000));
     return true;
 }
 
@@ -199,9 +203,9 @@ static void on_destination_dies(void *context) {
     struct sim *sim = later.sim;
     uint64_t until_us = later_us(sim, 3000, chance_below(&sim->chance, 3) == 0 ? 15000 : 150000);
     free(context);
-    if (sim->faults_on && chance_below(&sim->chance, 2) == 0) {
+    if (has_moments(sim) && chance_below(&sim->chance, 2) == 0) {
         fail_in_part(sim, later.region, 100, until_us);
-    } else if (sim->faults_on) {
+    } else if (has_moments(sim)) {
         region_falls(sim, later.region, draw_fall(sim), until_us);
     }
 }
@@ -222,7 +226,7 @@ static void on_old_records(void *context) {
     struct later later = *(struct later *)context;
     struct sim *sim = later.sim;
     free(context);
-    if (sim->faults_on) {
+    if (has_moments(sim)) {
         sim->has_old_records[later.service] = true;
         target_edit_record(sim->target, (uint32_t)chance_below(&sim->chance, sim->zone_count),
                            world_services[later.service], world_addresses[later.region]);

@@ -318,6 +318,7 @@ struct act {
     struct sim_node *node;
     uint32_t service;
     uint32_t runbook; /* NONE_INDEX: whatever somebody does who looks at the service's runs */
+    bool mends;       /* a store */
 };
 
 static struct command *new_command(enum command_kind kind) {
@@ -389,12 +390,27 @@ static const struct run *find_run(const struct act *act, const struct state *sta
     return found;
 }
 
+/* An older run of the runbook that waits for a person would keep the new one from starting. */
+static void mend(const struct act *act, const struct api_facts *facts) {
+    const struct state *state = facts->state;
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        if (run_waits_for_person(run) && text_equal(run->runbook, STORE_RUNBOOK) &&
+            text_equal(run->service, world_services[act->service])) {
+            decide(act, state, run);
+        }
+    }
+    start(act, facts, act->runbook);
+}
+
 static void do_something(const struct act *act, const struct api_facts *facts) {
     const struct state *state = facts->state;
     struct chance *chance = &act->runbooks->chance;
     uint32_t count = state->spec.services[act->service].runbook_count;
     const struct run *run = act->runbook == NONE_INDEX ? find_run(act, state) : NULL;
-    if (run != NULL && chance_below(chance, 4) != 0) {
+    if (act->mends) {
+        mend(act, facts);
+    } else if (run != NULL && chance_below(chance, 4) != 0) {
         decide(act, state, run);
     } else if (act->runbook == NONE_INDEX && count > 0) {
         start(act, facts, (uint32_t)chance_below(chance, count));
@@ -415,11 +431,11 @@ static void on_act(void *context) {
     }
 }
 
-static void act_as(struct sim_runbooks *runbooks, uint32_t service, uint32_t runbook) {
+static void act_as(struct sim_runbooks *runbooks, uint32_t service, uint32_t runbook, bool mends) {
     struct sim_node *leader = people_leader(runbooks->sim);
     struct act *act = leader == NULL ? NULL : malloc(sizeof *act);
     if (act != NULL) {
-        *act = (struct act){runbooks, leader, service, runbook};
+        *act = (struct act){runbooks, leader, service, runbook, mends};
         sim_at_node(leader, runbooks->sim->now_us, on_act, act, true);
     }
 }
@@ -430,7 +446,7 @@ void runbooks_start_all(struct sim_runbooks *runbooks, uint32_t service) {
     for (uint32_t i = 0; i < spec->runbook_count; i++) {
         if (spec->runbooks[i].moves == MOVES_ALLOW &&
             !run_step_moves(spec->runbooks[i].steps[0].kind)) {
-            act_as(runbooks, service, i);
+            act_as(runbooks, service, i, false);
         }
     }
 }
@@ -441,7 +457,7 @@ void runbooks_mend_store(struct sim_runbooks *runbooks, uint32_t service) {
                            ? NONE_INDEX
                            : spec_find_runbook(&state->spec.services[service], STORE_RUNBOOK);
     if (runbook != NONE_INDEX) {
-        act_as(runbooks, service, runbook);
+        act_as(runbooks, service, runbook, true);
     }
 }
 
@@ -474,7 +490,8 @@ static void on_people(void *context) {
         return;
     }
     if (!sim->last_failure.is_near && (sim->unwished >> WISH_RUN & 1) == 0) {
-        act_as(runbooks, (uint32_t)chance_below(&runbooks->chance, sim->service_count), NONE_INDEX);
+        act_as(runbooks, (uint32_t)chance_below(&runbooks->chance, sim->service_count), NONE_INDEX,
+               false);
     }
     uint64_t every_us = runbooks->people_every_us;
     sim_at(sim, sim->now_us + chance_between(&runbooks->chance, every_us / 8, every_us * 15 / 8),

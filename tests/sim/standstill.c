@@ -7,7 +7,8 @@
 
 #define STANDSTILL_US (240 * SIM_SECOND) /* at most */
 #define HEEDED_EVERY_S 8
-#define SETTLED_US (3 * SIM_SECOND)
+#define MOMENTS_US (40 * SIM_SECOND) /* in which moves that are under way may still be hit */
+#define SETTLED_US (6 * SIM_SECOND)
 
 static void prolong(struct sim *sim, uint32_t region, uint64_t until_us) {
     if (regions_failing_percent(sim, region) > 0) {
@@ -33,6 +34,7 @@ void standstill(struct sim *sim) {
     bool is_on_call = chance_below(&sim->chance, 2) == 0;
     sim_say(sim, "world", "stands still");
     faults_stop(sim);
+    sim->moments_until_us = begin_us + MOMENTS_US;
     for (uint32_t r = 0; r < world_serving_count(sim); r++) {
         if (chance_below(&sim->chance, 3) != 0) {
             prolong(sim, r, begin_us + STANDSTILL_US);
@@ -47,4 +49,5 @@ void standstill(struct sim *sim) {
             unsettled_us = sim->now_us;
         }
     }
+    sim->moments_until_us = 0;
 }

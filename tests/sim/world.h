@@ -150,6 +150,7 @@ struct sim {
     bool falls_often;   /* the active region does */
     uint32_t max_moves; /* in an hour */
     bool faults_on;
+    uint64_t moments_until_us; /* what waits for a moment of a move may come after the faults */
     uint32_t unwished;     /* what operators never do here, a bit an enum people_wish */
     uint32_t oldest_level; /* feature level of all nodes in the beginning */
     uint64_t lateness_ms;  /* of late requests, at most */
@@ -348,13 +349,17 @@ void recovery_begin(struct sim *sim);
 /* people.c */
 /* What is asked for counts when it is accepted (true never comes of these). */
 bool people_act(struct sim *sim);
-/* Whoever has let a step go wants the service somewhere, and soon. */
+/* A step of `before_switch` has begun: somebody may get doubts. */
+void people_hear_of_run(struct sim *sim, uint32_t service);
+/* Whoever has let a step go, or has cancelled, wants the service somewhere, and soon. */
 void people_follow_up(struct sim *sim, const char *service_name);
 /* Unless nobody ever does in this world. */
 void people_ask_for(struct sim *sim, enum people_wish wish, uint32_t service);
 /* Of service 0's move. */
 void people_cancel(struct sim *sim);
 void people_release_step(struct sim *sim);
+/* Somebody soon asks for a switchover of the first service. */
+void people_plan_switchover(struct sim *sim);
 void people_first_spec(struct sim *sim);
 bool people_change_spec(struct sim *sim);
 /* Somebody adopts it, having made what is there agree. */
