@@ -5,13 +5,14 @@ codec_scene = static_library(
   dependencies: codec_test_deps,
 )
 
-foreach name : ['command', 'lease', 'report', 'state', 'tables']
+foreach name : ['command', 'lease', 'moves', 'report', 'state', 'tables']
   test(
     'codec-' + name,
     executable(
       'test-codec-' + name,
       'test_' + name + '.c',
-      link_with: codec_scene,
+      link_with: [codec_scene, core_play, core_group],
+      include_directories: include_directories('../core'),
       dependencies: codec_test_deps,
     ),
     suite: 'unit',

@@ -7,6 +7,7 @@ executor_scene = static_library(
 )
 
 foreach name : [
+  'before_switch',
   'capacity',
   'deadline',
   'evidence',
@@ -27,7 +28,7 @@ foreach name : [
     executable(
       'test_executor_' + name,
       'test_' + name + '.c',
-      link_with: [executor_scene, core_group],
+      link_with: [executor_scene, core_play, core_group],
       include_directories: [driver_private_include, include_directories('../core', '../driver', '../http')],
       dependencies: [executor_dep, cmocka_dep],
     ),

@@ -1,0 +1,65 @@
+/* A snapshot that is taken in the middle of a move keeps all that the move's rules need. */
+#include "codec/state_codec.h"
+#include "play.h"
+#include "../same.h"
+
+/* The group goes on with the state that was read back. */
+static void restore(struct group *group) {
+    struct state *read = malloc(sizeof *read);
+    struct buffer bytes;
+    assert_non_null(read);
+    buffer_init(&bytes, 0);
+    assert_int_equal(codec_encode_state(group->state, &bytes, NULL), ERROR_OK);
+    assert_int_equal(codec_decode_state(bytes.data, bytes.size_bytes, read, NULL), ERROR_OK);
+    assert_same(&read->services[0], group_service(group), sizeof read->services[0]);
+    assert_same(read->runs, group->state->runs, sizeof read->runs);
+    *group->state = *read;
+    buffer_finish(&bytes);
+    free(read);
+}
+
+static void test_an_approved_undo_and_its_paused_run_come_back(void **state) {
+    struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
+    struct command *approval = group_new(COMMAND_APPROVE);
+    (void)state;
+    play_failover_for_errors(group);
+    play_vote(group, WEST, OPINION_UP);
+    assert_int_equal(play_run_step(group, play_begin_run(group), RUN_STEP_STARTED), CORE_OK);
+    play_kill(group, WEST);
+    approval->choice = (struct command_choice){
+        .service = "nocturnal", .to = "us-east-1", .epoch = group_service(group)->epoch + 1};
+    assert_int_equal(group_do(group, approval), CORE_OK);
+    restore(group);
+    assert_int_equal(play_turn(group, EAST), CORE_OK);
+    const struct run *run = play_begin_run(group);
+    assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    assert_true(run->of_undo && run->paused_wall_ms != 0 && group_execution(group)->is_counted);
+    assert_true(group_service(group)->failed_start_ms[WEST] != 0);
+    restore(group);
+    play_lift(group, OVERRIDE_PAUSE, "");
+    play_on(group);
+    assert_int_equal(lease_region(group->state, 0), EAST);
+}
+
+static void test_a_takeover_and_its_debt_come_back(void **state) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_on(group);
+    play_order(group, EXECUTION_SWITCHOVER, NORTH);
+    play_until_sent(group, STEP_DNS);
+    play_failover(group);
+    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
+    assert_int_equal(group_execution(group)->users_in, WEST);
+    restore(group);
+    play_on(group);
+    assert_int_equal(group_execution(group)->result, RESULT_DONE);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        PLAY(test_an_approved_undo_and_its_paused_run_come_back),
+        PLAY(test_a_takeover_and_its_debt_come_back),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
