@@ -21,10 +21,9 @@ RUNBOOK = """    before_switch: prepare
         steps:
           - run: store.sh copy
           - run: store.sh promote
-          - run: store.sh warm
 """
-# Each step waits while the file hold-STEP-REGION exists. With the file stubborn, a step that gets SIGTERM works on
-# for three seconds. The folder `writable` has a file for each region whose store takes writes.
+# At its end, a step waits while the file hold-STEP-REGION exists. With the file `stubborn`, a step that gets
+# SIGTERM works on for three seconds. The folder `writable` has a file for each region whose store takes writes.
 PROGRAM = """#!/bin/sh
 cd {directory}
 [ -e stubborn ] && trap 'sleep 3; touch "writable/$NOCTUA_TO"; echo "stopped $NOCTUA_TO" >> steps; exit 1' TERM
@@ -151,9 +150,9 @@ def assert_undone(group):
 
 def test_a_switchover_is_undone_when_its_destination_dies(group):
     serve(group, group.spec_text(extra=LEASE + RUNBOOK))
-    group.store.hold("warm")
+    group.store.hold("promote")
     group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
-    group.store.wait_for("warm")
+    group.store.wait_for("promote")
     assert group.store.writable() == [WEST]
     group.world.region(WEST, "refuse")
     noctua.wait_until(lambda: group.votes(WEST).get("verdict") == "down", 20, "the west is voted down")
@@ -169,7 +168,7 @@ def test_an_undo_waits_for_a_stopped_program_that_works_on(group):
     group.store.wait_for("promote")
     group.world.region(WEST, "refuse")
     assert_undone(group)
-    assert group.store.steps()[2:] == [f"stopped {WEST}", f"copy {EAST}", f"promote {EAST}", f"warm {EAST}"]
+    assert group.store.steps()[2:] == [f"stopped {WEST}", f"copy {EAST}", f"promote {EAST}"]
 
 
 def test_a_failover_to_a_cold_standby_that_never_starts_is_undone(clusters):
@@ -190,7 +189,7 @@ def test_a_pause_holds_the_runbook_between_two_steps(group):
     group.ctl("pause", "nocturnal", "--reason", "let me look first")
     group.store.release()
     number = group.ask("runs")["runs"][0]["number"]
-    noctua.wait_until(lambda: group.ask("runs", "show", number)["steps"][0]["phase"] == "done", 20, "the copy is done")
+    noctua.wait_until(lambda: group.ask("runs", number)["steps"][0]["phase"] == "done", 20, "the copy is done")
     stays(lambda: group.store.steps() == [f"copy {WEST}"], 2)
     group.ctl("resume", "nocturnal")
     group.wait_for_active(WEST)
@@ -199,9 +198,9 @@ def test_a_pause_holds_the_runbook_between_two_steps(group):
 
 def test_the_way_home_makes_the_other_store_read_only_after_a_repair(group):
     serve(group, group.spec_text(extra=LEASE + RUNBOOK))
-    group.store.hold("warm")
+    group.store.hold("promote")
     group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
-    group.store.wait_for("warm")
+    group.store.wait_for("promote")
     group.ctl("cancel", "nocturnal", "--reason", "wrong day")
     group.wait_for_end()
     group.ctl("repair", "nocturnal", "--reason", "tidy up", "--yes")
@@ -230,13 +229,13 @@ def test_a_region_with_errors_keeps_its_lease_until_the_copies_are_ready(cluster
     group = clusters
     with SickService() as service:
         serve(group, with_errors(service, group, extra=LEASE + capacity("3m")))
-        group.world.kubernetes(WEST, object=APP, ready_ms=600000)
+        group.world.kubernetes(WEST, object=APP, controller_ms=-1)
         service.percent[EAST] = 40
         wait_for_move(group)
         stays(lambda: phase_of(group, "lease") == "waiting", 2 * LEASE_S)
         wait_for_lease(group, EAST)
         assert phase_of(group, "lease") == "waiting"
-        group.world.kubernetes(WEST, object=APP, ready_ms=0)
+        group.world.kubernetes(WEST, object=APP, controller_ms=10)
         wait_for_lease(group, WEST, 40)
 
 

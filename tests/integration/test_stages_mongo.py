@@ -21,9 +21,9 @@ def test_the_new_region_dies_with_its_primary_before_the_switch(tmp_path, versio
         writer = Writer(replica_set)
         try:
             writer.wait_for_more()
-            group.store.hold("warm")
+            group.store.hold("promote")
             group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
-            group.store.wait_for("warm")
+            group.store.wait_for("promote")
             assert region_of_primary(replica_set) == WEST
             assert min(priorities(replica_set)[2:4]) > max(priorities(replica_set)[:2])
             writer.wait_for_more()  # the west has acknowledged these
