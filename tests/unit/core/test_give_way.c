@@ -1,4 +1,5 @@
 /* A move to the active region gives way to the next failover when that region dies. */
+#include "core/capacity.h"
 #include "core/debts.h"
 #include "plan_rules.h"
 #include "play.h"
@@ -9,6 +10,19 @@ static struct group *open_switched(uint32_t features) {
     play_failover(group);
     play_until_sent(group, STEP_DNS);
     return group;
+}
+
+/* The latch gets its first request while the records wait. Returns the fields of the reply. */
+static struct command_step send_latch(struct group *group) {
+    struct command_step latch = {.step = group_execution(group)->step_count - 1,
+                                 .before = {.used = true, .size_bytes = 4, .bytes = "east"},
+                                 .after = {.used = true, .size_bytes = 4, .bytes = "west"}};
+    (void)TEXT_COPY(latch.fence, play_step(group, STEP_DNS)->fence_before);
+    assert_int_equal(group_step(group, COMMAND_INTENT, &latch), CORE_OK);
+    latch = (struct command_step){.step = latch.step, .attempt = 1};
+    assert_int_equal(group_step(group, COMMAND_ATTEMPT, &latch), CORE_OK);
+    (void)TEXT_COPY(latch.change_id, "C1");
+    return latch;
 }
 
 static void swap_health(struct group *group) {
@@ -64,15 +78,8 @@ static void test_records_that_were_never_sent_leave_no_debt(void **state) {
 
 static void test_sent_records_and_a_sent_latch_both_become_debts(void **state) {
     struct group *group = open_switched(WITH_LATCH);
-    const struct execution *execution = group_execution(group);
-    struct command_step latch = {.step = execution->step_count - 1,
-                                 .before = {.used = true, .size_bytes = 4, .bytes = "east"},
-                                 .after = {.used = true, .size_bytes = 4, .bytes = "west"}};
     (void)state;
-    (void)TEXT_COPY(latch.fence, play_step(group, STEP_DNS)->fence_before);
-    assert_int_equal(group_step(group, COMMAND_INTENT, &latch), CORE_OK);
-    latch = (struct command_step){.step = latch.step, .attempt = 1};
-    assert_int_equal(group_step(group, COMMAND_ATTEMPT, &latch), CORE_OK);
+    (void)send_latch(group);
     swap_health(group);
     assert_takes_over(group, EAST);
     assert_int_equal(group_service(group)->debt_count, 2);
@@ -93,6 +100,30 @@ static void test_cooldown_holds_the_way_back_once_the_records_are_accepted(void 
     assert_false(play_lead(group, COOLDOWN_S - 2 * CONFIRM_S));
     assert_true(has_suspect(group));
     assert_true(play_lead(group, 4 * CONFIRM_S));
+}
+
+static void test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region(void **state) {
+    struct group *group = open_switched(WITH_LATCH);
+    (void)state;
+    play_next(group);
+    play_next(group);
+    assert_int_equal(play_step(group, STEP_DNS)->phase, STEP_DONE);
+    swap_health(group);
+    assert_null(group_next_step(group, 0));
+    assert_false(play_lead(group, COOLDOWN_S - 2 * CONFIRM_S));
+    assert_true(play_lead(group, 4 * CONFIRM_S));
+}
+
+static void test_only_an_armed_latch_starts_the_cooldown(void **state) {
+    (void)state;
+    for (uint32_t is_armed = 0; is_armed < 2; is_armed++) {
+        struct group *group = open_switched(WITH_LATCH);
+        struct command_step latch = send_latch(group);
+        group_service(group)->armed = is_armed;
+        assert_int_equal(group_step(group, COMMAND_ACCEPTED, &latch), CORE_OK);
+        swap_health(group);
+        assert_int_equal(play_lead(group, 2 * CONFIRM_S), !is_armed);
+    }
 }
 
 static void test_max_moves_holds_the_way_back_until_its_window_has_passed(void **state) {
@@ -119,6 +150,20 @@ static void test_a_failover_by_a_person_gives_way_only_to_a_person(void **state)
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_IN_PROGRESS);
     play_order(group, EXECUTION_FAILOVER, EAST);
     assert_arrives(group, EAST);
+}
+
+static void test_a_move_home_that_cannot_begin_gives_way_to_a_person(void **state) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    (void)play_begin_run(group);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_order(group, EXECUTION_SWITCHOVER, EAST);
+    play_kill(group, EAST);
+    assert_null(group_next_step(group, 0));
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    assert_arrives(group, WEST);
 }
 
 static void test_errors_open_no_window_while_the_move_arrives(void **state) {
@@ -217,6 +262,17 @@ static void test_records_leave_only_a_dead_region_for_one_that_is_down(void **st
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
 }
 
+static void test_a_cold_region_is_probed_while_the_records_name_it(void **state) {
+    struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
+    (void)state;
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    play_vote(group, WEST, OPINION_UP);
+    play_until_sent(group, STEP_DNS);
+    assert_int_equal(capacity_probed_regions(group->state, 0), BIT(EAST));
+    play_order(group, EXECUTION_FAILOVER, NORTH);
+    assert_int_equal(capacity_probed_regions(group->state, 0), BIT(EAST) | BIT(NORTH));
+}
+
 static void test_the_records_of_a_cancelled_move_stay_in_the_living_region(void **state) {
     struct group *group = play_open(0);
     (void)state;
@@ -235,8 +291,11 @@ int main(void) {
         PLAY(test_records_that_were_never_sent_leave_no_debt),
         PLAY(test_sent_records_and_a_sent_latch_both_become_debts),
         PLAY(test_cooldown_holds_the_way_back_once_the_records_are_accepted),
+        PLAY(test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region),
+        PLAY(test_only_an_armed_latch_starts_the_cooldown),
         PLAY(test_max_moves_holds_the_way_back_until_its_window_has_passed),
         PLAY(test_a_failover_by_a_person_gives_way_only_to_a_person),
+        PLAY(test_a_move_home_that_cannot_begin_gives_way_to_a_person),
         PLAY(test_errors_open_no_window_while_the_move_arrives),
         PLAY(test_the_window_outlasts_steps_and_a_cancel_of_the_move),
         PLAY(test_an_undo_gives_way_when_the_origin_dies),
@@ -244,6 +303,7 @@ int main(void) {
         PLAY(test_a_takeover_is_undone_rather_than_ended),
         PLAY(test_errors_do_not_hold_a_takeover),
         PLAY(test_records_leave_only_a_dead_region_for_one_that_is_down),
+        PLAY(test_a_cold_region_is_probed_while_the_records_name_it),
         PLAY(test_the_records_of_a_cancelled_move_stay_in_the_living_region),
     };
     return cmocka_run_group_tests_name("giving way", tests, NULL, NULL);

@@ -493,6 +493,18 @@ static void test_an_approval_is_for_one_region_and_one_turn(void **state) {
     assert_gate_holds(group, NORTH, GATE_MODE);
 }
 
+static void test_an_approval_ends_when_the_destination_recovers(void **state) {
+    struct group *group = open_due_undo(0);
+    (void)state;
+    group->state->spec.services[0].mode = MODE_ADVISE;
+    assert_int_equal(approve(group, "us-east-1", group_service(group)->epoch + 1), CORE_OK);
+    play_wait(group, 1);
+    assert_int_equal(move_turn_gate(group->state, 0, EAST), GATE_COUNT);
+    play_revive(group, WEST);
+    play_kill(group, WEST);
+    assert_gate_holds(group, EAST, GATE_MODE);
+}
+
 /* Changes one field of a TURN that apply would take. */
 #define ASSERT_REFUSED(change, error)                                                              \
     do {                                                                                           \
@@ -555,6 +567,7 @@ int main(void) {
         PLAY(test_cooldown_and_max_moves_hold_no_undo),
         PLAY(test_without_mode_auto_a_turn_needs_an_approval),
         PLAY(test_an_approval_is_for_one_region_and_one_turn),
+        PLAY(test_an_approval_ends_when_the_destination_recovers),
         PLAY(test_apply_checks_every_part_of_a_turn),
     };
     return cmocka_run_group_tests_name("turns", tests, NULL, NULL);
