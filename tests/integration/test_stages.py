@@ -188,8 +188,7 @@ def test_a_pause_holds_the_runbook_between_two_steps(group):
     group.store.wait_for("copy")
     group.ctl("pause", "nocturnal", "--reason", "let me look first")
     group.store.release()
-    number = group.ask("runs")["runs"][0]["number"]
-    noctua.wait_until(lambda: group.ask("runs", number)["steps"][0]["phase"] == "done", 20, "the copy is done")
+    noctua.wait_until(lambda: group.ask("runs")["runs"][0]["steps"][0]["phase"] == "done", 20, "the copy is done")
     stays(lambda: group.store.steps() == [f"copy {WEST}"], 2)
     group.ctl("resume", "nocturnal")
     group.wait_for_active(WEST)

@@ -269,3 +269,47 @@ void play_finish_run(struct group *group, const struct run *run) {
         play_program(group, run, RUN_STEP_DONE);
     }
 }
+
+/* --- turns --- */
+
+void play_assert_waits(struct group *group) {
+    assert_false(play_lead(group, 3 * CONFIRM_S));
+    assert_true(execution_is_open(group_execution(group)));
+}
+
+void play_assert_turns(struct group *group, enum execution_turn turn, uint32_t to) {
+    uint64_t epoch = group_service(group)->epoch;
+    const struct execution *execution = group_execution(group);
+    assert_true(play_lead(group, 2));
+    assert_int_equal(execution->turn, turn);
+    assert_int_equal(execution->to, to);
+    assert_int_equal(execution->epoch, epoch + 1);
+    assert_int_equal(execution->kind, EXECUTION_FAILOVER);
+    assert_int_equal(execution->phase, EXECUTION_RUNNING);
+    assert_true(execution->automatic);
+}
+
+void play_assert_arrives(struct group *group, uint32_t region) {
+    play_on(group);
+    assert_int_equal(group_execution(group)->result, RESULT_DONE);
+    assert_int_equal(lease_region(group->state, 0), region);
+    assert_int_equal(move_users_region(group_service(group)), region);
+    assert_false(group_service(group)->half_moved);
+    assert_int_equal(group_service(group)->debt_count, 0);
+}
+
+struct group *play_open_due_undo(uint32_t features) {
+    struct group *group = play_open(features | WITH_RUNBOOK);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    (void)play_begin_run(group);
+    play_kill(group, WEST);
+    return group;
+}
+
+struct group *play_open_due_redirection(uint32_t features) {
+    struct group *group = play_open(features | WITH_MORE_REGIONS);
+    play_failover(group);
+    play_until(group, STEP_SWITCH);
+    play_kill(group, WEST);
+    return group;
+}

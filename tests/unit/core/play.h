@@ -84,4 +84,17 @@ enum core_error play_run_step(struct group *group, const struct run *run,
 void play_program(struct group *group, const struct run *run, enum run_step_phase end);
 void play_finish_run(struct group *group, const struct run *run);
 
+/* --- turns --- */
+
+/* A switchover has begun its runbook, and then the west has died. */
+struct group *play_open_due_undo(uint32_t features);
+/* The east is dead, a failover has come as far as its switch, and then the west has died. */
+struct group *play_open_due_redirection(uint32_t features);
+/* Neither apply nor the leader gives the move up, however long it waits. */
+void play_assert_waits(struct group *group);
+/* The leader proposes this TURN at once, and apply takes it. */
+void play_assert_turns(struct group *group, enum execution_turn turn, uint32_t to);
+/* The move can be carried out. Then the region has the users and the lease, and nothing is owed. */
+void play_assert_arrives(struct group *group, uint32_t region);
+
 #endif

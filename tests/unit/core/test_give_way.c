@@ -36,15 +36,6 @@ static void assert_takes_over(struct group *group, uint32_t to) {
     assert_int_equal(group_execution(group)->to, to);
 }
 
-static void assert_arrives(struct group *group, uint32_t region) {
-    play_on(group);
-    assert_int_equal(group_execution(group)->result, RESULT_DONE);
-    assert_int_equal(lease_region(group->state, 0), region);
-    assert_int_equal(move_users_region(group_service(group)), region);
-    assert_false(group_service(group)->half_moved);
-    assert_int_equal(group_service(group)->debt_count, 0);
-}
-
 static void test_only_the_records_of_the_next_failover_wait_for_the_debt(void **state) {
     struct group *group = open_switched(0);
     (void)state;
@@ -60,7 +51,7 @@ static void test_only_the_records_of_the_next_failover_wait_for_the_debt(void **
     const struct step *steps = group_execution(group)->steps;
     assert_false(
         step_can_start(group_execution(group), (uint32_t)(play_step(group, STEP_DNS) - steps)));
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
@@ -72,7 +63,7 @@ static void test_records_that_were_never_sent_leave_no_debt(void **state) {
     play_kill(group, WEST);
     assert_takes_over(group, EAST);
     assert_int_equal(group_service(group)->debt_count, 0);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
     assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
@@ -149,7 +140,7 @@ static void test_a_failover_by_a_person_gives_way_only_to_a_person(void **state)
     assert_false(has_suspect(group));
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_IN_PROGRESS);
     play_order(group, EXECUTION_FAILOVER, EAST);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
 }
 
 static void test_a_move_home_that_cannot_begin_gives_way_to_a_person(void **state) {
@@ -163,7 +154,47 @@ static void test_a_move_home_that_cannot_begin_gives_way_to_a_person(void **stat
     assert_null(group_next_step(group, 0));
     assert_false(play_lead(group, 2 * CONFIRM_S));
     play_order(group, EXECUTION_FAILOVER, WEST);
-    assert_arrives(group, WEST);
+    play_assert_arrives(group, WEST);
+}
+
+static void test_a_move_does_not_give_way_while_its_forced_config_is_under_way(void **state) {
+    struct group *group = play_open(WITH_SET);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    mongo_lose_majority(play_facts());
+    play_facts()->config_committed = true;
+    group->dead = LOST;
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    play_until_sent(group, STEP_FORCE);
+    assert_true(move_holds_failover(group_service(group), false));
+    play_next(group);
+    assert_false(move_holds_failover(group_service(group), false));
+}
+
+static void test_a_move_does_not_give_way_without_room_for_its_debts(void **state) {
+    struct group *group = open_switched(0);
+    (void)state;
+    group_service(group)->debt_count = DEBT_MAX - 2;
+    assert_false(move_holds_failover(group_service(group), true));
+    group_service(group)->debt_count++;
+    assert_true(move_holds_failover(group_service(group), true));
+}
+
+static void test_without_zones_the_switch_starts_the_cooldown(void **state) {
+    struct group *group = play_open(WITH_COPIES);
+    struct spec_service *spec = &group->state->spec.services[0];
+    (void)state;
+    spec->zone_count = spec->record_count = 0;
+    play_failover(group);
+    assert_int_equal(play_start(group, STEP_CAPACITY), CORE_OK);
+    assert_int_equal(play_end(group, STEP_CAPACITY, STEP_DONE), CORE_OK);
+    assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+    assert_int_equal(play_end(group, STEP_LEASE, STEP_DONE), CORE_OK);
+    assert_int_equal(play_start(group, STEP_SWITCH), CORE_OK);
+    assert_true(execution_is_open(group_execution(group))); /* it still raises copies */
+    assert_int_equal(group_service(group)->last_move_end_ms, group->state->time_ms);
 }
 
 static void test_errors_open_no_window_while_the_move_arrives(void **state) {
@@ -206,7 +237,7 @@ static void test_an_undo_gives_way_when_the_origin_dies(void **state) {
     play_kill(group, EAST);
     assert_takes_over(group, NORTH);
     assert_int_equal(run->phase, RUN_ABORTED);
-    assert_arrives(group, NORTH);
+    play_assert_arrives(group, NORTH);
 }
 
 static void test_a_takeover_that_lapses_is_decided_again(void **state) {
@@ -219,7 +250,7 @@ static void test_a_takeover_that_lapses_is_decided_again(void **state) {
     assert_int_equal(move_users_region(group_service(group)), EAST);
     assert_takes_over(group, EAST);
     assert_int_equal(group_execution(group)->users_in, EAST);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
 }
 
 /* Nobody else would put the records right, or give the lease to anybody. */
@@ -234,7 +265,7 @@ static void test_a_takeover_is_undone_rather_than_ended(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 1);
     assert_true(play_lead(group, 2));
     assert_int_equal(group_execution(group)->turn, TURN_UNDO);
-    assert_arrives(group, WEST);
+    play_assert_arrives(group, WEST);
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
@@ -246,7 +277,7 @@ static void test_errors_do_not_hold_a_takeover(void **state) {
     play_next(group);
     play_errors(group, EAST, ERRORS_MANY, false);
     play_revive(group, WEST);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
 }
 
 /* The takeover's origin is the west, but the records still name the east. */
@@ -296,6 +327,9 @@ int main(void) {
         PLAY(test_max_moves_holds_the_way_back_until_its_window_has_passed),
         PLAY(test_a_failover_by_a_person_gives_way_only_to_a_person),
         PLAY(test_a_move_home_that_cannot_begin_gives_way_to_a_person),
+        PLAY(test_a_move_does_not_give_way_while_its_forced_config_is_under_way),
+        PLAY(test_a_move_does_not_give_way_without_room_for_its_debts),
+        PLAY(test_without_zones_the_switch_starts_the_cooldown),
         PLAY(test_errors_open_no_window_while_the_move_arrives),
         PLAY(test_the_window_outlasts_steps_and_a_cancel_of_the_move),
         PLAY(test_an_undo_gives_way_when_the_origin_dies),

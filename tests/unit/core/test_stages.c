@@ -342,6 +342,29 @@ static void test_a_silent_cold_standby_gets_users_only_from_a_dead_origin(void *
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
+static void test_a_cold_standby_that_has_answered_is_held_while_it_is_failing(void **state) {
+    struct group *group = play_open(WITH_COLD);
+    (void)state;
+    play_failover(group);
+    play_vote(group, WEST, OPINION_UP);
+    play_until(group, STEP_SWITCH);
+    play_vote(group, WEST, OPINION_DOWN);
+    assert_int_equal(hold(group, STEP_SWITCH), HOLD_DOWN);
+    play_wait(group, CONFIRM_S);
+    assert_int_equal(hold(group, STEP_SWITCH), HOLD_NONE);
+}
+
+static void test_a_switchover_never_switches_to_a_dead_cold_standby(void **state) {
+    struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_vote(group, WEST, OPINION_UP);
+    play_until(group, STEP_SWITCH);
+    play_vote(group, EAST, OPINION_DOWN);
+    play_kill(group, WEST);
+    assert_int_equal(play_start(group, STEP_SWITCH), CORE_GATE);
+}
+
 static void test_a_failover_by_a_person_cuts_over_while_the_cold_standby_starts(void **state) {
     struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
     (void)state;
@@ -481,6 +504,17 @@ static void test_an_old_failover_for_errors_takes_the_lease_at_once(void **state
     assert_int_equal(service_last_move_ms(group->state, 0), group->state->time_ms);
 }
 
+static void test_an_old_failover_that_has_promoted_goes_on_to_a_sick_region(void **state) {
+    struct group *group = open_at_level_3(WITH_RUNBOOK);
+    (void)state;
+    play_failover_for_errors(group);
+    play_until(group, STEP_SWITCH);
+    play_errors(group, WEST, ERRORS_MANY, false);
+    assert_int_equal(play_start(group, STEP_SWITCH), CORE_OK);
+    assert_int_equal(hold(group, STEP_SWITCH), HOLD_NONE);
+    assert_int_equal(service_recent_moves(group->state, 0), 1);
+}
+
 static void test_an_old_failover_leaves_no_living_region_for_a_silent_cold_standby(void **state) {
     struct group *group = open_at_level_3(WITH_COLD);
     (void)state;
@@ -511,6 +545,8 @@ int main(void) {
         PLAY(test_the_latch_waits_as_the_records_do),
         PLAY(test_a_request_for_records_is_not_repeated_towards_a_down_region),
         PLAY(test_a_silent_cold_standby_gets_users_only_from_a_dead_origin),
+        PLAY(test_a_cold_standby_that_has_answered_is_held_while_it_is_failing),
+        PLAY(test_a_switchover_never_switches_to_a_dead_cold_standby),
         PLAY(test_a_failover_by_a_person_cuts_over_while_the_cold_standby_starts),
         PLAY(test_a_living_origin_keeps_its_lease_while_the_move_prepares),
         PLAY(test_a_dead_origin_loses_its_lease_with_the_decision),
@@ -519,6 +555,7 @@ int main(void) {
         PLAY(test_an_old_switchover_goes_on_to_a_dead_region),
         PLAY(test_an_old_failover_holds_only_its_switch_and_is_withdrawn),
         PLAY(test_an_old_failover_for_errors_takes_the_lease_at_once),
+        PLAY(test_an_old_failover_that_has_promoted_goes_on_to_a_sick_region),
         PLAY(test_an_old_failover_leaves_no_living_region_for_a_silent_cold_standby),
     };
     return cmocka_run_group_tests_name("stages", tests, NULL, NULL);

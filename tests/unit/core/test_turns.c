@@ -14,49 +14,6 @@ static void assert_ended_with_the_lease_at_home(struct group *group) {
     assert_int_equal(service_last_move_ms(group->state, 0), 0);
 }
 
-/* Neither apply nor the leader changes anything, however long the move waits. */
-static void assert_waits(struct group *group) {
-    assert_false(play_lead(group, 3 * CONFIRM_S));
-    assert_true(execution_is_open(group_execution(group)));
-}
-
-static void assert_turns(struct group *group, enum execution_turn turn, uint32_t to) {
-    uint64_t epoch = group_service(group)->epoch;
-    const struct execution *execution = group_execution(group);
-    assert_true(play_lead(group, 2));
-    assert_int_equal(execution->turn, turn);
-    assert_int_equal(execution->to, to);
-    assert_int_equal(execution->epoch, epoch + 1);
-    assert_int_equal(execution->kind, EXECUTION_FAILOVER);
-    assert_int_equal(execution->phase, EXECUTION_RUNNING);
-    assert_true(execution->automatic);
-}
-
-static void assert_arrives(struct group *group, uint32_t region) {
-    play_on(group);
-    assert_int_equal(group_execution(group)->result, RESULT_DONE);
-    assert_int_equal(lease_region(group->state, 0), region);
-    assert_false(group_service(group)->half_moved);
-}
-
-/* A switchover has begun its runbook, and then the west has died. */
-static struct group *open_due_undo(uint32_t features) {
-    struct group *group = play_open(features | WITH_RUNBOOK);
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    (void)play_begin_run(group);
-    play_kill(group, WEST);
-    return group;
-}
-
-/* The east is dead, a failover has begun its cut-over, and then the west has died. */
-static struct group *open_due_redirection(uint32_t features) {
-    struct group *group = play_open(features | WITH_MORE_REGIONS);
-    play_failover(group);
-    play_until(group, STEP_SWITCH);
-    play_kill(group, WEST);
-    return group;
-}
-
 /* --- ending --- */
 
 static void test_a_switchover_ends_when_its_destination_is_dead(void **state) {
@@ -81,7 +38,7 @@ static void test_a_switchover_ends_between_dead_regions_so_that_a_failover_follo
     play_kill(group, WEST);
     assert_ended_with_the_lease_at_home(group);
     assert_true(play_lead(group, 2 * CONFIRM_S));
-    assert_arrives(group, NORTH);
+    play_assert_arrives(group, NORTH);
 }
 
 static void test_an_automatic_move_ends_once_its_origin_can_serve(void **state) {
@@ -110,6 +67,30 @@ static void test_an_automatic_move_ends_when_its_switch_would_wait(void **state)
     play_vote(group, WEST, OPINION_DOWN);
     play_wait(group, 0);
     assert_ended_with_the_lease_at_home(group);
+}
+
+static void test_a_held_move_ends_only_if_its_origin_can_serve_as_before(void **state) {
+    (void)state;
+    for (uint32_t has_promoted = 0; has_promoted < 2; has_promoted++) {
+        struct group *group = play_open(has_promoted ? WITH_RUNBOOK : 0);
+        play_failover(group);
+        play_until(group, STEP_SWITCH);
+        play_vote(group, EAST, OPINION_UP);
+        play_wait(group, CONFIRM_S - 1);
+        play_vote(group, WEST, OPINION_DOWN);
+        assert_int_equal(way_out(group), WAY_NONE);
+        play_wait(group, 1);
+        assert_int_equal(execution_is_open(group_execution(group)), has_promoted);
+    }
+}
+
+static void test_a_decision_that_has_not_begun_is_left_to_lapse(void **state) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    (void)state;
+    play_kill(group, EAST);
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+    play_kill(group, WEST);
+    assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
 }
 
 static void test_a_move_that_prepares_outlasts_a_short_outage(void **state) {
@@ -145,7 +126,7 @@ static void test_a_dead_region_is_left_for_a_cold_standby_that_has_failed_before
     play_wait(group, 0);
     assert_false(errors_region_is_better(group->state, 0, WEST));
     play_failover(group);
-    assert_arrives(group, WEST);
+    play_assert_arrives(group, WEST);
 }
 
 /* --- what is never given up --- */
@@ -158,7 +139,7 @@ static void test_a_failover_by_a_person_waits(void **state) {
         play_until(group, i % 2 == 0 ? STEP_BEFORE_SWITCH : STEP_SWITCH);
         play_vote(group, EAST, i < 2 ? OPINION_UP : OPINION_DOWN);
         play_kill(group, WEST);
-        assert_waits(group);
+        play_assert_waits(group);
         assert_int_equal(play_turn(group, i < 2 ? EAST : NORTH), CORE_NO_REGION);
     }
 }
@@ -170,8 +151,8 @@ static void test_a_move_that_skipped_target_healthy_is_not_ended(void **state) {
         group_move(group, "us-west-2", EXECUTION_SWITCHOVER, GATE_BIT(GATE_TARGET_HEALTHY)),
         CORE_OK);
     play_kill(group, WEST);
-    assert_waits(group);
-    assert_arrives(group, WEST);
+    play_assert_waits(group);
+    play_assert_arrives(group, WEST);
 }
 
 static void test_a_move_with_a_forced_config_is_not_undone(void **state) {
@@ -187,10 +168,10 @@ static void test_a_move_with_a_forced_config_is_not_undone(void **state) {
 }
 
 static void test_a_switchover_is_never_redirected(void **state) {
-    struct group *group = open_due_undo(WITH_MORE_REGIONS);
+    struct group *group = play_open_due_undo(WITH_MORE_REGIONS);
     (void)state;
     play_kill(group, EAST);
-    assert_waits(group);
+    play_assert_waits(group);
     assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
 }
 
@@ -201,7 +182,7 @@ static void test_a_move_that_is_being_cancelled_is_left_alone(void **state) {
     play_until_sent(group, STEP_PREFER);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
     play_kill(group, WEST);
-    assert_waits(group);
+    play_assert_waits(group);
 }
 
 /* --- undoing --- */
@@ -214,14 +195,14 @@ static void test_a_move_that_may_have_promoted_is_undone(void **state) {
     play_vote(group, WEST, OPINION_DOWN);
     assert_false(play_lead(group, CONFIRM_S - 1));
     play_wait(group, 2);
-    assert_turns(group, TURN_UNDO, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     assert_int_equal(run->phase, RUN_ABORTED);
     assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
     assert_int_equal(group_leader(group, 3), CORE_OK); /* it has begun, so it doesn't lapse */
     run = play_begin_run(group);
     assert_string_equal(run->from, "us-west-2");
     assert_string_equal(run->to, "us-east-1");
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
     assert_int_equal(group_service(group)->writable, 0);
     assert_int_equal(service_last_move_ms(group->state, 0), 0);
     assert_int_equal(service_recent_moves(group->state, 0), 0);
@@ -237,9 +218,9 @@ static void test_an_undo_waits_until_the_origin_has_been_alive_for_confirm(void 
     assert_false(play_lead(group, CONFIRM_S - 1));
     play_errors(group, EAST, ERRORS_MANY, false);
     play_wait(group, 2);
-    assert_turns(group, TURN_UNDO, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     play_revive(group, WEST); /* errors don't hold an undo, even if the other region is well */
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
     assert_int_equal(service_recent_moves(group->state, 0), 1);
     assert_int_equal(service_last_move_ms(group->state, 0), 0);
 }
@@ -248,8 +229,8 @@ static void test_an_undo_asks_a_person_when_its_runbook_fails(void **state) {
     static const enum run_step_phase ends[] = {RUN_STEP_FAILED, RUN_STEP_UNKNOWN, RUN_STEP_LAPSED};
     (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(ends); i++) {
-        struct group *group = open_due_undo(0);
-        assert_turns(group, TURN_UNDO, EAST);
+        struct group *group = play_open_due_undo(0);
+        play_assert_turns(group, TURN_UNDO, EAST);
         const struct run *run = play_begin_run(group);
         play_program(group, run, ends[i]);
         assert_int_equal(run->phase, RUN_ASKS);
@@ -257,10 +238,27 @@ static void test_an_undo_asks_a_person_when_its_runbook_fails(void **state) {
     }
 }
 
-static void test_an_undo_is_never_turned(void **state) {
-    struct group *group = open_due_undo(WITH_MORE_REGIONS);
+static void test_an_undo_closes_the_window_of_a_switchover_that_prepared(void **state) {
+    struct group *group = play_open(WITH_COPIES | WITH_RUNBOOK | WITH_MORE_REGIONS);
     (void)state;
-    assert_turns(group, TURN_UNDO, EAST);
+    play_order(group, EXECUTION_SWITCHOVER, NORTH);
+    (void)play_begin_run(group);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_order(group, EXECUTION_SWITCHOVER, WEST); /* of a service that is half-moved */
+    play_next(group);
+    play_errors(group, EAST, ERRORS_TOO_MANY, false);
+    play_errors(group, SOUTH, ERRORS_FEW, true);
+    assert_false(play_lead(group, 5));
+    play_kill(group, WEST);
+    assert_true(has_suspect(group));
+    assert_int_equal(play_turn(group, EAST), CORE_OK);
+    assert_false(has_suspect(group));
+}
+
+static void test_an_undo_is_never_turned(void **state) {
+    struct group *group = play_open_due_undo(WITH_MORE_REGIONS);
+    (void)state;
+    play_assert_turns(group, TURN_UNDO, EAST);
     play_revive(group, WEST);
     play_kill(group, EAST);
     assert_int_equal(way_out(group), WAY_NONE);
@@ -275,12 +273,12 @@ static void test_an_undo_first_settles_the_config_that_was_sent(void **state) {
     mongo_lose(play_facts(), W1, 40000);
     mongo_lose(play_facts(), W2, 40000);
     play_kill(group, WEST);
-    assert_turns(group, TURN_UNDO, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     assert_int_equal(group_service(group)->debt_count, 1);
     assert_true(group_service(group)->debts[0].of_set);
     assert_int_equal(group_execution(group)->steps[0].kind, STEP_SETTLE);
     assert_int_equal(play_step(group, STEP_PREFER)->needs, 1);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
     assert_int_equal(group_service(group)->debt_count, 0);
 }
 
@@ -298,31 +296,31 @@ static void test_an_undo_obeys_the_gates_of_the_replica_set(void **state) {
     *play_facts() = scene.facts;
     mongo_lose(play_facts(), X1, 25000); /* the east alone has no majority */
     play_kill(group, WEST);
-    assert_waits(group);
+    play_assert_waits(group);
     assert_int_equal(play_turn(group, EAST), CORE_GATE);
     *play_facts() = scene.facts;
-    assert_turns(group, TURN_UNDO, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     assert_non_null(play_step(group, STEP_PROMOTE));
     assert_non_null(play_step(group, STEP_PREFER));
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
 }
 
 /* --- redirecting --- */
 
 static void test_a_failover_between_dead_regions_is_redirected(void **state) {
-    struct group *group = open_due_redirection(WITH_RUNBOOK);
+    struct group *group = play_open_due_redirection(WITH_RUNBOOK);
     (void)state;
-    assert_turns(group, TURN_REDIRECT, NORTH);
+    play_assert_turns(group, TURN_REDIRECT, NORTH);
     assert_int_equal(group_execution(group)->from, EAST);
     assert_string_equal(play_begin_run(group)->from, "us-west-2"); /* the east is read-only */
-    assert_arrives(group, NORTH);
+    play_assert_arrives(group, NORTH);
     assert_int_equal(group_service(group)->writable, 0);
     assert_int_equal(service_recent_moves(group->state, 0), 1);
     assert_int_equal(service_last_move_ms(group->state, 0), group->state->time_ms);
 }
 
 static void test_a_redirection_needs_a_dead_origin(void **state) {
-    struct group *group = open_due_redirection(0);
+    struct group *group = play_open_due_redirection(0);
     (void)state;
     play_vote(group, EAST, OPINION_UP);
     assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
@@ -333,7 +331,7 @@ static void test_a_redirection_needs_a_dead_origin(void **state) {
 }
 
 static void test_a_redirection_prefers_a_well_region_to_a_sick_one(void **state) {
-    struct group *group = open_due_redirection(0);
+    struct group *group = play_open_due_redirection(0);
     (void)state;
     play_errors(group, NORTH, ERRORS_MANY, false);
     assert_int_equal(move_turn_target(group->state, 0), SOUTH);
@@ -341,28 +339,28 @@ static void test_a_redirection_prefers_a_well_region_to_a_sick_one(void **state)
     assert_int_equal(move_turn_target(group->state, 0), NORTH);
     play_vote(group, SOUTH, OPINION_DOWN);
     play_vote(group, SOUTH, OPINION_UP); /* it has only just returned */
-    assert_turns(group, TURN_REDIRECT, NORTH);
-    assert_arrives(group, NORTH);
+    play_assert_turns(group, TURN_REDIRECT, NORTH);
+    play_assert_arrives(group, NORTH);
 }
 
 static void test_a_redirection_passes_over_a_region_that_a_gate_holds(void **state) {
-    struct group *group = open_due_redirection(0);
+    struct group *group = play_open_due_redirection(0);
     (void)state;
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "north", DAY_MS), CORE_OK);
     assert_int_equal(move_turn_target(group->state, 0), SOUTH);
-    assert_turns(group, TURN_REDIRECT, SOUTH);
+    play_assert_turns(group, TURN_REDIRECT, SOUTH);
 }
 
 static void test_a_redirection_may_be_ended_or_undone(void **state) {
     (void)state;
     for (uint32_t has_promoted = 0; has_promoted < 2; has_promoted++) {
-        struct group *group = open_due_redirection(has_promoted ? WITH_RUNBOOK : 0);
-        assert_turns(group, TURN_REDIRECT, NORTH);
+        struct group *group = play_open_due_redirection(has_promoted ? WITH_RUNBOOK : 0);
+        play_assert_turns(group, TURN_REDIRECT, NORTH);
         play_vote(group, EAST, OPINION_UP);
         play_kill(group, NORTH);
         if (has_promoted) { /* by the first move, not by the redirection */
-            assert_turns(group, TURN_UNDO, EAST);
-            assert_arrives(group, EAST);
+            play_assert_turns(group, TURN_UNDO, EAST);
+            play_assert_arrives(group, EAST);
         } else {
             assert_ended_with_the_lease_at_home(group);
         }
@@ -371,17 +369,17 @@ static void test_a_redirection_may_be_ended_or_undone(void **state) {
 }
 
 static void test_a_second_redirection_counts_as_a_move(void **state) {
-    struct group *group = open_due_redirection(0);
+    struct group *group = play_open_due_redirection(0);
     struct spec_policy *policy = &group->state->spec.services[0].policy;
     (void)state;
     policy->max_moves = 1;
-    assert_turns(group, TURN_REDIRECT, NORTH);
+    play_assert_turns(group, TURN_REDIRECT, NORTH);
     play_kill(group, NORTH);
-    assert_waits(group);
+    play_assert_waits(group);
     assert_int_equal(move_turn_gate(group->state, 0, SOUTH), GATE_FLAPPING);
     policy->max_moves = 2;
-    assert_turns(group, TURN_REDIRECT, SOUTH);
-    assert_arrives(group, SOUTH);
+    play_assert_turns(group, TURN_REDIRECT, SOUTH);
+    play_assert_arrives(group, SOUTH);
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
@@ -390,9 +388,9 @@ static void test_a_redirection_counts_if_the_first_move_never_cut_over(void **st
     (void)state;
     play_failover(group);
     play_kill(group, WEST);
-    assert_turns(group, TURN_REDIRECT, NORTH);
+    play_assert_turns(group, TURN_REDIRECT, NORTH);
     assert_int_equal(service_recent_moves(group->state, 0), 0);
-    assert_arrives(group, NORTH);
+    play_assert_arrives(group, NORTH);
     assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
@@ -402,136 +400,9 @@ static void test_one_more_cold_standby_is_tried_before_users_go_to_a_silent_one(
     play_failover(group);
     play_on(group);
     assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_DOWN);
-    assert_turns(group, TURN_REDIRECT, NORTH);
+    play_assert_turns(group, TURN_REDIRECT, NORTH);
     assert_int_equal(standing_of(group->state, 0, NORTH), STANDING_FAILING);
-    assert_arrives(group, NORTH);
-}
-
-/* --- gates --- */
-
-static void assert_gate_holds(struct group *group, uint32_t to, enum gate gate) {
-    assert_int_equal(move_turn_gate(group->state, 0, to), gate);
-    assert_int_equal(move_turn_target(group->state, 0), to);
-    assert_int_equal(play_turn(group, to), CORE_GATE);
-    assert_waits(group);
-}
-
-static void test_veto_pause_and_maintenance_hold_a_turn(void **state) {
-    static const struct {
-        const char *region;
-        enum override_kind kind;
-        enum gate gate;
-    } overrides[] = {{"", OVERRIDE_VETO, GATE_VETOED},
-                     {"", OVERRIDE_PAUSE, GATE_PAUSED},
-                     {"us-east-1", OVERRIDE_MAINTENANCE, GATE_TARGET_MAINTENANCE}};
-    (void)state;
-    for (size_t i = 0; i < 2 * ARRAY_LENGTH(overrides); i++) {
-        bool undoes = i % 2 == 0;
-        struct group *group = undoes ? open_due_undo(0) : open_due_redirection(0);
-        const char *region = overrides[i / 2].region;
-        assert_int_equal(group_override(group, overrides[i / 2].kind, region, DAY_MS), CORE_OK);
-        assert_gate_holds(group, undoes ? EAST : NORTH, overrides[i / 2].gate);
-        play_lift(group, overrides[i / 2].kind, region);
-        assert_turns(group, undoes ? TURN_UNDO : TURN_REDIRECT, undoes ? EAST : NORTH);
-    }
-}
-
-static void test_halted_automation_and_missing_votes_hold_a_turn(void **state) {
-    struct group *group = open_due_undo(0);
-    (void)state;
-    group->state->halted = true;
-    assert_gate_holds(group, EAST, GATE_AUTOMATION);
-    group->state->halted = false;
-    play_vote(group, EAST, OPINION_UNKNOWN);
-    assert_gate_holds(group, EAST, GATE_TARGET_HEALTHY);
-}
-
-static void test_cooldown_and_max_moves_hold_no_undo(void **state) {
-    struct group *group = open_due_undo(0);
-    (void)state;
-    group_service(group)->last_move_end_ms = group->state->time_ms;
-    service_note_move(group->state, 0);
-    service_note_move(group->state, 0);
-    assert_turns(group, TURN_UNDO, EAST);
-}
-
-static enum core_error approve(struct group *group, const char *to, uint64_t epoch) {
-    struct command *command = group_new(COMMAND_APPROVE);
-    command->choice = (struct command_choice){.service = "nocturnal", .epoch = epoch};
-    (void)TEXT_COPY(command->choice.to, to);
-    return group_do(group, command);
-}
-
-static void test_without_mode_auto_a_turn_needs_an_approval(void **state) {
-    (void)state;
-    for (uint32_t mode = 0; mode < SERVICE_MODE_COUNT; mode++) {
-        struct group *group = open_due_undo(0);
-        uint64_t next = group_service(group)->epoch + 1;
-        if (mode == MODE_AUTO) {
-            continue;
-        }
-        group->state->spec.services[0].mode = (enum service_mode)mode;
-        assert_gate_holds(group, EAST, GATE_MODE);
-        assert_int_equal(approve(group, "us-west-2", next), CORE_NO_REGION);
-        assert_int_equal(approve(group, "nowhere", next), CORE_NO_REGION);
-        assert_int_equal(approve(group, "us-east-1", next - 1), CORE_CHANGED);
-        assert_int_equal(approve(group, "us-east-1", next), CORE_OK);
-        assert_turns(group, TURN_UNDO, EAST);
-        assert_string_equal(group_execution(group)->actor, "alice");
-    }
-}
-
-static void test_an_approval_is_for_one_region_and_one_turn(void **state) {
-    struct group *group = open_due_redirection(0);
-    (void)state;
-    group->state->spec.services[0].mode = MODE_ADVISE;
-    assert_int_equal(approve(group, "nowhere", group_service(group)->epoch + 1), CORE_NO_REGION);
-    assert_int_equal(approve(group, "south", group_service(group)->epoch + 1), CORE_OK);
-    assert_int_equal(play_turn(group, NORTH), CORE_GATE);
-    assert_turns(group, TURN_REDIRECT, SOUTH);
-    play_kill(group, SOUTH);
-    assert_gate_holds(group, NORTH, GATE_MODE);
-}
-
-static void test_an_approval_ends_when_the_destination_recovers(void **state) {
-    struct group *group = open_due_undo(0);
-    (void)state;
-    group->state->spec.services[0].mode = MODE_ADVISE;
-    assert_int_equal(approve(group, "us-east-1", group_service(group)->epoch + 1), CORE_OK);
-    play_wait(group, 1);
-    assert_int_equal(move_turn_gate(group->state, 0, EAST), GATE_COUNT);
-    play_revive(group, WEST);
-    play_kill(group, WEST);
-    assert_gate_holds(group, EAST, GATE_MODE);
-}
-
-/* Changes one field of a TURN that apply would take. */
-#define ASSERT_REFUSED(change, error)                                                              \
-    do {                                                                                           \
-        struct command *turn = play_new_turn(group, NORTH);                                        \
-        turn->decide.change;                                                                       \
-        assert_int_equal(group_do(group, turn), error);                                            \
-    } while (0)
-
-static void test_apply_checks_every_part_of_a_turn(void **state) {
-    struct group *group = open_due_redirection(0);
-    (void)state;
-    ASSERT_REFUSED(service = 1, CORE_NO_SERVICE);
-    ASSERT_REFUSED(spec_index--, CORE_CHANGED);
-    ASSERT_REFUSED(epoch--, CORE_CHANGED);
-    ASSERT_REFUSED(epoch++, CORE_CHANGED);
-    ASSERT_REFUSED(to = NONE_INDEX, CORE_NO_REGION);
-    ASSERT_REFUSED(to = EAST, CORE_NO_REGION);
-    ASSERT_REFUSED(to = WEST, CORE_NO_REGION);
-    ASSERT_REFUSED(to = EU, CORE_NO_REGION);
-    ASSERT_REFUSED(gates[GATE_CLOCK].result = GATE_FAIL, CORE_GATE);
-    ASSERT_REFUSED(gates[GATE_TARGET_READY].result = GATE_SKIPPED, CORE_GATE);
-    ASSERT_REFUSED(mongo.dead = 1, CORE_GATE);
-    ASSERT_REFUSED(plan.count--, CORE_PLAN);
-    group->state->feature_level = 3;
-    assert_int_equal(play_turn(group, NORTH), CORE_NOT_SUPPORTED);
-    group->state->feature_level = 4;
-    assert_int_equal(play_turn(group, NORTH), CORE_OK);
+    play_assert_arrives(group, NORTH);
 }
 
 int main(void) {
@@ -540,6 +411,8 @@ int main(void) {
         PLAY(test_a_switchover_ends_between_dead_regions_so_that_a_failover_follows),
         PLAY(test_an_automatic_move_ends_once_its_origin_can_serve),
         PLAY(test_an_automatic_move_ends_when_its_switch_would_wait),
+        PLAY(test_a_held_move_ends_only_if_its_origin_can_serve_as_before),
+        PLAY(test_a_decision_that_has_not_begun_is_left_to_lapse),
         PLAY(test_a_move_that_prepares_outlasts_a_short_outage),
         PLAY(test_errors_raise_a_failed_cold_standby_again_only_after_cooldown),
         PLAY(test_a_dead_region_is_left_for_a_cold_standby_that_has_failed_before),
@@ -551,6 +424,7 @@ int main(void) {
         PLAY(test_a_move_that_may_have_promoted_is_undone),
         PLAY(test_an_undo_waits_until_the_origin_has_been_alive_for_confirm),
         PLAY(test_an_undo_asks_a_person_when_its_runbook_fails),
+        PLAY(test_an_undo_closes_the_window_of_a_switchover_that_prepared),
         PLAY(test_an_undo_is_never_turned),
         PLAY(test_an_undo_first_settles_the_config_that_was_sent),
         PLAY(test_an_undo_obeys_the_gates_of_the_replica_set),
@@ -562,13 +436,6 @@ int main(void) {
         PLAY(test_a_second_redirection_counts_as_a_move),
         PLAY(test_a_redirection_counts_if_the_first_move_never_cut_over),
         PLAY(test_one_more_cold_standby_is_tried_before_users_go_to_a_silent_one),
-        PLAY(test_veto_pause_and_maintenance_hold_a_turn),
-        PLAY(test_halted_automation_and_missing_votes_hold_a_turn),
-        PLAY(test_cooldown_and_max_moves_hold_no_undo),
-        PLAY(test_without_mode_auto_a_turn_needs_an_approval),
-        PLAY(test_an_approval_is_for_one_region_and_one_turn),
-        PLAY(test_an_approval_ends_when_the_destination_recovers),
-        PLAY(test_apply_checks_every_part_of_a_turn),
     };
     return cmocka_run_group_tests_name("turns", tests, NULL, NULL);
 }
