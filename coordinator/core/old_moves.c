@@ -67,6 +67,12 @@ bool old_move_is_uncounted(const struct execution *execution) {
            execution->begun_index != 0 && execution_kind_moves(execution->kind);
 }
 
+bool old_move_only_raises(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    return old_move_is_uncounted(execution) && !execution_is_moving(execution) &&
+           service->active == execution->to;
+}
+
 void old_move_count(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     const struct execution *execution = &s->execution;

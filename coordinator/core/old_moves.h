@@ -16,6 +16,8 @@ bool old_move_keeps_users(const struct state *state, uint32_t service);
 bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uint32_t to);
 /* Whether the execution is an open move that counts for `max_moves`, and is noted at its end. */
 bool old_move_is_uncounted(const struct execution *execution);
+/* Whether such a move has switched and only raises copies: its cooldown hasn't started yet. */
+bool old_move_only_raises(const struct service *service);
 /* Notes a move that has just ended, for `cooldown` and `max_moves`. */
 void old_move_count(struct apply *a, uint32_t service);
 

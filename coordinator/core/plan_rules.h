@@ -30,12 +30,11 @@ bool under_maintenance(const struct state *state, uint32_t service, uint32_t reg
 void move_note_step(struct state *state, uint32_t service);
 /* The switch is done, or records or the latch have taken a change: `cooldown` may start. */
 void move_note_redirect(struct state *state, uint32_t service);
-/* The move has ended: `cooldown` starts anew, unless Noctua gave the move up. */
+/* The move's last step has ended: `cooldown` starts anew. */
 void move_note_end(struct state *state, uint32_t service);
 /* One more move for `max_moves`. */
 void service_note_move(struct state *state, uint32_t service);
-/* When the last automatic move ended, for the cooldown. It is now while that move only raises
- * copies behind its switch. 0: never. */
+/* The time from which `cooldown` counts. 0: there was no automatic move. */
 uint64_t service_last_move_ms(const struct state *state, uint32_t service);
 /* Automatic moves of a service within its max_moves window, and suspicions that ended without a
  * move within FLAP_WINDOW_MS. */

@@ -103,9 +103,7 @@ static void execution_end(struct apply *a, uint32_t service) {
     } else if (execution->begun_index != 0 && !execution->withdrawn) {
         s->half_moved = execution->result == RESULT_HALF_MOVED || (s->half_moved && !through);
     }
-    if (execution->has_stages) {
-        move_note_end(a->state, service);
-    } else if (execution_kind_moves(execution->kind)) {
+    if (!execution->has_stages && execution_kind_moves(execution->kind)) {
         old_move_count(a, service);
     }
     s->half_moved = s->half_moved || s->promoted_away; /* no repair of records brings it back */
@@ -212,6 +210,7 @@ void execution_settle(struct apply *a, uint32_t service) {
         all_ended = all_ended && step_is_ended(execution->steps[i].phase);
     }
     if (all_ended && execution_transition_find(execution, ON_ALL_ENDED) != NULL) {
+        move_note_end(a->state, service);
         execution_end(a, service);
     }
 }

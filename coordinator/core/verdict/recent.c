@@ -36,20 +36,15 @@ void move_note_redirect(struct state *state, uint32_t service) {
 
 void move_note_end(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
-    const struct execution *execution = &s->execution;
-    bool is_given_up = execution->withdrawn || execution->gave_way;
-    if (may_start_cooldown(execution) && execution->begun_index != 0 && !is_given_up) {
+    if (s->execution.has_stages && may_start_cooldown(&s->execution) &&
+        s->execution.begun_index != 0) {
         s->last_move_end_ms = time_or_one(state);
     }
 }
 
 uint64_t service_last_move_ms(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    const struct execution *execution = &s->execution;
-    bool only_raises = execution_is_open(execution) && !execution_is_moving(execution) &&
-                       s->active == execution->to;
-    return only_raises && may_start_cooldown(execution) && state->time_ms > 0 ? state->time_ms
-                                                                              : s->last_move_end_ms;
+    return old_move_only_raises(s) && state->time_ms > 0 ? state->time_ms : s->last_move_end_ms;
 }
 
 static uint32_t count_within(const uint64_t times_ms[RECENT_MOVE_MAX], uint64_t window_ms,

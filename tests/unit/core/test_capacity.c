@@ -278,6 +278,7 @@ static void test_a_rising_move_counts_for_the_cooldown(void **state) {
         execution->steps[i].phase = STEP_DONE;
     }
     execution->steps[place_of(group, "scale-app")].phase = STEP_ATTEMPTED;
+    execution->has_stages = false; /* a move with stages is dated by its records: test_give_way.c */
     execution->phase = EXECUTION_RUNNING;
     execution->begun_index = group->index;
     group_service(group)->active = WEST;
