@@ -30,6 +30,8 @@ struct sim_cluster {
     uint32_t region;
     struct cluster *cluster; /* tests/world's */
     enum sim_fault fault;    /* that it has now; SIM_FAULT_COUNT: none */
+    bool has_copies[WORLD_SERVICE_MAX];
+    uint64_t known_until_ms; /* asking costs too much for every look */
     /* Of the change that is being carried out: */
     bool changed;
     uint32_t before, after;
@@ -70,6 +72,7 @@ static void change(const struct sim_cluster *own, json_t *body) {
 static void on_change(void *context, json_t *entry) {
     struct sim_cluster *own = context;
     own->changed = true;
+    own->known_until_ms = 0;
     own->before = (uint32_t)json_integer_value(json_object_get(entry, "before"));
     own->after = (uint32_t)json_integer_value(json_object_get(entry, "after"));
     const json_t *written = json_object_get(entry, "annotation");
@@ -432,6 +435,7 @@ static void recover(struct sim_cluster *own) {
         }
     }
     own->fault = SIM_FAULT_COUNT;
+    own->known_until_ms = 0;
 }
 
 static void set_back(struct sim_cluster *own) {
@@ -449,6 +453,7 @@ static void begin_fault(struct sim_cluster *own, enum sim_fault fault) {
     struct chance *chance = &own->clusters->chance;
     const char *limit = chance_below(chance, 2) == 0 ? "room" : "quota";
     own->fault = fault;
+    own->known_until_ms = 0;
     sim_count(own->clusters->sim, fault);
     sim_say(own->clusters->sim, "cluster", "%s in %s", sim_fault_text(fault),
             world_regions[own->region]);
@@ -551,7 +556,14 @@ static uint32_t count_ready(struct sim_cluster *own, uint32_t service, uint32_t 
     struct cluster_request request = {
         .method = "GET", .path = path, .query = "", .content_type = "", .user_agent = "judge"};
     struct cluster_reply reply;
+    bool refuses = own->fault == SIM_CLUSTER_REFUSES; /* Noctua, but not the judge */
+    if (refuses) {
+        change(own, json_pack("{s:s}", "denied", ""));
+    }
     cluster_handle(run(own), &request, &reply);
+    if (refuses) {
+        change(own, json_pack("{s:s}", "denied", "*"));
+    }
     const json_t *status = json_object_get(reply.body, "status");
     uint32_t ready = (uint32_t)json_integer_value(json_object_get(status, "availableReplicas"));
     json_decref(reply.body);
@@ -567,7 +579,14 @@ bool clusters_serve_all_users(struct sim_clusters *clusters, uint32_t service, u
 }
 
 bool clusters_have_copies(struct sim_clusters *clusters, uint32_t service, uint32_t region) {
-    return count_ready(&clusters->regions[region], service, 0) > 0;
+    struct sim_cluster *own = &clusters->regions[region];
+    if (sim_now(clusters->sim) / SIM_MS >= own->known_until_ms) {
+        for (uint32_t s = 0; s < clusters->sim->service_count; s++) {
+            own->has_copies[s] = count_ready(own, s, 0) > 0;
+        }
+        own->known_until_ms = cluster_next_ms(own->cluster);
+    }
+    return own->has_copies[service];
 }
 
 bool clusters_are_well(const struct sim_clusters *clusters, uint32_t region) {

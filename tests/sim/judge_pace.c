@@ -134,8 +134,6 @@ static void note_next(struct judged_pace *pace, const struct state *state,
     if (was_old_move) {
         pace->end_ms = state->time_ms;
         count_move(pace, state);
-    }
-    if (was_old_move || pace->only_raises) {
         pace->cooled_ms = state->time_ms;
     }
     bool continues =
@@ -167,6 +165,6 @@ void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
     } else {
         note_old_move(pace, state, execution, has_ended);
     }
-    pace->only_raises = pace->may_cool && service->active == execution->to &&
+    pace->only_raises = pace->may_cool && !pace->has_stages && service->active == execution->to &&
                         judged_yielding(execution) == YIELDS_TO_ALL;
 }

@@ -140,7 +140,7 @@ struct judged_pace {
     uint32_t redirected; /* rises when records or the latch take its change */
     bool is_open, is_automatic, has_stages, is_redirection, is_counted;
     bool may_cool;    /* it is automatic, and no undo */
-    bool only_raises; /* it may cool, and will end when the next one comes */
+    bool only_raises; /* an older move whose cooldown starts when the next one comes */
 };
 
 /* A service's history, as the log tells it. */

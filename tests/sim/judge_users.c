@@ -140,6 +140,15 @@ static bool is_overridden(const struct look *look) {
     return false;
 }
 
+static bool has_nodes_in_three_regions(const struct state *state) {
+    uint32_t regions = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        uint32_t region = world_region_named(state->nodes[n].region);
+        regions |= region == NONE_INDEX ? 0 : UINT32_C(1) << region;
+    }
+    return __builtin_popcount(regions) == 3;
+}
+
 static bool is_blocked_by_set(const struct suspect *suspect) {
     uint32_t blocked = suspect->open && suspect->note == NOTE_BLOCKED ? suspect->noted_gates : 0;
     bool is_blocked = false;
@@ -166,7 +175,7 @@ static bool is_gate_closed(const struct look *look) {
     return look->spec->mode != MODE_AUTO || may_not_redirect || is_overridden(look) ||
            is_held_by_pace || (service->suspect.open && service->suspect.rejected) ||
            is_blocked_by_set(&service->suspect) || look->kept->is_left_to_people ||
-           service->debt_count == DEBT_MAX;
+           service->debt_count == DEBT_MAX || !has_nodes_in_three_regions(look->state);
 }
 
 /* The spec gives copies and runbooks their time. Other judges see that they get no more. */
@@ -313,7 +322,7 @@ static void judge_store(const struct look *look) {
         look->kept->store_us = sim->now_us;
     }
     if (smaller(since(look, look->kept->store_us), truth_observed_us(sim, NONE_INDEX)) >
-        3 * PAGE_US) {
+        PAGE_US + 20 * sim->disk_most_us) {
         sim_broken(sim, STORE_TOLD, "%s is active in %s, and its store is writable in%s%s%s%s",
                    service->name, world_regions[service->active], writable == 0 ? " no region" : "",
                    (writable & 1) != 0 ? " us-east-1" : "", (writable & 2) != 0 ? " us-west-2" : "",

@@ -448,6 +448,13 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
 /* --- the runbook --- */
 
 void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run) {
+    const struct sim_store *store = &sim->stores[state_find_service(state, run->service)];
+    if (run->epoch != 0 && store->exists && text_equal(run->from, run->to) &&
+        (store->writable & ~(UINT32_C(1) << world_region_named(run->to))) != 0) {
+        sim_broken(sim, "before_switch is told the other region (41)",
+                   "%s: run %llu is from %s to %s, and the store is writable elsewhere",
+                   run->service, (unsigned long long)run->number, run->from, run->to);
+    }
     struct moment m = moment_of(sim, state, state_find_service(state, run->service));
     if (run->epoch != 0 && m.move->is_judged && is_paused(&m)) {
         sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
