@@ -32,11 +32,12 @@ struct restart {
     bool has_decided; /* whether to repeat the answers */
 
     /* since the start */
-    struct buffer newest, next; /* answers by the newest state; room for the next ones */
-    uint64_t newest_log_index;  /* they hold since this entry at the latest */
-    bool is_stored;             /* the endpoints give them, and the file has got them */
-    uint64_t stored_ms;         /* CLOCK_BOOTTIME of the last write */
-    uint64_t age_ms, age_at_ms; /* facts_age_ms, and CLOCK_BOOTTIME when that was so */
+    struct buffer newest, next;   /* answers by the newest state; room for the next ones */
+    uint64_t newest_log_index;    /* they hold since this entry at the latest */
+    bool is_stored;               /* the endpoints give them, and the file has got them */
+    uint64_t stored_ms;           /* CLOCK_BOOTTIME of the last write */
+    struct routes_time published; /* when the endpoints last got them */
+    uint64_t age_ms;              /* facts_age_ms at that time */
 };
 
 static struct routes_time time_now(const struct noctuad *node) {
@@ -162,9 +163,9 @@ void node_endpoint_facts(struct noctuad *node, struct api_facts *ret) {
 
 static void store(struct noctuad *node) {
     struct restart *restart = node->restart;
-    struct routes_record record = {.given = time_now(node), .answers = restart->newest.data};
+    struct routes_record record = {
+        .given = restart->published, .age_ms = restart->age_ms, .answers = restart->newest.data};
     struct buffer content;
-    record.age_ms = restart->age_ms + (record.given.boottime_ms - restart->age_at_ms);
     buffer_init(&content, ROUTES_FILE_MAX_BYTES);
     routes_encode(&record, &content);
     if (!content.failed) {
@@ -198,7 +199,7 @@ bool node_store_routes(struct noctuad *node, const struct api_facts *facts) {
         return false;
     }
     restart->age_ms = facts_age_ms(facts);
-    restart->age_at_ms = facts->now_ms;
+    restart->published = (struct routes_time){facts->wall_ms, facts->now_ms};
     if (!restart->is_stored || facts->now_ms - restart->stored_ms >= STORE_EVERY_MS) {
         store(node);
     }

@@ -11,7 +11,8 @@ void node_shown_facts(struct noctuad *node, struct api_facts *ret);
 void node_endpoint_facts(struct noctuad *node, struct api_facts *ret);
 /* Stores the routing answers of these facts. False: they must not be given yet. */
 bool node_store_routes(struct noctuad *node, const struct api_facts *facts);
-/* At the end: the endpoints have answered until now. */
+/* At the end. The node counts as away since it last published: it has left the group then, however
+ * long its process takes to end. */
 void node_store_last_routes(struct noctuad *node);
 void node_close_restart(struct noctuad *node);
 

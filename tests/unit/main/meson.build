@@ -10,3 +10,16 @@ test(
   ),
   suite: 'unit',
 )
+
+test(
+  'main-restart',
+  executable(
+    'test-main-restart',
+    'test_restart.c',
+    '../../../coordinator/main/restart.c',
+    '../../../coordinator/endpoints/routes.c',
+    include_directories: include_directories('../../../coordinator/main'),
+    dependencies: [noctuad_headers, base_dep, cmocka_dep],
+  ),
+  suite: 'unit',
+)
