@@ -11,9 +11,10 @@ struct target_route {
     enum target_kind kind;
     uint32_t service, place; /* of the zone or the capacity */
 
-    bool lacks_object;   /* the last test got an answer, and that target isn't there */
-    bool is_doubted;     /* it is tested before the routes that are only due */
-    uint64_t request_ms; /* a request that is no test has waited since; 0: none waits */
+    bool lacks_object;    /* the last test got an answer, and that target isn't there */
+    bool is_doubted;      /* it is tested before the routes that are only due */
+    uint64_t request_ms;  /* a request that is no test has waited since; 0: none waits */
+    uint32_t owed_passes; /* after a failure: tests that must pass before one proves the route */
     /* On a follower, while the route fails on the leader: */
     uint64_t asked_ms, heard_ms; /* when this node heard so first, and last */
     uint64_t proved_ms;          /* when a test that began after asked_ms passed; 0: none did */

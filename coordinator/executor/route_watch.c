@@ -152,6 +152,26 @@ void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KI
 
 /* --- tests --- */
 
+static bool is_asked(const struct target_route *listed, uint64_t now_ms) {
+    return listed->heard_ms != 0 && now_ms - listed->heard_ms <= REPORT_EXPIRE_MS;
+}
+
+/* While some of every node's requests hang, each node passes a test now and then, and leadership
+ * would follow these tests round the group. So a node that has failed itself proves the route only
+ * by many tests in a row. */
+static void note_proof(struct target_route *tested, bool has_passed, uint64_t now_ms) {
+    if (!has_passed || tested->route.failing_since_ms != 0) {
+        tested->owed_passes = ROUTE_PASSES_AFTER_FAILURE;
+    }
+    tested->owed_passes -= has_passed && tested->owed_passes > 0;
+    if (tested->owed_passes > 0) {
+        tested->proved_ms = 0;
+        tested->is_doubted = tested->is_doubted || (has_passed && is_asked(tested, now_ms));
+    } else if (tested->proved_ms == 0 && tested->route.began_ms >= tested->asked_ms) {
+        tested->proved_ms = now_ms;
+    }
+}
+
 static void end_test(const struct request *request, const struct error *error) {
     struct route_watch *watch = request->watch;
     struct target_route *found = route_list_find(&watch->list, request->route_id);
@@ -161,11 +181,7 @@ static void end_test(const struct request *request, const struct error *error) {
     }
     found->lacks_object =
         error != NULL && error->code == ERROR_NOT_FOUND && found->route.kind == ROUTE_CAPACITY;
-    if (error != NULL) {
-        found->proved_ms = 0;
-    } else if (found->proved_ms == 0 && found->route.began_ms >= found->asked_ms) {
-        found->proved_ms = now_ms;
-    }
+    note_proof(found, error == NULL, now_ms);
     if (error == NULL && found->kind == KIND_ROUTE53) {
         watch->zone_answered_ms = now_ms;
     }
@@ -312,10 +328,6 @@ void route_watch_run(struct route_watch *watch) {
 }
 
 /* --- reports --- */
-
-static bool is_asked(const struct target_route *listed, uint64_t now_ms) {
-    return listed->heard_ms != 0 && now_ms - listed->heard_ms <= REPORT_EXPIRE_MS;
-}
 
 void route_watch_hear(struct route_watch *watch, const struct report *report, bool of_leader) {
     uint64_t now_ms = now_of(watch);

@@ -313,6 +313,37 @@ static void test_a_follower_answers_the_leader(void **state) {
     assert_int_equal(node.report.route_count, 0);
 }
 
+/* Whether the node reports a success after the leader has asked for so long. */
+static bool proves_after_s(const struct report *leaders, uint32_t seconds) {
+    for (uint32_t second = 0; second < seconds; second++) {
+        route_watch_hear(node.watch, leaders, true);
+        pass_s(1);
+    }
+    return node.report.route_count == 1 && node.report.routes[0].works;
+}
+
+/* When some requests of every node hang, each node has a success now and then. Leadership would go
+ * from one node to the next for ever. */
+static void test_a_node_that_has_failed_itself_needs_many_successes(void **state) {
+    const struct report *leaders = failure_elsewhere(3600000);
+    (void)state;
+    begin(spec_example());
+    for (uint32_t round = 0; round < 3; round++) {
+        node.hangs = true;
+        assert_false(proves_after_s(leaders, 12));
+        node.hangs = false;
+        for (uint32_t second = 0; second < 10; second++) {
+            assert_false(proves_after_s(leaders, 1));
+        }
+    }
+    assert_true(proves_after_s(leaders, 25));
+    uint32_t reads = node.reads;
+    assert_true(proves_after_s(leaders, 30));
+    assert_int_equal(node.reads, reads);
+    pass_s(60); /* when the leader asks again, one test is enough */
+    assert_true(proves_after_s(leaders, 3));
+}
+
 static void test_a_leader_tests_again_after_the_answer(void **state) {
     static struct report followers;
     (void)state;
@@ -359,6 +390,7 @@ int main(void) {
         WATCHED(test_a_hanging_request_starts_a_test),
         WATCHED(test_waiting_in_line_is_no_failure),
         WATCHED(test_a_follower_answers_the_leader),
+        WATCHED(test_a_node_that_has_failed_itself_needs_many_successes),
         WATCHED(test_a_leader_tests_again_after_the_answer),
         WATCHED(test_another_spec),
     };

@@ -15,7 +15,8 @@
 /* Times the number of nodes: from one test of a zone to the next on a node. So the group asks
  * Route 53 at most four times a second, and once a second while a service moves. */
 #define ROUTE_ZONE_GAP_MS 250
-#define ROUTE_OVERDUE_MS 3000 /* a request without an answer for so long starts a test */
+#define ROUTE_OVERDUE_MS 3000         /* a request without an answer for so long starts a test */
+#define ROUTE_PASSES_AFTER_FAILURE 15 /* in a row; they take 30 s while the leader asks */
 
 struct route_watch_options {
     const struct clock *clock;
