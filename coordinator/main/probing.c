@@ -109,6 +109,8 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
     ret->fall = mongo->fall;
     ret->rise = mongo->rise;
     ret->critical = true;
+    /* The service would use the same set, with or without a primary, in any other region. */
+    ret->is_common = state->feature_level >= 4 && !spec_promotes(mongo);
     /* While the primary is handed over, the region that is left has none to show. */
     ret->excused = region == active ? PROBE_OK : PROBE_NO_PRIMARY;
 }
@@ -146,7 +148,8 @@ static uint32_t fill_targets(const struct noctuad *node, const struct state *sta
 }
 
 static bool is_configured(const struct noctuad *node, const struct state *state) {
-    if (node->probing->spec_index != state->spec_index) {
+    if (node->probing->spec_index != state->spec_index ||
+        node->probing->feature_level != state->feature_level) {
         return false;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -221,6 +224,7 @@ void node_configure_checks(struct noctuad *node) {
     }
     free(targets);
     node->probing->spec_index = state->spec_index;
+    node->probing->feature_level = state->feature_level;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         node->probing->active[s] = state->services[s].active;
         node->probing->warming[s] = capacity_warming_region(state, s);

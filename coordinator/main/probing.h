@@ -8,11 +8,12 @@ struct probing {
     uint64_t spec_index;        /* what the probes are configured for; UINT64_MAX: nothing */
     uint64_t failed_spec_index; /* the spec that they couldn't be configured for; logged once */
     uint32_t active[SERVICE_MAX], warming[SERVICE_MAX]; /* regions, as they were then */
+    uint32_t feature_level;                             /* likewise */
 };
 
 /* The probes count as not configured. */
 void node_init_probing(struct noctuad *node);
-/* Brings the probes in line with spec and active regions. */
+/* Brings the probes in line with the spec, the active regions and the feature level. */
 void node_configure_probes(struct noctuad *node);
 /* ... when other regions than before have members of a replica set. */
 void node_configure_checks(struct noctuad *node);

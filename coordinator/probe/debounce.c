@@ -152,11 +152,15 @@ static bool is_fresher(const struct evidence *a, const struct evidence *b) {
                                             : a->last_index > b->last_index;
 }
 
+static bool votes_against(const struct probe_opinion_check *check) {
+    return check->critical && !check->is_common;
+}
+
 /* The down critical check to cite; check is NULL where there is none. */
 static struct evidence find_evidence(const struct probe_opinion_check *checks, size_t count) {
     struct evidence best = {0};
     for (size_t i = 0; i < count; i++) {
-        if (!checks[i].critical || checks[i].debounce->state != PROBE_DOWN) {
+        if (!votes_against(&checks[i]) || checks[i].debounce->state != PROBE_DOWN) {
             continue;
         }
         struct evidence it = {.check = &checks[i]};
@@ -205,7 +209,7 @@ static void add_errors(const struct probe_opinion_check *checks, size_t count,
         const struct probe_share *share = &checks[i].debounce->share;
         uint32_t day_percent = probe_share_day_percent(share);
         /* A source's failures are no failed requests. */
-        if (day_percent == 0 || !checks[i].critical || checks[i].debounce->rule.is_source) {
+        if (day_percent == 0 || !votes_against(&checks[i]) || checks[i].debounce->rule.is_source) {
             continue;
         }
         if (worst == NULL || has_worse_share(share, &worst->debounce->share)) {
@@ -244,6 +248,8 @@ void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
     struct evidence evidence = find_evidence(checks, count);
     const struct probe_opinion_check *unknown = find_state(checks, count, true, PROBE_UNKNOWN);
     const struct probe_opinion_check *other = find_state(checks, count, false, PROBE_DOWN);
+    /* Where no check votes against the region, a critical one that is down is a common one. */
+    const struct probe_opinion_check *common = find_state(checks, count, true, PROBE_DOWN);
     if (evidence.check != NULL) {
         opinion.value = OPINION_DOWN;
         opinion.has_evidence = evidence.proven;
@@ -255,6 +261,9 @@ void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
     } else if (unknown != NULL) {
         opinion.value = OPINION_UNKNOWN;
         name_worst(&opinion, unknown);
+    } else if (common != NULL) {
+        opinion.value = OPINION_DEGRADED;
+        name_worst(&opinion, common);
     } else if (find_state(checks, count, true, PROBE_UP) == NULL) {
         opinion.value = OPINION_UNKNOWN;
     } else if (other != NULL) {

@@ -114,6 +114,7 @@ static void form_opinion(const struct probe_engine *engine, const struct probe_g
         const struct probe_check *check = engine->checks[group->first + i];
         checks[i] = (struct probe_opinion_check){.name = check->target.check,
                                                  .critical = check->target.critical,
+                                                 .is_common = check->target.is_common,
                                                  .debounce = &check->debounce};
     }
     probe_opinion_form(checks, group->count, ret_opinion);

@@ -192,6 +192,7 @@ static void take_over(struct probe_engine *engine, struct build *build) {
             check->target.service = group->service;
             check->target.region = group->region;
             check->target.excused = build->sorted[i]->excused;
+            check->target.is_common = build->sorted[i]->is_common;
             if (check->target.excused != PROBE_OK) {
                 (void)probe_debounce_excuse(&check->debounce, check->target.excused);
             }

@@ -21,32 +21,77 @@ void probe_share_init(struct probe_share *share, uint32_t percent, uint32_t wind
     share->limit = larger((share->window * percent + 99) / 100, ERRORS_FAILURES_MIN);
 }
 
-void probe_share_forget(struct probe_share *share) {
-    share->count = share->failures = share->next = 0;
+static bool has_failed(const struct probe_share *share, uint32_t place) {
+    return (share->failed[place / 8] >> place % 8 & 1) != 0;
+}
+
+/* So many failures in a row are an outage. Chance hardly makes such a run before it has reached the
+ * limit with scattered failures. */
+static uint32_t outage_length(const struct probe_share *share) {
+    return larger((share->limit + 1) / 2, OUTAGE_FAILURES);
+}
+
+struct runs {
+    uint32_t longest, second;
+};
+
+static struct runs find_longest_runs(const struct probe_share *share) {
+    struct runs runs = {0, 0};
+    uint32_t run = 0;
+    for (uint32_t i = 0; share->failures > 0 && i <= share->window; i++) {
+        if (i < share->window && has_failed(share, (share->next + i) % share->window)) {
+            run++;
+            continue;
+        }
+        runs.second = larger(runs.second, run < runs.longest ? run : runs.longest);
+        runs.longest = larger(runs.longest, run);
+        run = 0;
+    }
+    return runs;
+}
+
+/* The first failures of the second outage looked scattered, so the errors that they began are taken
+ * back. */
+static void count_outages(struct probe_share *share, struct runs runs) {
+    if (share->fail_run == 1) {
+        share->errors_before_run = share->errors;
+    }
+    if (runs.longest < outage_length(share)) {
+        share->outages = 0;
+    } else if (share->fail_run == outage_length(share) && ++share->outages == 2) {
+        share->errors = share->errors_before_run;
+    }
+}
+
+/* The failures, but for outages: one outage of 25 s would be 20 % of two minutes, and would look
+ * like errors long after it has ended. Two outages count as one. From the third on, the region
+ * keeps failing, and only the longest is left out. */
+static uint32_t count_scattered(const struct probe_share *share, struct runs runs) {
+    return share->failures - (larger(runs.longest, OUTAGE_FAILURES) - OUTAGE_FAILURES) -
+           (share->outages == 2 ? runs.second : 0);
+}
+
+static void forget_failures(struct probe_share *share) {
+    share->failures = share->outages = 0;
     share->errors = ERRORS_FEW;
     share->is_at_limit = false;
     memset(share->failed, 0, sizeof share->failed);
 }
 
-static bool has_failed(const struct probe_share *share, uint32_t place) {
-    return (share->failed[place / 8] >> place % 8 & 1) != 0;
+void probe_share_forget(struct probe_share *share) {
+    share->count = share->next = share->fail_run = share->ok_run = 0;
+    forget_failures(share);
 }
 
-/* The failures, but for most of the longest run: one outage of 25 s would be 20 % of two minutes,
- * and would look like errors long after it has ended. */
-static uint32_t count_scattered(const struct probe_share *share) {
-    uint32_t run = 0;
-    uint32_t longest = OUTAGE_FAILURES;
-    for (uint32_t i = 0; share->failures > longest && i < share->window; i++) {
-        run = has_failed(share, (share->next + i) % share->window) ? run + 1 : 0;
-        longest = larger(longest, run);
-    }
-    return share->failures - (longest - OUTAGE_FAILURES);
-}
-
-/* Errors end at half of the limit, or a share near the limit would come and go by chance. */
+/* Errors end at half of the limit, or a share near the limit would come and go by chance. They also
+ * end when no probe has failed for half of the window, however many failed before. */
 static void judge(struct probe_share *share) {
-    uint32_t scattered = count_scattered(share);
+    if (share->errors != ERRORS_FEW && share->ok_run * 2 >= share->window) {
+        forget_failures(share);
+    }
+    struct runs runs = find_longest_runs(share);
+    count_outages(share, runs);
+    uint32_t scattered = count_scattered(share, runs);
     share->is_at_limit = scattered >= share->limit;
     if (share->is_at_limit) {
         share->errors = share->moves ? ERRORS_TOO_MANY : ERRORS_MANY;
@@ -75,6 +120,8 @@ void probe_share_feed(struct probe_share *share, bool failed, uint64_t now_ms) {
     }
     share->next = (place + 1) % share->window;
     share->count += share->count < share->window;
+    share->fail_run = failed ? share->fail_run + 1 : 0;
+    share->ok_run = failed ? 0 : share->ok_run + 1;
     judge(share);
     note_worst(share, now_ms / HOUR_MS);
 }

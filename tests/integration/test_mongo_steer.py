@@ -10,6 +10,7 @@ import pymongo.errors
 import pytest
 from conftest import running_group
 from test_mongo_move import OUTLASTS_ELECTIONS, Writer, config_of_set, section, steps
+from test_pages import paged, wait_for
 
 EAST, WEST, EU = THREE = noctua.REGIONS
 # Only the members in the two serving regions can be elected, and neither takes the primary back.
@@ -170,6 +171,32 @@ def test_two_services_share_a_set(bare_group, world, tmp_path):
         assert steps(group.wait_for_end(name="admin")) == {"write": "done", "switch": "done"}
         assert replica_set.members[0].says_writable() and config_of_set(replica_set) == fenced
         assert wait_for_fence_row(group, "as it should be")["result"] == "pass"
+
+
+def test_an_unsteered_service_stays_without_a_primary(paged_group, world, receiver, tmp_path):
+    """The service would use the same set in the other region, so no move can help."""
+    group = paged_group
+    with mongod.running(tmp_path / "set", "world-4.4", THREE, election_ms=1000) as replica_set:
+        group.wait_for_level()
+        group.apply_spec(extra=section(replica_set, "      steer: none\n"))
+        wait_for_set(group)
+        group.adopt()
+        group.wait_for_health()
+        for member in replica_set.members[1:]:
+            member.command("replSetFreeze", 120)
+        with contextlib.suppress(pymongo.errors.AutoReconnect):
+            replica_set.members[0].command("replSetStepDown", 120, force=True)
+        noctua.wait_until(lambda: paged(receiver, "no_primary") or group.events("suspect"), 40, "a page")
+        assert group.events("suspect") == []
+        assert "moving won't help" in wait_for(receiver, "no_primary")["summary"]
+        assert "NO PRIMARY" in group.ctl("status", check=False).stdout
+        assert group.votes(EAST)["verdict"] == "degraded"
+
+        replica_set.members[1].command("replSetFreeze", 0)
+        wait_for(receiver, "no_primary", "resolve")
+        assert group.service()["active"] == EAST and paged(receiver, "errors") == []
+        world.region(EAST, "refuse")  # the service's own check decides as before
+        group.wait_for_active(WEST)
 
 
 @pytest.mark.parametrize("tags, doubts", [(["US_EAST_1", "US_WEST_2", "EU_WEST_1"], False), (["US_EAST_1"] * 3, True)])

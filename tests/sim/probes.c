@@ -59,8 +59,9 @@ static void form_opinion(struct probe_engine *engine, uint32_t service, uint32_t
     for (uint32_t i = 0; i < engine->count; i++) {
         const struct check *check = &engine->checks[i];
         if (check->target.service == service && check->target.region == region) {
-            checks[count++] = (struct probe_opinion_check){
-                check->target.check, check->target.critical, &check->debounce};
+            checks[count++] =
+                (struct probe_opinion_check){check->target.check, check->target.critical,
+                                             &check->debounce, check->target.is_common};
         }
     }
     probe_opinion_form(checks, count, &formed);

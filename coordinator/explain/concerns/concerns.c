@@ -54,6 +54,7 @@ static const struct row rows[] = {
     ROW("CLOCK WRONG",         GROUP,    NOW,  CLOCK_WRONG,       clock_wrong,       NULL),
     ROW("CERTIFICATE",         NODE,     NOW,  CERTIFICATE,       certificate,       NULL),
     ROW("PAUSE FORGOTTEN",     OVERRIDE, NOW,  PAUSE_FORGOTTEN,   pause_forgotten,   NULL),
+    ROW("NO PRIMARY",          SERVICE,  SOON, NO_PRIMARY,        no_primary,        "has a replica set without a primary, and moving won't help"),
     ROW("WRITES FAIL",         SERVICE,  SOON, WRITES_FAIL,       writes_fail,       "has a primary that finishes no write"),
     ROW("NOT WATCHED",         SERVICE,  SOON, NOT_READY,         unwatched,         "is not watched: no node can probe its active region"),
     ROW("CAN'T MOVE",          SERVICE,  SOON, NONE,              immovable,         "has DNS records that a move could not change"),

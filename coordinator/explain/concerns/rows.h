@@ -33,7 +33,7 @@ concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_ru
 /* backups.c; the alarm of the row says what is bad */
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
-concern_test concern_writes_fail;
+concern_test concern_no_primary, concern_writes_fail;
 
 /* Appends to one of a concern's texts; what doesn't fit is left out. */
 void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)

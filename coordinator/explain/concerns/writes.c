@@ -1,13 +1,51 @@
-/* A primary that answers and finishes no write. The set elects nobody for that, and a health URL
- * may pass: only the nodes' `write_check` shows it. */
+/* Replica sets that take no writes, although no region is voted down for that. */
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
 
-/* Each node has tried a newly elected primary by then. */
+/* An election has ended by then, and each node has tried a newly elected primary. */
 #define PAGE_AFTER_MS 15000
+
+/* A node that can't log in, or hasn't asked yet, sees no primary either, but its check doesn't
+ * fail.
+ */
+static bool is_missed_by_a_check(const struct api_facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    bool is_missed = false;
+    for (uint32_t n = 0; facts->policy != NULL && n < state->node_count; n++) {
+        enum opinion_value value = s->opinions[s->active][n].value;
+        is_missed = is_missed || value == OPINION_DEGRADED || value == OPINION_DOWN;
+    }
+    return is_missed;
+}
+
+/* With `steer: none` the check `mongo` casts no vote, so no outage pages for it. */
+bool concern_no_primary(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct service *s = &state->services[service];
+    struct mongo_view view;
+    if (state->feature_level < 4 || !spec->mongo.used || spec_promotes(&spec->mongo) ||
+        !service_is_managed(s) || !is_missed_by_a_check(facts, service)) {
+        return false;
+    }
+    document_view_set(facts, service, &view);
+    if (view.primary != NONE_INDEX) {
+        return false;
+    }
+    concern->page_after_ms = PAGE_AFTER_MS;
+    if (spec->mode == MODE_OBSERVE) {
+        concern->alarm = ALARM_NONE;
+    }
+    concern_say(concern->text,
+                "no node sees a primary of the replica set, and moving won't help: with `steer: "
+                "none`, Noctua promotes no member. Look at the set with the tool that manages it");
+    concern_advise(concern, ADVICE(status, s->name));
+    return true;
+}
 
 static bool would_move(const struct api_facts *facts, uint32_t service, enum execution_kind kind,
                        uint32_t to) {
@@ -31,6 +69,8 @@ static void advise_move(const struct api_facts *facts, uint32_t service, uint32_
     }
 }
 
+/* A primary that answers and finishes no write. The set elects nobody for that, and a health URL
+ * may pass: only the nodes' `write_check` shows it. */
 bool concern_writes_fail(const struct api_facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];

@@ -192,6 +192,21 @@ static void add_neighbour(struct ready *ready) {
     }
 }
 
+/* With `steer: none`, the check `mongo` doesn't notice the death of a region. */
+static void add_own_checks(struct ready *ready) {
+    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
+    for (uint32_t c = 0; c < spec->check_count; c++) {
+        if (spec_check_vouches(&spec->checks[c])) {
+            return;
+        }
+    }
+    ready_add(ready, "checks",
+              document_text("with `steer: none`, the replica set doesn't show whether a region is "
+                            "up, so the service would stay in a dead region: give it a critical "
+                            "http or tcp check"),
+              "1 of its own", READY_WARNING);
+}
+
 static void add_config(struct ready *ready, const struct mongo_facts *set) {
     char why[REASON_SIZE];
     json_t *value = set->member_total > 0 ? document_format("%s, %" PRIu32 " members",
@@ -232,6 +247,8 @@ void ready_add_set(struct ready *ready) {
     }
     if (spec_promotes(mongo)) {
         add_neighbour(ready);
+    } else {
+        add_own_checks(ready);
     }
     if (mongo->write_check[0] == '\0') {
         ready_add(ready, "mongo write_check", document_text("none"), "a collection", READY_WARNING);

@@ -124,6 +124,16 @@ static void test_ready_needs_no_member_with_steer_none(void **state) {
     assert_non_null(ready_row("mongo_majority", "pass"));
 }
 
+static void test_ready_wants_a_check_of_its_own_with_steer_none(void **state) {
+    (void)state;
+    group.state->spec.services[0].checks[0].critical = false;
+    assert_null(ready_row("checks", "warning"));
+    spec_of_set()->steer = MONGO_STEER_NONE;
+    assert_non_null(strstr(ready_row("checks", "warning"), "would stay in a dead region"));
+    group.state->spec.services[0].checks[0].critical = true;
+    assert_null(ready_row("checks", "warning"));
+}
+
 static void test_ready_names_a_second_service_that_steers(void **state) {
     struct state *s = group.state;
     (void)state;
@@ -310,6 +320,7 @@ int main(void) {
         SHOWN(test_ready_with_a_set),
         SHOWN_WITH_SET(test_ready_warns_of_priorities),
         SHOWN_WITH_SET(test_ready_needs_no_member_with_steer_none),
+        SHOWN_WITH_SET(test_ready_wants_a_check_of_its_own_with_steer_none),
         SHOWN_WITH_SET(test_ready_names_a_second_service_that_steers),
         SHOWN(test_losses),
         SHOWN_WITH_SET(test_no_loss),

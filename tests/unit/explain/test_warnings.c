@@ -24,7 +24,8 @@ static struct concern paged(void) {
     struct api_facts facts;
     struct concern concern = {.alarm = ALARM_NONE};
     scene_facts(&group, LEADER_PLACE, &facts);
-    concerns_of_alarms(&facts, ALARM_BIT(ALARM_WRITES_FAIL), keep_concern, &concern);
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_WRITES_FAIL) | ALARM_BIT(ALARM_NO_PRIMARY),
+                       keep_concern, &concern);
     return concern;
 }
 
@@ -78,6 +79,27 @@ static void test_writes_may_fail_in_a_move(void **state) {
     (void)state;
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 90, 1000, is_moving));
     fail_writes("not_primary", 20000);
+    assert_int_equal(paged().alarm, ALARM_NONE);
+}
+
+static void test_an_unsteered_set_without_a_primary_pages(void **state) {
+    struct opinion *opinion = &group.state->services[0].opinions[EAST][WEST];
+    (void)state;
+    spec_of_set()->steer = MONGO_STEER_NONE;
+    opinion->value = OPINION_DEGRADED; /* one node is cut off from the primary */
+    assert_int_equal(paged().alarm, ALARM_NONE);
+    gone(E1);
+    tell();
+    opinion->value = OPINION_DEGRADED;
+    assert_int_equal(paged().alarm, ALARM_NO_PRIMARY);
+    assert_non_null(strstr(paged().text, "moving won't help"));
+    group.state->feature_level = 3; /* the check votes, and the outage pages */
+    assert_int_equal(paged().alarm, ALARM_NONE);
+    group.state->feature_level = 4;
+    spec_of_set()->steer = MONGO_STEER_PRIMARY; /* likewise */
+    assert_int_equal(paged().alarm, ALARM_NONE);
+    spec_of_set()->steer = MONGO_STEER_NONE;
+    opinion->value = OPINION_UNKNOWN; /* the node can't log in */
     assert_int_equal(paged().alarm, ALARM_NONE);
 }
 
@@ -143,6 +165,7 @@ int main(void) {
         SHOWN_WITH_SET(test_failing_writes_page),
         SHOWN_WITH_SET(test_what_is_no_failure_of_writes),
         SHOWN_WITH_SET(test_writes_may_fail_in_a_move),
+        SHOWN_WITH_SET(test_an_unsteered_set_without_a_primary_pages),
         SHOWN(test_ready_warns_of_silent_sources),
         SHOWN(test_ready_warns_of_certificates),
     };

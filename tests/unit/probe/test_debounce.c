@@ -325,7 +325,8 @@ static void test_opinion_cites_one_check(void **state) {
     feed_run(&b, 140, 145);
     feed_run(&c, 200, 201);
     (void)feed(&c, PROBE_OK, 202);
-    const struct probe_opinion_check checks[] = {{"c", true, &c}, {"a", true, &a}, {"b", true, &b}};
+    const struct probe_opinion_check checks[] = {
+        {"c", true, &c, false}, {"a", true, &a, false}, {"b", true, &b, false}};
     struct probe_opinion opinion;
     probe_opinion_form(checks, 3, &opinion);
     assert_int_equal(opinion.value, OPINION_DOWN);
@@ -337,7 +338,8 @@ static void test_opinion_cites_one_check(void **state) {
     /* The same beginning: the one that ends later; equal there too: the first. */
     struct probe_debounce d = make(2, 3);
     feed_run(&d, 144, 146);
-    const struct probe_opinion_check tie[] = {{"b", true, &b}, {"d", true, &d}, {"e", true, &d}};
+    const struct probe_opinion_check tie[] = {
+        {"b", true, &b, false}, {"d", true, &d, false}, {"e", true, &d, false}};
     probe_opinion_form(tie, 3, &opinion);
     assert_string_equal(opinion.worst_check, "d");
 
@@ -371,8 +373,8 @@ static void test_sources_only_count_against_a_region(void **state) {
         for (size_t i = 0; rows[t].source[i] != '\0'; i++) {
             (void)feed(&source, code_of(rows[t].source[i]), i + 1);
         }
-        const struct probe_opinion_check checks[] = {{"source", true, &source},
-                                                     {"own", true, &own}};
+        const struct probe_opinion_check checks[] = {{"source", true, &source, false},
+                                                     {"own", true, &own, false}};
         probe_opinion_form(checks, 2, &opinion);
         assert_int_equal(opinion.value, rows[t].value);
         probe_opinion_form(checks, 1, &opinion);
@@ -421,7 +423,7 @@ static void test_a_failure_stands_until_the_next_result_is_overdue(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct probe_debounce debounce = make(2, 1);
-        struct probe_opinion_check check = {"api", true, &debounce};
+        struct probe_opinion_check check = {"api", true, &debounce, false};
         struct probe_opinion opinion;
         debounce.rule.interval_ms = rows[i].interval_ms;
         (void)feed(&debounce, PROBE_TIMEOUT, 7);

@@ -80,6 +80,61 @@ static void test_one_outage_is_no_errors(void **state) {
     }
 }
 
+/* Whatever their lengths and their distance, and also with the lowest limit that a spec may have.
+ */
+static void test_two_outages_are_no_errors(void **state) {
+    static const uint32_t percents[] = {0, 20, 6};
+    (void)state;
+    for (size_t p = 0; p < sizeof percents / sizeof percents[0]; p++) {
+        for (uint32_t shape = 0; shape < 12 * 12 * 12; shape++) {
+            begin(percents[p]);
+            feed("+", 60);
+            feed("-", 3 + shape % 12 * 3);
+            feed("+", 1 + shape / 12 % 12 * 4);
+            feed("-", 3 + shape / 144 * 3);
+            for (uint32_t i = 0; i < 60; i++) {
+                feed("+", 1);
+                assert_int_equal(opinion().errors, ERRORS_FEW);
+            }
+        }
+    }
+}
+
+static void test_a_few_failures_beside_two_outages_are_no_errors(void **state) {
+    (void)state;
+    begin(20);
+    feed("+-++++------------++++-+++------------+++-+++-++", 1);
+    assert_int_equal(opinion().errors, ERRORS_FEW);
+}
+
+/* Each outage is shorter than `confirm`, so only the share can move the service. */
+static void test_outages_that_go_on_are_errors(void **state) {
+    (void)state;
+    begin(20);
+    feed("--------------++++++++++++++", 3);
+    for (uint32_t i = 0; i < 10; i++) {
+        assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
+        feed("--------------++++++++++++++", 1);
+    }
+    /* Later outages are counted anew. */
+    feed("+", 60);
+    feed("--------------++++++++++++++", 2);
+    assert_int_equal(opinion().errors, ERRORS_FEW);
+}
+
+static void test_errors_end_when_no_probe_fails_any_more(void **state) {
+    (void)state;
+    begin(20);
+    feed("++++------------", 4);
+    feed("+", 29);
+    assert_int_not_equal(opinion().errors, ERRORS_FEW);
+    feed("+", 1);
+    assert_int_equal(opinion().value, OPINION_UP);
+    feed("-+", 1); /* one failure doesn't bring the old ones back */
+    assert_int_equal(opinion().errors, ERRORS_FEW);
+    assert_int_equal(opinion().errors_percent, 1);
+}
+
 static void test_the_last_failures_are_cited_while_the_share_lasts(void **state) {
     (void)state;
     begin(20);
@@ -88,7 +143,7 @@ static void test_the_last_failures_are_cited_while_the_share_lasts(void **state)
     assert_int_equal(opinion().first_start_index, 53);
     assert_int_equal(opinion().last_start_index, 59);
     assert_int_equal(opinion().evidence_start_ms, 59 * INTERVAL_MS);
-    feed("+", 30);
+    feed("+", 28);
     assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
     assert_false(opinion().has_evidence);
 }
@@ -100,6 +155,23 @@ static void test_a_death_ends_the_call_for_a_better_region(void **state) {
     feed("-", 60);
     assert_int_equal(opinion().value, OPINION_DOWN);
     assert_int_equal(opinion().errors, ERRORS_MANY);
+}
+
+/* As the check `mongo` with `steer: none`, when the set loses its primary again and again. */
+static void test_a_common_check_never_votes_against_a_region(void **state) {
+    const struct probe_opinion_check common = {"mongo", true, &check, true};
+    struct probe_opinion formed;
+    (void)state;
+    begin(20);
+    feed("++-", 20);
+    probe_opinion_form(&common, 1, &formed);
+    assert_int_equal(formed.value, OPINION_UP);
+    assert_int_equal(formed.errors, ERRORS_FEW);
+    feed("-", 3);
+    probe_opinion_form(&common, 1, &formed);
+    assert_int_equal(formed.value, OPINION_DEGRADED);
+    assert_string_equal(formed.worst_check, "mongo");
+    assert_false(formed.has_evidence);
 }
 
 static void test_a_node_that_cannot_probe_forgets(void **state) {
@@ -130,8 +202,13 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_errors_begin_at_the_limit_and_end_at_half),
         cmocka_unit_test(test_one_outage_is_no_errors),
+        cmocka_unit_test(test_two_outages_are_no_errors),
+        cmocka_unit_test(test_a_few_failures_beside_two_outages_are_no_errors),
+        cmocka_unit_test(test_outages_that_go_on_are_errors),
+        cmocka_unit_test(test_errors_end_when_no_probe_fails_any_more),
         cmocka_unit_test(test_the_last_failures_are_cited_while_the_share_lasts),
         cmocka_unit_test(test_a_death_ends_the_call_for_a_better_region),
+        cmocka_unit_test(test_a_common_check_never_votes_against_a_region),
         cmocka_unit_test(test_a_node_that_cannot_probe_forgets),
         cmocka_unit_test(test_the_worst_share_lasts_a_day),
     };

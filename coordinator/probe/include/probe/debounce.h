@@ -83,6 +83,7 @@ struct probe_opinion_check {
     const char *name;
     bool critical;
     const struct probe_debounce *debounce;
+    bool is_common; /* what fails it is the same for all regions, so no move can help */
 };
 
 struct probe_opinion {
@@ -109,6 +110,8 @@ struct probe_opinion {
  *   a critical check has many errors (share.h)   DEGRADED
  *   another check is down                        DEGRADED
  *   otherwise                                    UP
+ * A common check has no errors. While it is down, it counts as a critical check that is up and as
+ * another check that is down: it never votes against a region.
  * DOWN cites the down critical check whose evidence began last (highest first index, then highest
  * last index, then first in order): the freshest; one without evidence is cited only when none has
  * any. A check at the limit of its `errors` cites its last `fall` failures. DEGRADED and UNKNOWN

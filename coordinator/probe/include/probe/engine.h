@@ -84,6 +84,7 @@ struct probe_target {
     char cert_file[PROBE_FILE_SIZE], key_file[PROBE_FILE_SIZE]; /* https; both or none */
     char server_name[DNS_NAME_SIZE]; /* https: SNI and the name to verify; "": the URL's host */
     enum probe_result_code excused;  /* failures that count no more (debounce.h); OK: none */
+    bool is_common; /* what fails this check is the same for all regions (debounce.h) */
 };
 
 struct probe_check_view {
@@ -116,9 +117,9 @@ enum error_code probe_engine_create(uv_loop_t *loop, const struct clock *clock,
                                     const struct probe_engine_options *options,
                                     struct probe_engine **ret_engine, struct error *error);
 
-/* Replaces the set of targets (copied). One that is the same as before, but for its keys and what
- * is excused, keeps state and schedule. May call on_change. A target that can't be probed (its URL,
- * a number out of range) is logged and kept, unknown for ever; the others are none the worse.
+/* Replaces the set of targets (copied). One that is the same as before, but for its keys, `excused`
+ * and `is_common`, keeps state and schedule. May call on_change. A target that can't be probed (its
+ * URL, a number out of range) is logged and kept, unknown for ever; the others are none the worse.
  * ERROR_INVALID (a check is there twice), ERROR_LIMIT, ERROR_NO_MEMORY: nothing has changed, the
  * old set goes on under its old keys; an owner whose keys have changed empties it. Not to be called
  * from a callback. */
