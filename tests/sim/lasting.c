@@ -1,11 +1,13 @@
 #include "lasting.h"
 
+#include "base/text.h"
 #include "set.h"
 #include "transport.h"
 #include "world.h"
 
 #define FOR_EVER_US (100000 * SIM_SECOND)
 #define SERVING_REGIONS 2
+#define FOREIGN_ADDRESS "198.51.100.7"
 
 const char *lasting_text(enum lasting_fault fault) {
     static const char *const texts[] = {
@@ -113,7 +115,7 @@ void lasting_plant(struct sim *sim, enum lasting_fault fault) {
     sim->lasting.zones_hang = draw_below(sim, 2) == 0;
     switch (fault) {
     case LASTING_RECORD_CHANGED:
-        target_edit_record(sim->target, draw_below(sim, sim->zone_count), "svc1", "198.51.100.7");
+        target_edit_record(sim->target, draw_below(sim, sim->zone_count), "svc1", FOREIGN_ADDRESS);
         break;
     case LASTING_MEMBER_DEAD:
         set_plant(sim->set, SIM_MEMBER_KILLED, FOR_EVER_US);
@@ -138,4 +140,35 @@ void lasting_plant(struct sim *sim, enum lasting_fault fault) {
 
 void lasting_on_death_of_region(struct sim *sim) {
     sim->lasting.without_zones |= sim->lasting.routed_by_home;
+}
+
+void lasting_mend(struct sim *sim) {
+    sim->lasting = (struct sim_lasting){0};
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        sim->nodes[n].wanted = true;
+    }
+    for (uint32_t z = 0; z < sim->zone_count; z++) {
+        char address[64];
+        target_address(sim->target, z, "svc1", address);
+        if (text_equal(address, FOREIGN_ADDRESS)) {
+            target_edit_record(sim->target, z, "svc1", "192.0.2.1");
+        }
+    }
+    faults_heal(sim);
+}
+
+uint32_t lasting_hang_zones_for_all(struct sim *sim, uint32_t seconds) {
+    const struct sim_node *last = people_leader(sim);
+    uint32_t changes = 0;
+    sim_say(sim, "route53", "lets half of all requests hang for %u s", seconds);
+    sim->lasting.zones_hang = true;
+    for (uint32_t second = 0; second < seconds; second++) {
+        sim->lasting.without_zones = draw_below(sim, 1U << sim->node_count);
+        world_run_until(sim, sim->now_us + SIM_SECOND);
+        const struct sim_node *leader = people_leader(sim);
+        changes += leader != NULL && leader != last;
+        last = leader != NULL ? leader : last;
+    }
+    sim->lasting.without_zones = 0;
+    return changes;
 }

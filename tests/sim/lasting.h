@@ -50,5 +50,10 @@ bool lasting_is_from_the_start(enum lasting_fault fault);
 void lasting_plant(struct sim *sim, enum lasting_fault fault);
 /* The active region dies: the routes through it end. */
 void lasting_on_death_of_region(struct sim *sim);
+/* Ends every fault that was planted. */
+void lasting_mend(struct sim *sim);
+/* Runs the world while half of every node's requests to Route 53 hang. Returns how often leadership
+ * changed meanwhile. */
+uint32_t lasting_hang_zones_for_all(struct sim *sim, uint32_t seconds);
 
 #endif

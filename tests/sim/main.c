@@ -203,7 +203,7 @@ static void print_faults(const struct totals *totals) {
 static uint64_t print_totals(const struct sim_options *options, const struct totals *totals,
                              double seconds, uint64_t broken) {
     if (options->of_ready) {
-        ready_print(&totals->ready);
+        broken += ready_print(&totals->ready);
     } else if (options->story != STORY_NONE) {
         broken += story_print(&totals->stories);
     } else {

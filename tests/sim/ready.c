@@ -10,6 +10,9 @@
 #include "world.h"
 
 #define FAULT_MAX 2
+#define TRY_MAX 5 /* sets of faults in one world */
+#define HANGING_S 900
+#define FEW_WORLDS 12 /* in a smaller run, chance decides how many are judged */
 #define LOOK_US (100 * SIM_MS)
 #define ROUND_US (5 * SIM_SECOND)
 #define SETTLE_US (120 * SIM_SECOND) /* for a group without faults to become ready */
@@ -20,12 +23,16 @@
 #define MOVE_WITHIN_US (300 * SIM_SECOND)
 #define DOWN_US (3600 * SIM_SECOND)
 
+/* What `ready` promises if the active region dies now. */
+enum promise { PROMISE_NOTHING, PROMISE_ALL_BUT_COPIES, PROMISE_ALL };
+
 /* What the leader says of its services. */
 struct asking {
     struct sim_node *leader;
     bool answered;
     struct said {
         enum ready_answer answer;
+        enum promise promise;
         uint32_t active;
         char doubt[2 * REASON_SIZE]; /* the first of the worst rows */
     } services[WORLD_SERVICE_MAX];
@@ -60,24 +67,53 @@ static const char *field(const json_t *row, const char *key) {
     return text == NULL ? "" : text;
 }
 
+/* A warning takes back only what its row says (docs/ready.md). Any other warning means a slower or
+ * an untold move, which must still end whole. */
+static enum promise promise_despite(const json_t *warning) {
+    static const struct {
+        const char *what, *words; /* the row's name begins so, and its value has these */
+        enum promise promise;
+    } excuses[] = {
+        {"cooldown", "", PROMISE_NOTHING},
+        {"flapping", "", PROMISE_NOTHING},
+        {"mongo_majority", "", PROMISE_NOTHING},
+        {"mongo_data", "", PROMISE_NOTHING},
+        {"disk", "", PROMISE_NOTHING},
+        {"peak", "", PROMISE_ALL_BUT_COPIES},
+        {"capacity", "", PROMISE_ALL_BUT_COPIES},
+        {"reach", "can't use kubernetes", PROMISE_ALL_BUT_COPIES},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(excuses); i++) {
+        if (text_starts_with(field(warning, "what"), excuses[i].what) &&
+            strstr(field(warning, "value"), excuses[i].words) != NULL) {
+            return excuses[i].promise;
+        }
+    }
+    return PROMISE_ALL;
+}
+
 static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s,
                       struct said *ret) {
     static struct move_preview preview;
     bool passes = false;
     size_t i;
     json_t *row;
-    *ret = (struct said){ANSWER_FAILED, facts->state->services[s].active, "it isn't adopted"};
+    *ret = (struct said){ANSWER_FAILED, PROMISE_NOTHING, facts->state->services[s].active,
+                         "it isn't adopted"};
     if (document_ready_move(facts, s, NONE_INDEX, &preview) != CORE_OK) {
         return;
     }
     json_t *document = document_ready(facts, &preview, &passes);
     ret->answer = ANSWER_PASSED;
+    ret->promise = PROMISE_ALL;
     json_array_foreach(json_object_get(document, "rows"), i, row) {
         const char *result = field(row, "result");
         enum ready_answer answer = text_equal(result, "pass")      ? ANSWER_PASSED
                                    : text_equal(result, "warning") ? ANSWER_WARNED
                                                                    : ANSWER_FAILED;
         if (answer != ANSWER_PASSED) {
+            enum promise left = answer == ANSWER_WARNED ? promise_despite(row) : PROMISE_NOTHING;
+            ret->promise = left < ret->promise ? left : ret->promise;
             sim_say(sim, "ready", "svc%u: %s: %s: %s", s + 1, result, field(row, "what"),
                     field(row, "value"));
         }
@@ -104,7 +140,7 @@ static void on_ask(void *context) {
 
 /* The worst answer. Without a leader `ready` fails. */
 static const struct said *ask(struct sim *sim) {
-    static const struct said nobody = {ANSWER_FAILED, 0, "nobody leads"};
+    static const struct said nobody = {ANSWER_FAILED, PROMISE_NOTHING, 0, "nobody leads"};
     memset(&asked, 0, sizeof asked);
     asked.leader = people_leader(sim);
     if (asked.leader != NULL) {
@@ -119,10 +155,20 @@ static const struct said *ask(struct sim *sim) {
     return worst;
 }
 
+/* Faults alone may move a service. It is then in its cooldown, and `ready` rightly warns. */
+static bool has_begun_a_move(struct sim *sim) {
+    const struct state *state = world_newest_state(sim);
+    bool has = false;
+    for (uint32_t s = 0; state != NULL && s < state->spec.service_count; s++) {
+        has = has || execution_kind_moves(state->services[s].execution.kind);
+    }
+    return has;
+}
+
 static void await_no_doubt(struct sim *sim) {
     uint64_t end_us = sim->now_us + SETTLE_US;
     const struct said *said;
-    while ((said = ask(sim))->answer != ANSWER_PASSED) {
+    while ((said = ask(sim))->answer != ANSWER_PASSED && !has_begun_a_move(sim)) {
         if (sim->now_us >= end_us) {
             sim_broken(sim, "a good group gets no warning (31)", "%s", said->doubt);
         }
@@ -133,7 +179,8 @@ static void await_no_doubt(struct sim *sim) {
 /* --- the truth --- */
 
 /* NULL: the service has left the region whole. Else what is missing. */
-static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost) {
+static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost,
+                                   enum promise promise) {
     const struct state *state = world_newest_state(sim);
     uint32_t to = 1 - lost; /* the third region is a witness */
     if (state == NULL || state->services[s].active != to) {
@@ -151,6 +198,9 @@ static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost) {
         set_primary_region(sim->set) != to) {
         return "the primary isn't in the new region";
     }
+    if (promise == PROMISE_ALL_BUT_COPIES) {
+        return NULL; /* the move stays open for as long as it can't raise them */
+    }
     if (sim->clusters != NULL && !clusters_serve_all_users(sim->clusters, s, to)) {
         return "the new region has too few copies";
     }
@@ -160,8 +210,8 @@ static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost) {
     return service->execution.result == RESULT_DONE ? NULL : "the move has ended, but not as done";
 }
 
-/* Whether all services that were in the region have left it. `ready` has promised that of some. */
-static bool await_moves(struct sim *sim, const struct asking *before, uint32_t lost) {
+/* Every service that was in the region must leave it as `ready` has promised. */
+static void await_moves(struct sim *sim, const struct asking *before, uint32_t lost) {
     uint64_t end_us = sim->now_us + MOVE_WITHIN_US;
     bool all = false;
     while (!all && sim->now_us < end_us) {
@@ -169,17 +219,18 @@ static bool await_moves(struct sim *sim, const struct asking *before, uint32_t l
         all = true;
         for (uint32_t s = 0; s < sim->service_count; s++) {
             const struct said *said = &before->services[s];
-            const char *missing = said->active == lost ? missing_of_move(sim, s, lost) : NULL;
-            if (missing != NULL && said->answer == ANSWER_PASSED && sim->now_us >= end_us) {
+            const char *missing =
+                said->active == lost ? missing_of_move(sim, s, lost, said->promise) : NULL;
+            if (missing != NULL && said->promise != PROMISE_NOTHING && sim->now_us >= end_us) {
                 sim_broken(sim, "ready keeps its word (31)",
-                           "`ready` passed for svc%u, and %llu s after the death of %s %s", s + 1,
+                           "`ready` %s for svc%u, and %llu s after the death of %s %s",
+                           said->answer == ANSWER_PASSED ? "passed" : "only warned", s + 1,
                            (unsigned long long)(MOVE_WITHIN_US / SIM_SECOND), world_regions[lost],
                            missing);
             }
             all = all && missing == NULL;
         }
     }
-    return all;
 }
 
 /* --- the course of a world --- */
@@ -204,103 +255,136 @@ static bool lead_from(struct sim *sim, uint32_t region) {
     return true;
 }
 
-static void count(struct ready_row *row, enum ready_answer answer, bool moved) {
-    row->said[answer]++;
-    row->moved[answer] += moved;
-}
+struct faults {
+    enum lasting_fault list[FAULT_MAX];
+    uint32_t count;
+};
 
-/* Returns how many. */
-static uint32_t draw_faults(struct sim *sim, enum lasting_fault faults[FAULT_MAX]) {
-    uint32_t fault_count = 1 + (uint32_t)chance_below(&sim->chance, FAULT_MAX);
-    for (uint32_t i = 0; i < fault_count; i++) {
-        faults[i] = lasting_draw(sim);
+static struct faults draw_faults(struct sim *sim, bool at_start) {
+    struct faults faults = {.count = 1 + (uint32_t)chance_below(&sim->chance, FAULT_MAX)};
+    for (uint32_t i = 0; i < faults.count; i++) {
+        do {
+            faults.list[i] = lasting_draw(sim);
+        } while (!at_start && lasting_is_from_the_start(faults.list[i]));
     }
-    return fault_count;
+    return faults;
 }
 
 /* Returns how many it planted. */
-static uint32_t plant(struct sim *sim, const enum lasting_fault *faults, uint32_t fault_count,
-                      bool at_start) {
+static uint32_t plant(struct sim *sim, const struct faults *faults, bool at_start) {
     uint32_t planted = 0;
-    for (uint32_t i = 0; i < fault_count; i++) {
-        if (lasting_is_from_the_start(faults[i]) == at_start) {
-            lasting_plant(sim, faults[i]);
+    for (uint32_t i = 0; i < faults->count; i++) {
+        if (lasting_is_from_the_start(faults->list[i]) == at_start) {
+            lasting_plant(sim, faults->list[i]);
             planted++;
         }
     }
     return planted;
 }
 
-void ready_run(struct sim *sim) {
-    static const enum region_fall falls[] = {REGION_KILLED, REGION_STALLED};
-    enum lasting_fault faults[FAULT_MAX];
-    uint32_t fault_count = draw_faults(sim, faults);
-    bool begins_well = plant(sim, faults, fault_count, true) == 0;
-    ready_adopt(sim);
-    (void)lead_from(sim, 0);
-    if (begins_well) {
-        await_no_doubt(sim);
-    }
-    (void)plant(sim, faults, fault_count, false);
+/* Plants the faults, and asks `ready` when they have lasted. Returns whether it promises a move. */
+static bool try_faults(struct sim *sim, const struct faults *faults) {
+    (void)plant(sim, faults, false);
     world_run_until(sim, sim->now_us + NOTICE_US);
     if (lead_from(sim, 0)) {
         world_run_until(sim, sim->now_us + NEW_LEADER_US);
     }
     enum ready_answer answer = ask(sim)->answer;
+    bool promises = false;
+    for (uint32_t s = 0; s < sim->service_count; s++) {
+        const struct said *said = &asked.services[s];
+        promises = promises ||
+                   (said->promise != PROMISE_NOTHING && said->active == asked.services[0].active);
+    }
+    for (uint32_t i = 0; i < faults->count && (i == 0 || faults->list[i] != faults->list[0]); i++) {
+        sim->ready.by_fault[faults->list[i]].said[answer]++;
+        sim->ready.by_fault[faults->list[i]].judged += promises;
+    }
+    sim->ready.judged += promises;
+    sim->ready.unwarned += answer == ANSWER_PASSED;
+    return promises;
+}
+
+/* A node may get leadership because its first test was lucky, but not a second time. */
+static void hang_zones_for_all(struct sim *sim) {
+    uint32_t changes = lasting_hang_zones_for_all(sim, HANGING_S);
+    if (changes >= sim->node_count) {
+        sim_broken(sim, "leadership doesn't circle",
+                   "it changed %u times among %u nodes while Route 53 hung for all alike", changes,
+                   sim->node_count);
+    }
+}
+
+static void settle(struct sim *sim) {
+    await_no_doubt(sim);
+    if (lead_from(sim, 0)) {
+        await_no_doubt(sim);
+    }
+}
+
+void ready_run(struct sim *sim) {
+    static const enum region_fall falls[] = {REGION_KILLED, REGION_STALLED};
+    struct faults faults = draw_faults(sim, true);
+    bool begins_well = plant(sim, &faults, true) == 0;
+    ready_adopt(sim);
+    (void)lead_from(sim, 0);
+    if (begins_well && chance_below(&sim->chance, 6) == 0) {
+        hang_zones_for_all(sim);
+    }
+    if (begins_well) {
+        settle(sim);
+    }
+    for (uint32_t tries = 1; !try_faults(sim, &faults) && tries < TRY_MAX && !has_begun_a_move(sim);
+         tries++) {
+        lasting_mend(sim);
+        settle(sim);
+        faults = draw_faults(sim, false);
+    }
     struct asking before = asked;
     uint32_t lost = before.services[0].active;
+    sim->ready.worlds++;
     sim->ready.leaders_died += before.answered && world_region_of(before.leader) == lost;
     region_falls(sim, lost, falls[chance_below(&sim->chance, ARRAY_LENGTH(falls))],
                  sim->now_us + DOWN_US);
     lasting_on_death_of_region(sim);
-    bool moved = await_moves(sim, &before, lost);
-    sim_say(sim, "world", "`ready` had %s, and the services %s",
-            (const char *const[]){"passed", "warned", "failed"}[answer],
-            moved ? "moved" : "stayed");
-    count(&sim->ready.all, answer, moved);
-    for (uint32_t i = 0; i < fault_count && (i == 0 || faults[i] != faults[0]); i++) {
-        count(&sim->ready.by_fault[faults[i]], answer, moved);
-    }
+    await_moves(sim, &before, lost);
 }
 
 /* --- the table --- */
 
-static void add_row(struct ready_row *sum, const struct ready_row *part) {
-    for (int a = 0; a < ANSWER_COUNT; a++) {
-        sum->said[a] += part->said[a];
-        sum->moved[a] += part->moved[a];
-    }
-}
-
 void ready_add_counts(struct ready_counts *sum, const struct ready_counts *part) {
-    add_row(&sum->all, &part->all);
     for (int f = 0; f < LASTING_COUNT; f++) {
-        add_row(&sum->by_fault[f], &part->by_fault[f]);
+        for (int a = 0; a < ANSWER_COUNT; a++) {
+            sum->by_fault[f].said[a] += part->by_fault[f].said[a];
+        }
+        sum->by_fault[f].judged += part->by_fault[f].judged;
     }
+    sum->worlds += part->worlds;
+    sum->judged += part->judged;
+    sum->unwarned += part->unwarned;
     sum->leaders_died += part->leaders_died;
 }
 
-static uint64_t worlds_of(const struct ready_row *row) {
-    return row->said[ANSWER_PASSED] + row->said[ANSWER_WARNED] + row->said[ANSWER_FAILED];
-}
-
-void ready_print(const struct ready_counts *counts) {
-    (void)printf("%-17s %15s %15s %15s\n", "LASTING FAULT", "PASSED (MOVED)", "WARNED (MOVED)",
-                 "FAILED (MOVED)");
+uint64_t ready_print(const struct ready_counts *counts) {
+    (void)printf("%-17s %8s %8s %8s %8s\n", "LASTING FAULT", "PASSED", "WARNED", "FAILED",
+                 "JUDGED");
     for (int f = 0; f < LASTING_COUNT; f++) {
         const struct ready_row *row = &counts->by_fault[f];
+        uint64_t times = 0;
         (void)printf("%-17s", lasting_text((enum lasting_fault)f));
         for (int a = 0; a < ANSWER_COUNT; a++) {
-            char cell[48];
-            (void)snprintf(cell, sizeof cell, "%llu (%llu)", (unsigned long long)row->said[a],
-                           (unsigned long long)row->moved[a]);
-            (void)printf(" %15s", cell);
+            (void)printf(" %8llu", (unsigned long long)row->said[a]);
+            times += row->said[a];
         }
-        (void)printf("%s\n", worlds_of(row) == 0 ? "  NEVER MET" : "");
+        (void)printf(" %8llu%s\n", (unsigned long long)row->judged,
+                     times == 0 ? "  NEVER MET" : "");
     }
-    uint64_t passed = counts->all.said[ANSWER_PASSED];
-    (void)printf("`ready` had passed without a warning in %llu of %llu worlds%s; the leader died "
-                 "with the region in %llu\n",
-                 (unsigned long long)passed, (unsigned long long)worlds_of(&counts->all),
-                 passed == 0 ? "  NEVER MET" : "", (unsigned long long)counts->leaders_died);
+    bool too_few = counts->worlds >= FEW_WORLDS && 3 * counts->judged < 2 * counts->worlds;
+    (void)printf(
+        "`ready` was held to its word in %llu of %llu worlds%s, in %llu without a warning; "
+        "the leader died with the region in %llu\n",
+        (unsigned long long)counts->judged, (unsigned long long)counts->worlds,
+        too_few ? "  TOO FEW" : "", (unsigned long long)counts->unwarned,
+        (unsigned long long)counts->leaders_died);
+    return too_few;
 }
