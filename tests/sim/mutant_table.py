@@ -38,6 +38,13 @@ MUTANTS = {
         world=(21, 150),
         options=("--ready",),
     ),
+    "lucky-heir": Mutant(
+        "a node that has failed to reach a zone gets leadership for one test that passes",
+        ["leadership doesn't circle"],
+        [("coordinator/executor/route_watch.c", "tested->owed_passes = ROUTE_PASSES_AFTER_FAILURE;",
+          "tested->owed_passes = 1;")],
+        options=("--ready",),
+    ),
     "evidence-uncited": Mutant(
         "a decision doesn't cite one of the reports that it rests on",
         ["a decision is made again from its evidence (21)"],
@@ -363,8 +370,8 @@ MUTANTS = {
     "records-apart": Mutant(
         "records are written in a batch of their own, before their fence",
         ["records follow their fence (12)"],
-        [("coordinator/driver/route53/route53_wire.c", "target, change->fence_before, error);",
-          "target, before != NULL ? NULL : change->fence_before, error);"),
+        [("coordinator/driver/route53/route53_wire.c", "    code = delete_fence(&body, target, change, error);",
+          "    code = before != NULL ? ERROR_OK : delete_fence(&body, target, change, error);"),
          ("coordinator/driver/route53/route53_wire.c", "target, change->fence_after, error);",
           "target, before != NULL ? NULL : change->fence_after, error);")],
     ),
@@ -732,7 +739,8 @@ MUTANTS = {
     "minor-check": Mutant(
         "a check that isn't critical votes down",
         ["verdict (5)"],
-        [("coordinator/probe/debounce.c", "        if (!checks[i].critical || ", "        if (")],
+        [("coordinator/probe/debounce.c", "    return check->critical && !check->is_common;",
+          "    return !check->is_common;")],
     ),
     "lost-log": Mutant(
         "a node goes on whose log is shorter than what it acknowledged",
