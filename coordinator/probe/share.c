@@ -51,15 +51,19 @@ static struct runs find_longest_runs(const struct probe_share *share) {
 }
 
 /* The first failures of the second outage looked scattered, so the errors that they began are taken
- * back. */
+ * back. If the region had errors before, it keeps failing, as after a third outage. */
 static void count_outages(struct probe_share *share, struct runs runs) {
     if (share->fail_run == 1) {
-        share->errors_before_run = share->errors;
+        share->had_errors = share->errors != ERRORS_FEW;
     }
     if (runs.longest < outage_length(share)) {
         share->outages = 0;
     } else if (share->fail_run == outage_length(share) && ++share->outages == 2) {
-        share->errors = share->errors_before_run;
+        if (share->had_errors) {
+            share->outages++;
+        } else {
+            share->errors = ERRORS_FEW;
+        }
     }
 }
 

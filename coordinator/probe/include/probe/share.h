@@ -17,10 +17,11 @@
 #define SHARE_HOURS 25        /* 24 whole ones, and the one that has begun */
 
 struct probe_share {
-    uint32_t window;                               /* in probes */
-    uint32_t limit;                                /* in failures */
-    bool moves;                                    /* the limit is the check's `errors` */
-    enum opinion_errors errors, errors_before_run; /* now; before the last run of failures */
+    uint32_t window; /* in probes */
+    uint32_t limit;  /* in failures */
+    bool moves;      /* the limit is the check's `errors` */
+    enum opinion_errors errors;
+    bool had_errors; /* before the last run of failures */
     bool is_at_limit;
     uint32_t count, failures;             /* in the window */
     uint32_t fail_run, ok_run;            /* the last results, in a row */
