@@ -69,7 +69,7 @@ static const char *field(const json_t *row, const char *key) {
 
 /* A warning takes back only what its row says (docs/ready.md). Any other warning means a slower or
  * an untold move, which must still end whole. */
-static enum promise promise_despite(const json_t *warning) {
+static enum promise promise_despite(const struct sim *sim, const json_t *warning) {
     static const struct {
         const char *what, *words; /* the row's name begins so, and its value has these */
         enum promise promise;
@@ -83,8 +83,15 @@ static enum promise promise_despite(const json_t *warning) {
         {"capacity", "", PROMISE_ALL_BUT_COPIES},
         {"reach", "can't use kubernetes", PROMISE_ALL_BUT_COPIES},
     };
+    /* A route through the active region is a second failure. Another node must lead then, and these
+     * rows say that some node can't. */
+    const char *what = field(warning, "what");
+    if (sim->lasting.routed_by_home != 0 &&
+        (text_equal(what, "reach") || text_equal(what, "links"))) {
+        return PROMISE_NOTHING;
+    }
     for (size_t i = 0; i < ARRAY_LENGTH(excuses); i++) {
-        if (text_starts_with(field(warning, "what"), excuses[i].what) &&
+        if (text_starts_with(what, excuses[i].what) &&
             strstr(field(warning, "value"), excuses[i].words) != NULL) {
             return excuses[i].promise;
         }
@@ -112,7 +119,8 @@ static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s
                                    : text_equal(result, "warning") ? ANSWER_WARNED
                                                                    : ANSWER_FAILED;
         if (answer != ANSWER_PASSED) {
-            enum promise left = answer == ANSWER_WARNED ? promise_despite(row) : PROMISE_NOTHING;
+            enum promise left =
+                answer == ANSWER_WARNED ? promise_despite(sim, row) : PROMISE_NOTHING;
             ret->promise = left < ret->promise ? left : ret->promise;
             sim_say(sim, "ready", "svc%u: %s: %s: %s", s + 1, result, field(row, "what"),
                     field(row, "value"));
