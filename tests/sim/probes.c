@@ -61,7 +61,7 @@ static void form_opinion(struct probe_engine *engine, uint32_t service, uint32_t
         if (check->target.service == service && check->target.region == region) {
             checks[count++] =
                 (struct probe_opinion_check){check->target.check, check->target.critical,
-                                             &check->debounce, check->target.is_common};
+                                             check->target.is_common, &check->debounce};
         }
     }
     probe_opinion_form(checks, count, &formed);

@@ -13,7 +13,7 @@
 #include "restart.h"
 
 static struct state empty_state;
-static struct buffer file;
+static struct buffer stored;
 static uint64_t now_ms;
 static bool has_quorum;
 
@@ -56,19 +56,19 @@ enum error_code background_file_create(const char *directory, const char *name,
                                        struct buffer *content, struct background_file **ret_file,
                                        struct error *error) {
     (void)directory, (void)name, (void)error;
-    buffer_append_text(content, file.data == NULL ? "" : file.data);
+    buffer_append_text(content, stored.data == NULL ? "" : stored.data);
     *ret_file = NULL;
     return ERROR_OK;
 }
 
-void background_file_replace(struct background_file *unused, struct buffer *content) {
-    (void)unused;
-    buffer_clear(&file);
-    buffer_append_text(&file, content->data);
+void background_file_replace(struct background_file *file, struct buffer *content) {
+    (void)file;
+    buffer_clear(&stored);
+    buffer_append_text(&stored, content->data);
 }
 
-void background_file_destroy(struct background_file *unused) {
-    (void)unused;
+void background_file_destroy(struct background_file *file) {
+    (void)file;
 }
 
 static struct noctuad *start(bool with_quorum) {
@@ -92,7 +92,7 @@ static bool publish(struct noctuad *node) {
 
 /* A node runs for 4 s, takes `ending_ms` to end, and starts again without a quorum. */
 static bool repeats_after(uint64_t ending_ms, uint64_t off_ms) {
-    buffer_init(&file, 0);
+    buffer_init(&stored, 0);
     now_ms = 1000000;
     struct noctuad *node = start(true);
     assert_true(publish(node));
@@ -106,7 +106,7 @@ static bool repeats_after(uint64_t ending_ms, uint64_t off_ms) {
     now_ms += ROUTES_ALONE_MS;
     bool repeats = publish(node);
     node_close_restart(node);
-    buffer_finish(&file);
+    buffer_finish(&stored);
     return repeats;
 }
 

@@ -326,7 +326,7 @@ static void test_opinion_cites_one_check(void **state) {
     feed_run(&c, 200, 201);
     (void)feed(&c, PROBE_OK, 202);
     const struct probe_opinion_check checks[] = {
-        {"c", true, &c, false}, {"a", true, &a, false}, {"b", true, &b, false}};
+        {"c", true, false, &c}, {"a", true, false, &a}, {"b", true, false, &b}};
     struct probe_opinion opinion;
     probe_opinion_form(checks, 3, &opinion);
     assert_int_equal(opinion.value, OPINION_DOWN);
@@ -339,7 +339,7 @@ static void test_opinion_cites_one_check(void **state) {
     struct probe_debounce d = make(2, 3);
     feed_run(&d, 144, 146);
     const struct probe_opinion_check tie[] = {
-        {"b", true, &b, false}, {"d", true, &d, false}, {"e", true, &d, false}};
+        {"b", true, false, &b}, {"d", true, false, &d}, {"e", true, false, &d}};
     probe_opinion_form(tie, 3, &opinion);
     assert_string_equal(opinion.worst_check, "d");
 
@@ -373,8 +373,8 @@ static void test_sources_only_count_against_a_region(void **state) {
         for (size_t i = 0; rows[t].source[i] != '\0'; i++) {
             (void)feed(&source, code_of(rows[t].source[i]), i + 1);
         }
-        const struct probe_opinion_check checks[] = {{"source", true, &source, false},
-                                                     {"own", true, &own, false}};
+        const struct probe_opinion_check checks[] = {{"source", true, false, &source},
+                                                     {"own", true, false, &own}};
         probe_opinion_form(checks, 2, &opinion);
         assert_int_equal(opinion.value, rows[t].value);
         probe_opinion_form(checks, 1, &opinion);
@@ -423,7 +423,7 @@ static void test_a_failure_stands_until_the_next_result_is_overdue(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct probe_debounce debounce = make(2, 1);
-        struct probe_opinion_check check = {"api", true, &debounce, false};
+        struct probe_opinion_check check = {"api", true, false, &debounce};
         struct probe_opinion opinion;
         debounce.rule.interval_ms = rows[i].interval_ms;
         (void)feed(&debounce, PROBE_TIMEOUT, 7);

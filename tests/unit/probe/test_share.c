@@ -159,7 +159,7 @@ static void test_a_death_ends_the_call_for_a_better_region(void **state) {
 
 /* As the check `mongo` with `steer: none`, when the set loses its primary again and again. */
 static void test_a_common_check_never_votes_against_a_region(void **state) {
-    const struct probe_opinion_check common = {"mongo", true, &check, true};
+    const struct probe_opinion_check common = {"mongo", true, true, &check};
     struct probe_opinion formed;
     (void)state;
     begin(20);

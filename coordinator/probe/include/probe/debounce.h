@@ -82,8 +82,8 @@ bool probe_debounce_evidence(const struct probe_debounce *debounce, uint64_t *re
 struct probe_opinion_check {
     const char *name;
     bool critical;
-    const struct probe_debounce *debounce;
     bool is_common; /* what fails it is the same for all regions, so no move can help */
+    const struct probe_debounce *debounce;
 };
 
 struct probe_opinion {
