@@ -116,6 +116,7 @@ static const struct bind_row execution_rows[] = {
     ROW_NUMBER(struct execution, approved_to, REGION_MAX - 1),
     ROW_TEXT(struct execution, approved_by),
     ROW_PLACE(struct execution, users_in, REGION_MAX),
+    ROW_BOOL(struct execution, is_beyond_latch),
 };
 const struct bind_table execution_table =
     BIND_TABLE(struct execution, noctua__execution__descriptor, execution_rows);

@@ -51,8 +51,8 @@ bool move_has_redirected(const struct service *service) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
-        has =
-            has || (step->kind == STEP_DNS && is_taken && (!step_is_latch(step) || service->armed));
+        has = has || (step->kind == STEP_DNS && is_taken &&
+                      (!step_is_latch(step) || service_latch_moves_users(service)));
     }
     return has && execution->to == service->active;
 }

@@ -144,8 +144,9 @@ bool run_move_is_latched(const struct state *state, const struct run *run) {
         const struct step *step = &execution->steps[i];
         is_written = is_written || (step_is_latch(step) && step->phase == STEP_DONE);
     }
-    return is_written && service->armed && run->steps[run->step].epoch == execution->epoch &&
-           execution_is_moving(execution) && !state_holds_runs(state, s, false);
+    return is_written && service_latch_moves_users(service) &&
+           run->steps[run->step].epoch == execution->epoch && execution_is_moving(execution) &&
+           !state_holds_runs(state, s, false);
 }
 
 bool state_holds_run(const struct state *state, const struct run *run, enum run_step_kind kind) {

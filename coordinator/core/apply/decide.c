@@ -243,7 +243,10 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
     }
     execution->has_stages = a->state->feature_level >= 4 && execution_kind_moves(kind);
     if (execution->has_stages) {
+        const struct spec_service *spec = &a->state->spec.services[service];
         execution->users_in = users_in;
+        execution->is_beyond_latch =
+            spec_has_latch(spec) && to != spec->latch.region && to != spec->home;
         standing_note_move(a->state, service);
     }
     struct event *event = event_add_service(a, EVENT_DECIDED, service);

@@ -62,7 +62,7 @@ static void note_traffic(const struct service *s, struct outage_record *outage) 
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (step_is_latch(step)) {
-            by_latch = s->armed && step->phase == STEP_DONE;
+            by_latch = service_latch_moves_users(s) && step->phase == STEP_DONE;
         } else if (step->kind == STEP_DNS && step->phase != STEP_DONE) {
             by_records = by_records && step->phase == STEP_RELEASED;
         }

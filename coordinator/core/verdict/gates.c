@@ -44,9 +44,17 @@ bool target_has_room(const struct state *state, uint32_t service, uint32_t regio
     return room == 0 || services_at_region(state, service, region) < room;
 }
 
-/* A cold standby is judged when it has been raised. */
+/* A cold standby is judged when it has been raised. But the region that an open move has left is
+ * still probed, and may be known to be down. */
+static bool passes_as_cold(const struct state *state, uint32_t service, uint32_t region) {
+    bool is_left = region != state->services[service].execution.to && region < REGION_MAX &&
+                   (capacity_probed_regions(state, service) >> region & 1) != 0;
+    return capacity_is_cold(state, service, region) &&
+           (!is_left || standing_is_alive(standing_of(state, service, region)));
+}
+
 bool target_is_healthy(const struct state *state, uint32_t service, uint32_t region) {
-    return votes_say_alive(state, service, region) || capacity_is_cold(state, service, region);
+    return votes_say_alive(state, service, region) || passes_as_cold(state, service, region);
 }
 
 bool policy_lacks_history(const struct state *state, const struct policy_input *input,
@@ -61,7 +69,7 @@ static enum gate target_fails(const struct state *state, const struct policy_inp
     votes_count_without(state, service, region, input->absent_nodes, &votes);
     enum opinion_value verdict = votes_verdict(&votes);
     if (verdict != OPINION_UP && verdict != OPINION_DEGRADED &&
-        !capacity_is_cold(state, service, region)) {
+        !passes_as_cold(state, service, region)) {
         return GATE_TARGET_HEALTHY;
     }
     if (errors_are_the_reason(state, service) && !errors_region_is_better(state, service, region)) {
@@ -219,7 +227,7 @@ static void read_target(const struct state *state, const struct policy_input *in
         votes.up + votes.degraded + (votes.own == OPINION_UP || votes.own == OPINION_DEGRADED);
     gates[GATE_TARGET_HEALTHY] =
         reading(verdict == OPINION_UP || verdict == OPINION_DEGRADED, alive, votes.need);
-    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL && capacity_is_cold(state, service, to)) {
+    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL && passes_as_cold(state, service, to)) {
         gates[GATE_TARGET_HEALTHY] = reading(true, GATE_TARGET_IS_COLD, votes.need);
     }
     gates[GATE_TARGET_MAINTENANCE] = reading(!under_maintenance(state, service, to), 0, 0);

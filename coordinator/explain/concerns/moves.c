@@ -88,7 +88,8 @@ static bool moved_by_latch(const struct service *s, const struct step *waiting) 
         moved = moved ||
                 (step_is_latch(step) && (step->phase == STEP_ACCEPTED || step->phase == STEP_DONE));
     }
-    return moved && s->armed && waiting->kind == STEP_DNS && waiting->zone != PLACE_OF_LATCH;
+    return moved && service_latch_moves_users(s) && waiting->kind == STEP_DNS &&
+           waiting->zone != PLACE_OF_LATCH;
 }
 
 static void say_why_it_waits(const struct api_facts *facts, const struct service *s,

@@ -366,6 +366,11 @@ static inline bool service_is_managed(const struct service *service) {
     return service->adopted && !service->released;
 }
 
+/* Whether the latch step of the service's last operation sends users to that operation's region. */
+static inline bool service_latch_moves_users(const struct service *service) {
+    return service->armed && !service->execution.is_beyond_latch;
+}
+
 const char *event_kind_text(enum event_kind kind);
 const char *opinion_text(enum opinion_value value);
 const char *role_text(enum role role);
