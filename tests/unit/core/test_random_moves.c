@@ -1,7 +1,7 @@
 /* Random failures, recoveries and people's orders during moves, with every mix of features, from a
  * printed seed (CORE_SEED reruns it). test_random.c tries nonsense, and rarely comes so far.
- * Apply takes each step that is offered, no state breaks an invariant, and a move that is left
- * alone between well regions ends. */
+ * Apply takes each step that is offered, no state breaks an invariant, and no move waits for ever.
+ */
 #include <stdio.h>
 
 #include "play.h"
@@ -20,10 +20,8 @@ static uint32_t below(uint32_t limit) {
     return (uint32_t)(random_state * UINT64_C(2685821657736338717) >> 32) % limit;
 }
 
-/* One entry of the move, or of its runbook. */
-static void go_on(struct group *group) {
-    static const enum run_step_phase ends[] = {RUN_STEP_DONE, RUN_STEP_DONE, RUN_STEP_DONE,
-                                               RUN_STEP_FAILED, RUN_STEP_LAPSED};
+/* One entry of the move, or one program of its runbook. */
+static void go_on(struct group *group, enum run_step_phase program_end) {
     const struct run *run = state_find_before_switch(group->state, 0);
     struct command *next = group_next_step(group, 0);
     if (next != NULL) {
@@ -33,7 +31,7 @@ static void go_on(struct group *group) {
         assert_true(error == CORE_OK || (error == CORE_GATE && kind == STEP_CAPACITY) ||
                     error == CORE_BEGIN_EXPIRED);
     } else if (run != NULL && run->phase == RUN_OPEN) {
-        play_program(group, run, ends[below(ARRAY_LENGTH(ends))]);
+        play_program(group, run, program_end);
     }
 }
 
@@ -48,7 +46,10 @@ static void act_as_a_person(struct group *group, uint32_t region) {
     }
 }
 
-static void happen(struct group *group) {
+static void happen(struct group *group, bool with_people) {
+    static const enum run_step_phase ends[] = {RUN_STEP_DONE, RUN_STEP_DONE, RUN_STEP_DONE,
+                                               RUN_STEP_FAILED, RUN_STEP_LAPSED};
+    enum run_step_phase end = with_people ? ends[below(ARRAY_LENGTH(ends))] : RUN_STEP_DONE;
     uint32_t region = regions[below(ARRAY_LENGTH(regions))];
     uint32_t dice = below(20);
     if (dice < 3) {
@@ -58,13 +59,13 @@ static void happen(struct group *group) {
         play_vote(group, hits_move ? group_execution(group)->to : region, OPINION_DOWN);
     } else if (dice == 5) {
         play_errors(group, region, below(2) == 0 ? ERRORS_TOO_MANY : ERRORS_FEW, below(2) == 0);
-    } else if (dice < 8) {
+    } else if (dice < 8 && with_people) {
         act_as_a_person(group, region);
     } else if (dice < 12 && play_lead(group, 1 + below(2 * CONFIRM_S))) {
         turns_seen[group_execution(group)->turn]++;
-        go_on(group);
+        go_on(group, end);
     } else {
-        go_on(group);
+        go_on(group, end);
     }
     assert_false(group->state->halted);
     /* Invariant 36. */
@@ -90,26 +91,58 @@ static void assert_comes_to_rest(struct group *group) {
                 lease_region(group->state, 0) == group_service(group)->active);
 }
 
-static void test_random_moves(void **state) {
-    const char *seed_text = getenv("CORE_SEED");
+/* The only region that is up gets the users and the lease, however the moves stand. */
+static void assert_users_reach(struct group *group, uint32_t survivor) {
+    for (size_t i = 0; i < ARRAY_LENGTH(regions); i++) {
+        group->errors[regions[i]] = ERRORS_FEW;
+        play_vote(group, regions[i], regions[i] == survivor ? OPINION_UP : OPINION_DOWN);
+    }
+    for (uint32_t round = 0; round < 12; round++) {
+        (void)play_lead(group, CONFIRM_S);
+        play_on(group);
+    }
+    assert_int_equal(lease_region(group->state, 0), survivor);
+    assert_int_equal(move_users_region(group_service(group)), survivor);
+}
+
+static struct group *play_events(uint32_t features, uint32_t count, bool with_people) {
+    struct group *group = play_open(features | WITH_MORE_REGIONS);
+    struct spec_policy *policy = &group->state->spec.services[0].policy;
+    policy->cooldown_ms = policy->max_moves_window_ms = 60000;
+    for (uint32_t i = 0; i < count; i++) {
+        happen(group, with_people);
+    }
+    return group;
+}
+
+static void test_every_move_ends_between_well_regions(void **state) {
     (void)state;
-    random_state = seed_text != NULL ? strtoull(seed_text, NULL, 10) : 20261226;
-    printf("CORE_SEED=%llu\n", (unsigned long long)random_state);
     for (uint32_t features = 0; features < WITH_MORE_REGIONS; features++) {
-        struct group *group = play_open(features | WITH_MORE_REGIONS);
-        struct spec_policy *policy = &group->state->spec.services[0].policy;
-        policy->cooldown_ms = policy->max_moves_window_ms = 60000;
-        for (uint32_t i = 0; i < EVENTS; i++) {
-            happen(group);
-        }
-        assert_comes_to_rest(group);
+        assert_comes_to_rest(play_events(features, EVENTS, true));
     }
     for (uint32_t turn = 0; turn < EXECUTION_TURN_COUNT; turn++) {
         assert_int_not_equal(turns_seen[turn], 0);
     }
 }
 
+/* Without cold standbys, of which nobody can know whether they would start. */
+static void test_without_people_the_last_living_region_gets_the_users(void **state) {
+    (void)state;
+    for (uint32_t i = 0; i < 4 * WITH_MORE_REGIONS; i++) {
+        uint32_t features = i % WITH_MORE_REGIONS & ~(uint32_t)WITH_COLD;
+        struct group *group = play_events(features, below(EVENTS), false);
+        /* The replica set has members only in the first two regions. */
+        assert_users_reach(group, regions[below((features & WITH_SET) != 0 ? 2 : 4)]);
+    }
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {PLAY(test_random_moves)};
+    const struct CMUnitTest tests[] = {
+        PLAY(test_every_move_ends_between_well_regions),
+        PLAY(test_without_people_the_last_living_region_gets_the_users),
+    };
+    const char *seed_text = getenv("CORE_SEED");
+    random_state = seed_text != NULL ? strtoull(seed_text, NULL, 10) : 20261226;
+    printf("CORE_SEED=%llu\n", (unsigned long long)random_state);
     return cmocka_run_group_tests_name("random moves", tests, NULL, NULL);
 }
