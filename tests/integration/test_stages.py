@@ -145,7 +145,7 @@ def assert_undone(group):
     wait_for_lease(group, EAST)
     assert group.store.writable() == [EAST]
     assert group.world.dig() == [noctua.ADDRESSES[EAST]]
-    assert WEST not in [event["to"] for event in group.events("switched")]
+    assert {event["to"] for event in group.events("switch")} == {EAST}
 
 
 def test_a_switchover_is_undone_when_its_destination_dies(group):
@@ -248,7 +248,8 @@ def test_errors_try_a_cold_standby_that_does_not_start_only_once(clusters):
         wait_for_move(group)
         move = group.wait_for_end(epoch=2)
         assert move["result"] == "cancelled"
-        assert "lease" not in [event["subject"] for event in group.events("intent")]
+        started = [event["subject"] for event in group.events("intent")]
+        assert "capacity" in started and "lease" not in started
         wait_for_lease(group, EAST)
         stays(lambda: len(group.events("suspect")) == 1, 2)  # a second try would open its window at once
 
