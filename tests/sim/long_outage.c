@@ -1,5 +1,6 @@
-/* Chance seldom keeps a service in a dead region for over a minute. So each world ends with such an
- * outage, for judge_outages.c. The world ends as soon as people have been told. */
+/* The standstill has no long override, no wrong clock and seldom a group without a quorum. So half
+ * of the worlds end with an outage that meets one of these, for judge_outages.c. The world ends as
+ * soon as people have been told. */
 #include <stdlib.h>
 
 #include "base/text.h"
@@ -19,12 +20,8 @@
     X(NEW_VETO, "a veto of this outage")                                                           \
     X(PAUSE, "a pause")                                                                            \
     X(MAINTENANCE, "maintenance of the active region")                                             \
-    X(ADVISE, "mode advise")                                                                       \
-    X(COOLDOWN, "the cooldown")                                                                    \
-    X(TARGET_DOWN, "the other region is down, too")                                                \
     X(WITNESS_AWAY, "the witness is away")                                                         \
-    X(CLOCKS, "the clocks differ")                                                                 \
-    X(DEAD_DNS, "the DNS provider takes no change")
+    X(CLOCKS, "the clocks differ")
 
 enum obstacle {
 #define X(name, text) OBSTACLE_##name,
@@ -86,21 +83,6 @@ static void put_in_the_way(struct sim *sim, enum obstacle obstacle, uint32_t reg
     case OBSTACLE_MAINTENANCE:
         give(sim, (struct order){OVERRIDE_MAINTENANCE, WISH_MAINTENANCE, world_regions[region]});
         break;
-    case OBSTACLE_ADVISE:
-        sim->usual = MODE_ADVISE;
-        people_first_spec(sim);
-        break;
-    case OBSTACLE_COOLDOWN: /* of the last failure's move */
-        sim->cooldown_ms = HOUR_MS;
-        people_first_spec(sim);
-        break;
-    case OBSTACLE_TARGET_DOWN:
-        for (uint32_t r = 0; r < world_serving_count(sim); r++) {
-            if (r != region) {
-                region_falls(sim, r, REGION_SERVICES, until_us);
-            }
-        }
-        break;
     case OBSTACLE_WITNESS_AWAY:
         region_falls(sim, region == WITNESS_REGION ? 1 : WITNESS_REGION, REGION_KILLED, until_us);
         break;
@@ -108,9 +90,6 @@ static void put_in_the_way(struct sim *sim, enum obstacle obstacle, uint32_t reg
         for (uint32_t n = 0; n < sim->node_count; n++) {
             sim->nodes[n].wall_offset_ms = -(int64_t)n * HOUR_MS;
         }
-        break;
-    case OBSTACLE_DEAD_DNS:
-        sim->target_dead_until_us = until_us;
         break;
     default:
         return;
@@ -129,7 +108,7 @@ static bool all_are_told(struct sim *sim) {
 
 /* Whoever was paged vetoes the move, and must be left in peace. */
 static void veto_when_paged(struct sim *sim, uint32_t s, uint64_t end_us) {
-    const char *name = s == 0 ? "svc1" : "svc2";
+    const char *name = world_services[s];
     uint64_t since_us = sim->now_us;
     while (sim->now_us < end_us &&
            (pages_about(sim->pages, name, since_us) & ALARM_BIT(ALARM_SUSPECT)) == 0) {
@@ -162,7 +141,7 @@ void long_outage(struct sim *sim) {
     chance_seed(&chance, sim->options.seed ^ (uint64_t)sim->options.salt << 48 ^ SALT);
     const struct state *state = world_newest_state(sim);
     uint32_t s = (uint32_t)chance_below(&chance, sim->service_count);
-    if (!world_has(sim, SIM_LONG_OUTAGE) || state == NULL ||
+    if (chance_below(&chance, 2) == 0 || !world_has(sim, SIM_LONG_OUTAGE) || state == NULL ||
         !service_is_managed(&state->services[s])) {
         return;
     }

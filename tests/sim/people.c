@@ -485,14 +485,19 @@ static void on_news(void *context) {
     }
 }
 
-static void act_later(struct sim *sim, enum people_wish wish, uint32_t service,
-                      uint64_t within_us) {
+static void act_between(struct sim *sim, enum people_wish wish, uint32_t service, uint64_t least_us,
+                        uint64_t most_us) {
     struct news *news = malloc(sizeof *news);
     if (news == NULL) {
         abort();
     }
     *news = (struct news){sim, wish, service};
-    sim_at(sim, sim->now_us + chance_below(&sim->chance, within_us), on_news, news);
+    sim_at(sim, sim->now_us + chance_between(&sim->chance, least_us, most_us), on_news, news);
+}
+
+static void act_later(struct sim *sim, enum people_wish wish, uint32_t service,
+                      uint64_t within_us) {
+    act_between(sim, wish, service, 0, within_us);
 }
 
 void people_hear_of(struct sim *sim, uint32_t service) {
@@ -538,10 +543,16 @@ void people_hear_of_run(struct sim *sim, uint32_t service) {
     }
 }
 
+/* In haste, or one thing after the other: first the records, then a move. */
 void people_follow_up(struct sim *sim, const char *service_name) {
-    static const enum people_wish wishes[] = {WISH_FAILOVER, WISH_SWITCHOVER, WISH_ADOPT,
-                                              WISH_REPAIR, WISH_REPAIR};
+    static const enum people_wish wishes[] = {WISH_FAILOVER, WISH_SWITCHOVER, WISH_ADOPT};
     uint32_t service = (uint32_t)(service_name[3] - '1'); /* svc1, svc2 */
+    if (chance_below(&sim->chance, 2) == 0) {
+        act_between(sim, WISH_REPAIR, service, SIM_SECOND, 3 * SIM_SECOND);
+        act_between(sim, wishes[chance_below(&sim->chance, 2)], service, 8 * SIM_SECOND,
+                    14 * SIM_SECOND);
+        return;
+    }
     for (int i = 0; i < 3; i++) {
         act_later(sim, wishes[chance_below(&sim->chance, ARRAY_LENGTH(wishes))], service,
                   10 * SIM_SECOND);
