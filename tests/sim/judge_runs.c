@@ -331,7 +331,7 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
             judge_start(sim, state, run, id);
             faults_at_moment(sim, 4);
         }
-        if (by_leader && run->epoch != 0) {
+        if (by_leader && run->epoch != 0 && run->step > 0) {
             people_hear_of_run(sim, state_find_service(state, run->service));
         }
         judged_add_eid(&sim->judged->run_steps, id);

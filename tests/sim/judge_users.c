@@ -186,14 +186,24 @@ static bool is_given_time(const struct look *look) {
                                      look->spec->capacity[0].ready_within_ms * SIM_MS);
 }
 
-/* Only a person's edit sends users elsewhere than to the active region while no move is open. */
+/* Somebody else's change has refused them, or a person has released their step. */
+static bool has_lost_records(const struct execution *execution) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (execution->steps[i].kind == STEP_DNS && execution->steps[i].phase > STEP_DONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Users who are elsewhere than in the active region need a person, unless a move is bringing them. */
 static bool is_hindered(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
     bool is_other_work = execution_is_moving(execution) && !moves;
     return is_gate_closed(look) || is_given_time(look) || is_other_work ||
            (execution_is_open(execution) && !look->kept->move.is_judged) ||
-           (!moves && look->region != look->service->active);
+           ((!moves || has_lost_records(execution)) && look->region != look->service->active);
 }
 
 /* For how long the region has been alive. One that fails in part may look dead by chance. */
@@ -226,7 +236,8 @@ static uint64_t plain_us(const struct look *look, uint32_t region) {
 static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
     const struct execution *execution = &look->service->execution;
     bool is_open = execution_is_open(execution);
-    if (look->lack == LACKS_STORE && !is_open && has_runbook_failed(look)) {
+    if (look->lack == LACKS_STORE && (!is_open || judged_has_switched(execution)) &&
+        has_runbook_failed(look)) {
         return EXCUSE_RUNBOOK_FAILED;
     }
     if (is_open && !execution->automatic && execution->kind == EXECUTION_FAILOVER) {

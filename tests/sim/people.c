@@ -174,7 +174,7 @@ static void move(const struct act *act, const struct api_facts *facts, enum exec
     if (kind == EXECUTION_STANDBY && chance_below(&act->sim->chance, 4) != 0) {
         to = other;
     }
-    if (moves && service->half_moved && chance_below(&act->sim->chance, 2) == 0) {
+    if (moves && service->half_moved && chance_below(&act->sim->chance, 3) != 0) {
         const struct sim_set *set = act->service == 0 ? act->sim->set : NULL;
         bool is_left_out = set != NULL && !set_has_voter(set, active); /* by a forced config */
         to = is_left_out ? to : active;
@@ -537,8 +537,8 @@ void people_hear_of_decision(struct sim *sim, uint32_t service) {
 }
 
 void people_hear_of_run(struct sim *sim, uint32_t service) {
-    if (sim->faults_on && chance_below(&sim->chance, 5) == 0) {
-        act_later(sim, chance_below(&sim->chance, 2) == 0 ? WISH_CANCEL : WISH_PAUSE, service,
+    if (sim->faults_on && chance_below(&sim->chance, 2) == 0) {
+        act_later(sim, chance_below(&sim->chance, 3) == 0 ? WISH_PAUSE : WISH_CANCEL, service,
                   2 * SIM_SECOND);
     }
 }

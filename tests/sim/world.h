@@ -151,11 +151,11 @@ struct sim {
     uint32_t max_moves; /* in an hour */
     bool faults_on;
     uint64_t moments_until_us; /* what waits for a moment of a move may come after the faults */
-    uint32_t unwished;     /* what operators never do here, a bit an enum people_wish */
-    uint32_t oldest_level; /* feature level of all nodes in the beginning */
-    uint64_t lateness_ms;  /* of late requests, at most */
-    uint64_t disk_most_us; /* that a sync takes, usually */
-    uint64_t distance_us;  /* one way between two regions */
+    uint32_t unwished;         /* what operators never do here, a bit an enum people_wish */
+    uint32_t oldest_level;     /* feature level of all nodes in the beginning */
+    uint64_t lateness_ms;      /* of late requests, at most */
+    uint64_t disk_most_us;     /* that a sync takes, usually */
+    uint64_t distance_us;      /* one way between two regions */
     bool is_calm;          /* nodes, disks, links and requests seldom fail, so that moves get far */
     bool has_whole_spec;   /* with all features, before the faults ended */
     bool has_lost_storage; /* a node has, once */
@@ -349,7 +349,7 @@ void recovery_begin(struct sim *sim);
 /* people.c */
 /* What is asked for counts when it is accepted (true never comes of these). */
 bool people_act(struct sim *sim);
-/* A step of `before_switch` has begun: somebody may get doubts. */
+/* A later step of `before_switch` has begun: somebody may get doubts. */
 void people_hear_of_run(struct sim *sim, uint32_t service);
 /* Whoever has let a step go, or has cancelled, wants the service somewhere, and soon. */
 void people_follow_up(struct sim *sim, const char *service_name);
