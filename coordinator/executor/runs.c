@@ -47,8 +47,9 @@ struct runs {
     uv_timer_t timer;
     bool leads, closing;
     uint64_t term;
-    struct work works[RUN_MAX]; /* by place in the state */
-    uint32_t tellings;          /* messages under way */
+    struct work works[RUN_MAX];  /* by place in the state */
+    struct work lapses[RUN_MAX]; /* likewise: proposes a run's time-out while its step is busy */
+    uint32_t tellings;           /* messages under way */
     uint32_t open_parts;
     void (*on_closed)(void *context);
     void *closed_context;
@@ -456,15 +457,33 @@ static void carry_on(struct work *work, const struct run *run, const struct run_
     }
 }
 
+/* The time-out of `before_switch` doesn't wait for a request of the current step. */
+static bool lapses(struct runs *runs, uint32_t place) {
+    const struct run *run = &state_of(runs)->runs[place];
+    const struct work *work = &runs->works[place];
+    struct work *lapse = &runs->lapses[place];
+    bool is_timed = work->number == run->number && work->timed_wall_ms == run->timed_wall_ms;
+    if (!is_timed || !run_is_before_switch(run) || run->phase != RUN_OPEN ||
+        before_switch_is_paused(state_of(runs), run) ||
+        time_passed_ms(runs, run->timed_wall_ms, work->timed_ms) < run->timeout_ms) {
+        return false;
+    }
+    if (!lapse->busy) {
+        *lapse = (struct work){.runs = runs, .number = run->number, .step = run->step};
+        propose(lapse, RUN_STEP_LAPSED, "");
+    }
+    return true;
+}
+
 static void look_at(struct runs *runs, uint32_t place) {
     const struct state *state = state_of(runs);
     const struct run *run = &state->runs[place];
     struct work *work = &runs->works[place];
-    if (work->busy || !run_is_open(run)) {
+    if (!run_is_open(run)) {
         return;
     }
     const struct run_step *step = &run->steps[run->step];
-    if (!is_about(work, run)) {
+    if (!work->busy && !is_about(work, run)) {
         uint64_t now_ms = clock_boottime_ms(runs->options.clock);
         bool is_timed = work->number == run->number && work->timed_wall_ms == run->timed_wall_ms;
         *work = (struct work){.runs = runs,
@@ -477,6 +496,9 @@ static void look_at(struct runs *runs, uint32_t place) {
                               .timed_ms = is_timed ? work->timed_ms : now_ms,
                               .seen_ms = now_ms};
     }
+    if (lapses(runs, place) || work->busy) {
+        return;
+    }
     if (run_waits_for_person(run)) {
         if (since_ms(runs, run->asked_wall_ms) >= RUN_ANSWER_WITHIN_MS) {
             propose(work, RUN_STEP_LAPSED, "");
@@ -487,9 +509,6 @@ static void look_at(struct runs *runs, uint32_t place) {
     const struct service *service = &state->services[s];
     if (before_switch_is_paused(state, run)) {
         (void)TEXT_COPY(work->trouble, "waits until the pause has ended");
-    } else if (run_is_before_switch(run) &&
-               time_passed_ms(runs, run->timed_wall_ms, work->timed_ms) >= run->timeout_ms) {
-        propose(work, RUN_STEP_LAPSED, "");
     } else if (step->phase == RUN_STEP_STARTED) {
         carry_on(work, run, step);
     } else if (state_holds_run(state, run, step->what.kind)) {
@@ -580,7 +599,7 @@ enum error_code runs_create(const struct runs_options *options, struct runs **re
 static void finish_if_idle(struct runs *runs) {
     bool busy = false;
     for (uint32_t i = 0; i < RUN_MAX; i++) {
-        busy = busy || runs->works[i].busy;
+        busy = busy || runs->works[i].busy || runs->lapses[i].busy;
     }
     if (runs->closing && !busy && runs->tellings == 0 && runs->open_parts == 0) {
         void (*on_closed)(void *) = runs->on_closed;

@@ -188,11 +188,11 @@ struct execution {
     bool of_errors;  /* decided because of errors: its origin was alive */
     bool gave_way;   /* another move took its place while it was moving */
     bool is_counted; /* for `max_moves`: itself, or with the move that it undoes or redirects */
-    bool is_beyond_latch; /* the latch can send users only home or to its own region */
     enum execution_turn turn;
     uint32_t users_in;            /* the region that the records named when the move was opened */
     uint32_t approved_to;         /* a person has allowed a TURN to this region ... */
     char approved_by[ACTOR_SIZE]; /* ... unless this is "" */
+    bool is_beyond_latch;         /* the latch can send users only home or to its own region */
 };
 
 /* The state machines as rows: first match wins. Drawn into docs/ by tests/unit/core/diagrams. */
