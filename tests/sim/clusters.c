@@ -153,6 +153,8 @@ struct sim_clusters *clusters_create(struct sim *sim) {
         clusters->fault_every_us *= 8;
         clusters->people_every_us *= 4;
         clusters->per_million = 0;
+    } else if (sim->is_storm) {
+        clusters->fault_every_us = 6 * SIM_SECOND;
     }
     for (uint32_t r = 0; r < world_serving_count(clusters->sim); r++) {
         create_cluster(clusters, r);

@@ -389,6 +389,10 @@ static const enum sim_fault of_requests[] = {SIM_REQUEST_LOST,   SIM_REQUEST_LAT
                                              SIM_REQUEST_TWICE,  SIM_REPLY_LOST,
                                              SIM_TARGET_REFUSES, SIM_TARGET_FORGETS};
 
+static const enum sim_fault at_moments[] = {SIM_DIES_IN_PREPARATION, SIM_DIES_IN_CUT_OVER,
+                                                SIM_DIES_IN_REDIRECT, SIM_TARGET_DEAD_LONG,
+                                                SIM_OLD_RECORDS};
+
 static void make_rare(struct sim *sim) {
     for (size_t i = 0; i < sizeof happenings / sizeof happenings[0]; i++) {
         sim->every_us[happenings[i].fault] *= 16;
@@ -425,9 +429,6 @@ static void draw_calm(struct sim *sim) {
 
 /* What befalls the health of regions and the course of moves, in calm and wild worlds alike. */
 static void draw_health(struct sim *sim) {
-    static const enum sim_fault at_moments[] = {SIM_DIES_IN_PREPARATION, SIM_DIES_IN_CUT_OVER,
-                                                SIM_DIES_IN_REDIRECT, SIM_TARGET_DEAD_LONG,
-                                                SIM_OLD_RECORDS};
     struct chance *chance = &sim->chance;
     for (size_t i = 0; i < ARRAY_LENGTH(at_moments); i++) {
         bool wanted = chance_below(chance, 5) < 2;
@@ -444,6 +445,29 @@ static void draw_health(struct sim *sim) {
     if (is_sick && sim->is_calm) {
         sim->every_us[SIM_REGION_DOWN] *= 4; /* a share of errors takes its time to show */
     }
+}
+
+/* Each fault about once a minute. What often finds nothing to befall is tried more often. */
+static void draw_storm(struct sim *sim) {
+    static const enum sim_fault losses[] = {SIM_NODE_WIPED, SIM_LOG_LOST, SIM_PUT_BACK};
+    static const enum sim_fault picky[] = {SIM_SPEC_CHANGE, SIM_TRANSFER, SIM_OPERATOR, SIM_NODE_REMOVED, SIM_LINK_BROKEN, SIM_UPGRADE};
+    struct chance *chance = &sim->chance;
+    for (size_t i = 0; i < ARRAY_LENGTH(happenings); i++) {
+        sim->every_us[happenings[i].fault] = chance_between(chance, 50, 150) * SIM_SECOND;
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(picky); i++) {
+        sim->every_us[picky[i]] = chance_between(chance, 4, 12) * SIM_SECOND;
+    }
+    sim->every_us[losses[chance_below(chance, ARRAY_LENGTH(losses))]] = 5 * SIM_SECOND;
+    for (size_t i = 0; i < ARRAY_LENGTH(of_requests); i++) {
+        sim->per_million[of_requests[i]] = of_requests[i] == SIM_TARGET_FORGETS ? 500000 : 150000;
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(at_moments); i++) {
+        sim->per_million[at_moments[i]] = at_moments[i] == SIM_OLD_RECORDS ? 1000000 : 300000;
+    }
+    sim->unwished = 0;
+    sim->node_count = SIM_NODE_MAX;
+    sim->disk_most_us = 2500;
 }
 
 static void draw_settings(struct sim *sim) {
@@ -481,6 +505,7 @@ void faults_draw(struct sim *sim) {
     bool is_plain = !options->of_set && options->staging == STAGING_NONE && !options->month &&
  !options->of_ready && options->story == STORY_NONE;
     sim->is_calm = chance_below(chance, 2) == 0 && is_plain;
+    sim->is_storm = chance_below(chance, 4) == 0 && is_plain && !sim->is_calm;
     draw_settings(sim);
     /* In some worlds faults are far apart; in others hardly anything works. */
     uint64_t apart = UINT64_C(1) << chance_below(chance, 6);
@@ -511,6 +536,9 @@ void faults_draw(struct sim *sim) {
         draw_calm(sim);
     }
     draw_health(sim);
+    if (sim->is_storm) {
+        draw_storm(sim);
+    }
     if (sim->is_calm && !world_with(sim, WITH_PACES) && chance_below(chance, 5) == 0) {
         draw_falling_regions(sim);
     }

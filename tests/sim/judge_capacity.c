@@ -95,8 +95,8 @@ void judge_scaled(struct sim *sim, const struct copies *copies, const char *eid,
 /* --- what the log says --- */
 
 /* Users come: there is enough, or waiting was of no use. A refused pod is no excuse while others
- * are starting (clusters.c). */
-static void judge_users(struct sim *sim, const struct state *state, uint32_t s) {
+ * are starting (clusters.c). An undo waits for no copies: users never left. */
+static void judge_copies(struct sim *sim, const struct state *state, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     const struct execution *execution = &state->services[s].execution;
     const struct step *wait = find_wait(execution);
@@ -209,9 +209,9 @@ void judge_capacity(struct sim *sim, const struct state *state, uint32_t s) {
         } else if (prepares && judged_is_begun(step)) {
             sim_broken(sim, "a preparation moves nothing (39)", "svc%u: %s has begun", s + 1,
                        step->name);
-        } else if (wait != NULL && step->kind == STEP_SWITCH && step->phase == STEP_DONE &&
+        } else if (wait != NULL && execution->turn != TURN_UNDO && step->kind == STEP_SWITCH && step->phase == STEP_DONE &&
                    kept->phases[i] != STEP_DONE) {
-            judge_users(sim, state, s);
+            judge_copies(sim, state, s);
         }
     }
 }

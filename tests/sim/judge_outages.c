@@ -24,7 +24,7 @@
     (ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_APPROVAL_WANTED) |         \
      ALARM_BIT(ALARM_MOVE_STOPPED))
 
-uint64_t judge_outage_within_us(const struct sim *sim, uint32_t service) {
+uint64_t judge_outage_within_us(struct sim *sim, uint32_t service) {
     uint64_t window_ms = sim->confirm_ms + DECISION_MS;
     return (paces_notice_ms(sim, service) + (window_ms > PATIENCE_MS ? window_ms : PATIENCE_MS)) *
            SIM_MS;
@@ -107,22 +107,16 @@ static struct sim_node *note_witnesses(struct sim *sim, const struct state *stat
 
 /* --- what people have learnt --- */
 
-static bool is_declined(const struct sim_outage *outage, const struct state *state, uint32_t s) {
-    const struct service *service = &state->services[s];
-    const struct override *veto = state_override(state, OVERRIDE_VETO, service->name, NULL);
-    return (veto != NULL && veto->index > outage->since_index) ||
-           (service->suspect.open && service->suspect.rejected);
-}
-
 /* Any page will do for an outage that a person has decided about (docs/alarms.md). */
 static bool was_paged(const struct sim *sim, const struct state *state, uint32_t s) {
     const struct sim_outage *outage = &sim->outages[s];
     uint64_t enough = CALLS_FOR_HELP;
-    if (is_declined(outage, state, s)) {
-        enough |= ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
-    }
     /* The outage began after the look before, and a quick check pages before the next look. */
     uint64_t since_us = outage->since_us - LOOK_EVERY_US;
+    if (judge_users_is_declined(sim, state, s)) {
+        enough |= ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
+        since_us = sim->users.services[s].well_us;
+    }
     return (pages_about(sim->pages, state->services[s].name, since_us) & enough) != 0;
 }
 
@@ -206,15 +200,11 @@ static void look_at_service(struct sim *sim, const struct state *state, uint32_t
     if (region == NONE_INDEX) {
         outage->since_us = 0;
         outage->shown_us = 0;
-        outage->since_index = state->applied_index;
         return;
     }
     uint64_t steps = digest_move(&state->services[s].execution);
     if (outage->since_us == 0 || outage->region != region) {
-        *outage = (struct sim_outage){.since_us = sim->now_us,
-                                      .since_index = outage->since_index,
-                                      .region = region,
-                                      .steps = steps};
+        *outage = (struct sim_outage){.since_us = sim->now_us, .region = region, .steps = steps};
     }
     if (outage->steps != steps) {
         outage->steps = steps;

@@ -93,18 +93,18 @@ static bool is_help_asked(const struct look *look) {
     return (pages_about(look->sim->pages, look->service->name, look->sim->now_us) & calls) != 0;
 }
 
-/* A person has said no during this outage, and so knows of it. */
-static bool is_declined(const struct look *look) {
-    const struct override *veto =
-        state_override(look->state, OVERRIDE_VETO, look->service->name, NULL);
-    return (veto != NULL && veto->index > look->kept->unserved_index) ||
-           (look->service->suspect.open && look->service->suspect.rejected);
+bool judge_users_is_declined(const struct sim *sim, const struct state *state, uint32_t s) {
+    const struct service *service = &state->services[s];
+    const struct override *veto = state_override(state, OVERRIDE_VETO, service->name, NULL);
+    return (veto != NULL && veto->index > sim->users.services[s].well_index) ||
+           (service->suspect.open && service->suspect.rejected);
 }
 
 static void judge_silence(const struct look *look) {
     struct sim *sim = look->sim;
     struct users_service *kept = look->kept;
-    if (is_help_asked(look) || is_declined(look) || look->spec->mode == MODE_OBSERVE) {
+    if (is_help_asked(look) || judge_users_is_declined(sim, look->state, look->s) ||
+        look->spec->mode == MODE_OBSERVE) {
         sim->users.counts.sights[SIGHT_HELP] += kept->help_us < kept->unserved_us;
         kept->help_us = sim->now_us;
     }
@@ -196,7 +196,8 @@ static bool has_lost_records(const struct execution *execution) {
     return false;
 }
 
-/* Users who are elsewhere than in the active region need a person, unless a move is bringing them. */
+/* Users who are elsewhere than in the active region need a person, unless a move is bringing them.
+ */
 static bool is_hindered(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
@@ -242,6 +243,9 @@ static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
     }
     if (is_open && !execution->automatic && execution->kind == EXECUTION_FAILOVER) {
         return EXCUSE_PERSONS_FAILOVER;
+    }
+    if (is_open && (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0 && !judged_has_switched(execution)) {
+        return EXCUSE_CHECK_SKIPPED;
     }
     if (is_open && plain_us(look, execution->to) < due_us) {
         return EXCUSE_COMES_AND_GOES;
@@ -353,6 +357,22 @@ static void note_standbys(const struct look *look) {
     }
 }
 
+/* Two outages are one for the checks unless they had time to see the service well in between. */
+static void note_wellness(const struct look *look) {
+    struct users_service *kept = look->kept;
+    uint32_t active = look->service->active;
+    if (look->service->adopted && look->lack != LACKS_REGION &&
+        truth_down_us(look->sim, look->s, active) == 0 &&
+        !execution_is_moving(&look->service->execution)) {
+        bool is_seen =
+            since(look, kept->unwell_us) > truth_notice_us(look->sim, look->state, look->s);
+        kept->well_us = is_seen ? look->sim->now_us : kept->well_us;
+        kept->well_index = is_seen ? look->state->applied_index : kept->well_index;
+    } else {
+        kept->unwell_us = look->sim->now_us;
+    }
+}
+
 static void find_users(struct look *look) {
     for (uint32_t z = 0; z < look->sim->zone_count && look->lack == LACKS_NOTHING; z++) {
         look->region = truth_users_region(look->sim, look->s, z);
@@ -380,6 +400,7 @@ static void look_at_service(struct sim *sim, const struct state *state, uint32_t
     struct look look = look_at(sim, state, s);
     struct users_service *kept = look.kept;
     note_standbys(&look);
+    note_wellness(&look);
     if (kept->progress != digest_progress(&look)) {
         kept->progress = digest_progress(&look);
         kept->progress_us = sim->now_us;
@@ -394,7 +415,6 @@ static void look_at_service(struct sim *sim, const struct state *state, uint32_t
             sim_say(sim, "users", "of svc%u are served, or not Noctua's", s + 1);
         }
         kept->unserved_us = 0;
-        kept->unserved_index = state->applied_index;
         return;
     }
     if (kept->unserved_us == 0) {

@@ -75,10 +75,12 @@ struct users_move {
 /* What the judge remembers of a service. A time of 0 means "never" or "not now". */
 struct users_service {
     struct users_move move;
-    uint64_t unserved_us, unserved_index; /* since when, and the last entry before */
-    uint64_t progress, progress_us;       /* a digest of its move, and when that changed last */
-    uint64_t help_us;                     /* a page that asks for help was open */
-    uint64_t hindered_us;                 /* Noctua could not, or was not allowed to, move it */
+    uint64_t unserved_us;         /* since when */
+    uint64_t well_us, well_index; /* the checks could last see it well; the last entry then */
+    uint64_t unwell_us;
+    uint64_t progress, progress_us; /* a digest of its move, and when that changed last */
+    uint64_t help_us;               /* a page that asks for help was open */
+    uint64_t hindered_us;           /* Noctua could not, or was not allowed to, move it */
     uint64_t looked_dead_us[WORLD_SERVING_MAX];  /* to two observers at once */
     uint64_t barren_us[WORLD_SERVING_MAX];       /* the region could not have started it */
     uint64_t failed_start_ms[WORLD_SERVING_MAX]; /* a cold standby did, by committed time */
@@ -101,6 +103,8 @@ void judge_users_begin(struct sim *sim);
 /* Whether there is no more to see while the world stays as it is: users are served, or people have
  * been asked for help and Noctua can do nothing by itself. */
 bool judge_users_are_settled(struct sim *sim);
+/* A person has said no during the present outage, and so knows of it. */
+bool judge_users_is_declined(const struct sim *sim, const struct state *state, uint32_t service);
 void judge_users_excuse(struct sim *sim, uint32_t service, enum users_excuse excuse);
 void judge_users_add_counts(struct users_counts *sum, const struct users_counts *part);
 void judge_users_print(const struct users_counts *counts);

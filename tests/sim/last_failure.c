@@ -226,7 +226,7 @@ static uint64_t decide_within_us(struct sim *sim, uint32_t s) {
     uint64_t fall_ms = paces_notice_ms(sim, s);
     uint64_t window_ms = judged_window_ms(sim->judged, world_newest_state(sim), s);
     window_ms = window_ms > fall_ms ? window_ms : fall_ms;
-    uint64_t last_ms = sim->paces[s][0].interval_ms + sim->paces[s][0].timeout_ms;
+    uint64_t last_ms = paces_in_force(sim, s).interval_ms + paces_in_force(sim, s).timeout_ms;
     return (fall_ms + window_ms + last_ms + DECIDE_SLACK_MS) * SIM_MS;
 }
 

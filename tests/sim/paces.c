@@ -101,9 +101,18 @@ static uint64_t round_ms(const struct world_pace *pace) {
     return pace->interval_ms > pace->timeout_ms ? pace->interval_ms : pace->timeout_ms;
 }
 
-uint64_t paces_notice_ms(const struct sim *sim, uint32_t service) {
-    const struct world_pace *pace = &sim->paces[service][0];
-    return pace->fall * round_ms(pace) + pace->timeout_ms;
+struct world_pace paces_in_force(struct sim *sim, uint32_t service) {
+    const struct state *state = world_newest_state(sim);
+    if (state == NULL || service >= state->spec.service_count) {
+        return sim->paces[service][0];
+    }
+    const struct spec_check *check = &state->spec.services[service].checks[0];
+    return (struct world_pace){check->interval_ms, check->timeout_ms, check->fall};
+}
+
+uint64_t paces_notice_ms(struct sim *sim, uint32_t service) {
+    struct world_pace pace = paces_in_force(sim, service);
+    return pace.fall * round_ms(&pace) + pace.timeout_ms;
 }
 
 /* --- the story --- */

@@ -18,8 +18,10 @@ void paces_draw(struct sim *sim);
 /* Puts the paces into a service's checks and replica set. */
 void paces_fill_spec(const struct sim *sim, uint32_t service, uint32_t feature_level,
                      struct spec_service *spec);
+/* Of the service's first check. A spec for an older version has the usual pace. */
+struct world_pace paces_in_force(struct sim *sim, uint32_t service);
 /* From the failure of a region until the service's first check is down, without the jitter. */
-uint64_t paces_notice_ms(const struct sim *sim, uint32_t service);
+uint64_t paces_notice_ms(struct sim *sim, uint32_t service);
 /* The story, from the moment at which the services are adopted. Returns the seconds until the last
  * decision. */
 uint32_t paces_run(struct sim *sim);

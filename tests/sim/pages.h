@@ -28,8 +28,7 @@ void pages_judge_ends(struct sim_pages *pages);
 
 /* A service whose users have no service, as the world knows it. */
 struct sim_outage {
-    uint64_t since_us;    /* 0: there is none */
-    uint64_t since_index; /* of the last entry before it */
+    uint64_t since_us; /* 0: there is none */
     uint32_t region;
     uint64_t steps, progress_us;         /* a digest of its move, and when that changed last */
     uint64_t seen_us[SIM_NODE_MAX];      /* since when each node could have paged; 0: it can't */
@@ -43,7 +42,7 @@ void judge_outages_begin(struct sim *sim);
 /* Somebody has been asked for help, and `status` says why. */
 bool judge_outage_is_told(struct sim *sim, uint32_t service);
 /* How long a node may see an outage before that must be so. */
-uint64_t judge_outage_within_us(const struct sim *sim, uint32_t service);
+uint64_t judge_outage_within_us(struct sim *sim, uint32_t service);
 
 /* --- long_outage.c --- */
 

@@ -34,9 +34,21 @@ static uint32_t needs_of(int item) {
     return 0;
 }
 
-/* What only comes of other faults isn't drawn, so no number of worlds promises it. */
+/* What only comes of other faults isn't drawn, so no number of worlds promises it. A crash decides
+ * by itself what becomes of the writes that were under way. */
 static bool is_drawn(int item) {
-    return item < WITH_COUNT || !sim_fault_is_outcome(fault_of(item));
+    enum sim_fault fault = fault_of(item);
+    return item < WITH_COUNT || !(sim_fault_is_outcome(fault) || fault == SIM_DISK_LOST || fault == SIM_DISK_TORN);
+}
+
+/* A group doesn't promise to bear two of these, so a world has at most one. */
+static bool loses_storage(int item) {
+    return item >= WITH_COUNT && fault_of(item) >= SIM_NODE_WIPED && fault_of(item) <= SIM_PUT_BACK;
+}
+
+static bool is_possible(int a, int b) {
+    return is_drawn(a) && is_drawn(b) && features_fit(needs_of(a) | needs_of(b)) &&
+           !(loses_storage(a) && loses_storage(b));
 }
 
 static const char *word_of(int item) {
@@ -71,7 +83,7 @@ uint64_t pairs_print(const struct pairs *pairs, bool lists_all) {
     uint64_t unmet = 0;
     for (int a = 0; a < PAIRS_ITEM_COUNT; a++) {
         for (int b = 0; b < a; b++) {
-            if (!is_drawn(a) || !is_drawn(b) || !features_fit(needs_of(a) | needs_of(b))) {
+            if (!is_possible(a, b)) {
                 continue;
             }
             possible++;

@@ -62,6 +62,10 @@ struct sim_runbooks *runbooks_create(struct sim *sim) {
     } else if (sim->is_calm) {
         runbooks->people_every_us *= 4;
         runbooks->power_every_us *= 8;
+    } else if (sim->is_storm) {
+        runbooks->people_every_us = 3 * SIM_SECOND;
+        runbooks->power_every_us = 30 * SIM_SECOND;
+        runbooks->per_million = 400000;
     }
     chance_seed(&runbooks->chance, chance_next(&chance) ^ sim->options.salt);
     runbooks->of_moves = world_with(sim, WITH_BEFORE_SWITCH);

@@ -23,7 +23,7 @@ static void draw_every(struct sim *sim, struct chance *chance, const enum sim_fa
                        size_t count, uint64_t most_s) {
     for (size_t i = 0; i < count; i++) {
         uint64_t every_us = chance_between(chance, 5, most_s) * SIM_SECOND;
-        sim->every_us[faults[i]] = chance_below(chance, 2) == 0 ? every_us : 0;
+        sim->every_us[faults[i]] = chance_below(chance, 2) == 0 || sim->is_storm ? every_us : 0;
     }
 }
 
@@ -34,11 +34,11 @@ void set_draw(struct sim *sim) {
     if (!sim->has_set) {
         return;
     }
-    uint64_t calm = (sim->is_calm ? UINT64_C(16) : 1) << chance_below(chance, 4);
+    uint64_t calm = (sim->is_calm ? UINT64_C(16) : 1) << chance_below(chance, sim->is_storm ? 2 : 4);
     draw_every(sim, chance, of_members, ARRAY_LENGTH(of_members), 60 * calm);
     draw_every(sim, chance, of_people, ARRAY_LENGTH(of_people), 120 * calm);
     for (size_t i = 0; i < ARRAY_LENGTH(of_questions); i++) {
-        bool wanted = chance_below(chance, sim->is_calm ? 16 : 2) == 0;
+        bool wanted = chance_below(chance, sim->is_calm ? 16 : 2) == 0 || sim->is_storm;
         bool of_once =
             of_questions[i] == SIM_QUESTION_LATE || of_questions[i] == SIM_QUESTION_TWICE;
         uint64_t most = of_once ? 700000 : 60000;
@@ -46,7 +46,7 @@ void set_draw(struct sim *sim) {
             wanted ? (uint32_t)chance_between(chance, most / 30, most) : 0;
     }
     sim->every_us[SIM_NO_PRIMARY] =
-        chance_below(chance, 3) == 0 ? chance_between(chance, 40, 120) * SIM_SECOND : 0;
+        chance_below(chance, 3) == 0 || sim->is_storm ? chance_between(chance, 40, 120) * SIM_SECOND : 0;
     sim->set_checks_writes = chance_below(chance, 2) == 0;
     static const uint64_t lags_ms[] = {1000, 2000, 5000, 30000};
     sim->set_max_lag_ms = lags_ms[chance_below(chance, 4)];

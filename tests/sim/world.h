@@ -157,6 +157,7 @@ struct sim {
     uint64_t disk_most_us;     /* that a sync takes, usually */
     uint64_t distance_us;      /* one way between two regions */
     bool is_calm;          /* nodes, disks, links and requests seldom fail, so that moves get far */
+    bool is_storm; /* every fault comes, so that the rare ones meet */
     bool has_whole_spec;   /* with all features, before the faults ended */
     bool has_lost_storage; /* a node has, once */
     enum mongo_steer set_steer;
