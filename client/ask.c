@@ -325,12 +325,16 @@ static int result_of_epoch(const struct options *options, struct connection *con
         const json_t *move = json_array_get(moves, i);
         if (field_u64(move, "epoch") == epoch) {
             char took[CELL_SIZE];
-            const char *result = field_text(move, "result");
+            const char *ending = field_text(move, "ending_text");
             if (options->output == OUTPUT_TABLE) {
-                (void)printf("epoch %" PRIu64 " %s in %s\n", epoch, result,
+                (void)printf("epoch %" PRIu64 " %s in %s\n", epoch, view_result(move),
                              cell_duration(json_object_get(move, "took_ms"), took));
             }
-            status = exit_of_result(result);
+            if (ending[0] != '\0') {
+                (void)fflush(stdout);
+                (void)fprintf(stderr, "noctuactl: %s. See: %s\n", ending, ADVICE(status, service));
+            }
+            status = exit_of_result(field_text(move, "result"));
         }
     }
     json_decref(document);

@@ -330,7 +330,7 @@ const struct client_command client_commands[] = {
     {"unmaintenance", "REGION [SERVICE]", 1, 2, OPTION_REASON, "end a region's maintenance",
      run_unmaintenance},
     {"approve", "SERVICE", 1, 1, OPTION_TO | OPTION_EPOCH | OPTION_REASON,
-     "approve the move that mode advise proposes", run_approve},
+     "approve the move or the undo that mode advise proposes", run_approve},
     {"reject", "SERVICE", 1, 1, OPTION_REASON, "reject the move that mode advise proposes",
      run_reject},
     {"cancel", "SERVICE", 1, 1, OPTION_EPOCH | OPTION_REASON, "stop the open move between steps",

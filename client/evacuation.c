@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "views.h"
 #include "commands.h"
 
 void evacuation_init(struct evacuation *evacuation, const char *region) {
@@ -225,11 +226,17 @@ static bool skip_stopped(struct evacuee *evacuee, const json_t *status) {
 
 static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t *status) {
     char why[REASON_SIZE];
-    if (!skip_stopped(evacuee, status)) {
-        (void)snprintf(why, sizeof why, "epoch %" PRIu64 ": %s", field_u64(move, "epoch"),
-                       field_text(move, "result"));
-        skip(evacuee, why, ADVICE(explain, evacuee->name));
+    if (skip_stopped(evacuee, status)) {
+        return;
     }
+    /* An undo is the service's last move, and its own result would read as success. */
+    if (text_equal(field_text(move, "turn"), "undo")) {
+        (void)TEXT_COPY(why, "its new region was down, so Noctua undoes the move");
+    } else {
+        (void)snprintf(why, sizeof why, "epoch %" PRIu64 ": %s", field_u64(move, "epoch"),
+                       view_result(move));
+    }
+    skip(evacuee, why, ADVICE(explain, evacuee->name));
 }
 
 /* Another region serves it, whoever moved it. */

@@ -243,6 +243,7 @@ static void say_decision(const struct page *page, const json_t *document) {
     const json_t *events = json_object_get(document, "timeline");
     const char *by = field_text(move, "by");
     const char *reason = field_text(move, "reason");
+    const char *ending = field_text(move, "ending_text");
     say(page, "The %s was decided at %s by %s.%s%s", field_text(move, "kind"), TIME(move, "at"),
         text_equal(by, "auto") ? "Noctua" : by, reason[0] == '\0' ? "" : " Reason: ", reason);
     for (size_t i = 0; i < json_array_size(events); i++) {
@@ -254,7 +255,7 @@ static void say_decision(const struct page *page, const json_t *document) {
         }
     }
     say(page, "Its steps were: %s. It ended after %s: %s.", field_text(move, "plan"),
-        SPAN(move, "took_ms"), field_text(move, "result"));
+        SPAN(move, "took_ms"), ending[0] != '\0' ? ending : field_text(move, "result"));
     if (json_array_size(json_object_get(move, "gates")) > 0) {
         say(page, "The decision rested on these readings:");
         show(page, NULL, table_of_gates(json_object_get(move, "gates")));

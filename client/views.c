@@ -78,7 +78,13 @@ static void print_regions(const json_t *document, FILE *out) {
     }
 }
 
-static void print_execution(const json_t *execution, FILE *out) {
+const char *view_result(const json_t *move) {
+    const char *ending = field_text(move, "ending");
+    return ending[0] != '\0' ? ending : field_text(move, "result");
+}
+
+/* has_concerns: the concerns stand above, and one of them tells why a move is held. */
+static void print_execution(const json_t *execution, bool has_concerns, FILE *out) {
     if (!json_is_object(execution)) {
         return;
     }
@@ -87,7 +93,11 @@ static void print_execution(const json_t *execution, FILE *out) {
     (void)fprintf(out, "%s %s: ", ended ? "Last" : "Open", field_text(execution, "kind"));
     print_regions(execution, out);
     (void)fprintf(out, "  epoch %" PRIu64 "  by %s  %s\n", field_u64(execution, "epoch"),
-                  field_text(execution, "actor"), ended ? field_text(execution, "result") : phase);
+                  field_text(execution, "actor"), ended ? view_result(execution) : phase);
+    const json_t *course = json_object_get(execution, "course");
+    if (json_is_object(course) && !(has_concerns && field_true(course, "held"))) {
+        (void)fprintf(out, "%s\n", field_text(course, "text"));
+    }
     char dead[1024];
     join(json_object_get(execution, "declared_dead"), ", ", dead, sizeof dead);
     if (dead[0] != '\0') {
@@ -332,7 +342,7 @@ void view_service(const json_t *document, FILE *out) {
     }
     view_backups(document, out);
     print_list(json_object_get(document, "choices"), "Choices:\n  ", out);
-    print_execution(json_object_get(document, "execution"), out);
+    print_execution(json_object_get(document, "execution"), true, out);
 }
 
 struct table table_of_gates(const json_t *gates) {
@@ -385,7 +395,7 @@ void view_explain(const json_t *document, FILE *out) {
         (void)fputc('\n', out);
     }
     print_list(json_object_get(document, "choices"), "Choices:\n  ", out);
-    print_execution(json_object_get(document, "execution"), out);
+    print_execution(json_object_get(document, "execution"), false, out);
 }
 
 void view_plan(const json_t *document, FILE *out) {
@@ -469,13 +479,12 @@ void view_history(const json_t *document, FILE *out) {
         char took[CELL_SIZE];
         bool moved = !field_is_null(move, "epoch") && field_u64(move, "epoch") != 0;
         table_add(&table,
-                  (const char *const[]){moved ? cell_u64(field_u64(move, "epoch"), epoch) : "-",
-                                        minute_of(field_text(move, "at"), at),
-                                        field_text(move, "service"), field_text(move, "to"),
-                                        field_text(move, "kind"), field_text(move, "by"),
-                                        cell_duration(json_object_get(move, "took_ms"), took),
-                                        field_text(move, "lost"), field_text(move, "result"),
-                                        field_text(move, "reason")});
+                  (const char *const[]){
+                      moved ? cell_u64(field_u64(move, "epoch"), epoch) : "-",
+                      minute_of(field_text(move, "at"), at), field_text(move, "service"),
+                      field_text(move, "to"), field_text(move, "kind"), field_text(move, "by"),
+                      cell_duration(json_object_get(move, "took_ms"), took),
+                      field_text(move, "lost"), view_result(move), field_text(move, "reason")});
     }
     table_print(&table, out);
     table_finish(&table);

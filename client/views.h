@@ -50,6 +50,8 @@ void view_evacuation_rows(const json_t *document, size_t room, FILE *out);
 void view_nodes(const json_t *document, FILE *out);
 void view_version(const json_t *document, FILE *out);
 /* One event as a line: time, kind, words. */
+/* Of a row of history, or an execution: "undone" and its like, else the result. */
+const char *view_result(const json_t *move);
 void view_event(const json_t *event, FILE *out);
 void view_ready(const json_t *document, FILE *out);
 void view_revisions(const json_t *document, FILE *out);

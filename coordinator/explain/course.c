@@ -60,6 +60,18 @@ uint64_t course_progress(const struct state *state, uint32_t service) {
     return progress;
 }
 
+bool course_may_be_replaced(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    if (!execution->has_stages ||
+        (execution->kind == EXECUTION_FAILOVER && !execution->automatic)) {
+        return false;
+    }
+    return (s->suspect.open && !move_holds_failover(s, true)) ||
+           (!standing_is_alive(standing_of(state, service, execution->to)) &&
+            !standing_is_starting(state, service, execution->to));
+}
+
 /* --- where the users are --- */
 
 uint32_t course_users_region(const struct service *service) {
@@ -437,6 +449,11 @@ bool course_judge(const struct api_facts *facts, uint32_t service, struct course
 
 void course_say(const struct course *course, char text[CONCERN_TEXT_SIZE]) {
     concern_say(text, "%s. %s. %s", course->why, course->users, course->next);
+}
+
+const char *course_turn_word(enum execution_turn turn) {
+    static const char *const words[EXECUTION_TURN_COUNT] = {"", "undo", "redirect", "takeover"};
+    return words[turn];
 }
 
 json_t *course_document(const struct api_facts *facts, uint32_t service) {

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "concerns/rows.h"
+#include "core/message.h"
 #include "explain/document_parts.h"
 #include "explain/report.h"
 
@@ -109,14 +110,34 @@ static const struct move *find_replaced(const struct state *state, const char *s
     return before.kind == ENDING_NONE || before.kind == ENDING_ENDED ? NULL : before.move;
 }
 
-const struct move *ending_first_replaced(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    const struct move *first = NULL;
-    for (const struct move *move = find_replaced(state, s->name, s->execution.epoch); move != NULL;
-         move = find_replaced(state, s->name, move->epoch)) {
-        first = move;
+/* The epoch of an earlier move whose end the receiver has not been told; 0: there is none. */
+static uint64_t find_open_thread(const struct service *s, const char *receiver) {
+    for (uint32_t i = 0; i < s->told_count; i++) {
+        const struct told *told = &s->told[i];
+        if (text_equal(told->receiver, receiver) && told->epoch != s->execution.epoch &&
+            told->number < MESSAGE_LAST) {
+            return told->epoch;
+        }
     }
-    return first;
+    return 0;
+}
+
+bool ending_continues_thread(const struct state *state, uint32_t service, const char *receiver,
+                             uint64_t *delay_ms) {
+    const struct service *s = &state->services[service];
+    if (!s->execution.has_stages || message_told(state, service, receiver) != MESSAGE_NONE) {
+        return false;
+    }
+    uint64_t thread = find_open_thread(s, receiver);
+    bool continues = false;
+    for (const struct move *move = find_replaced(state, s->name, s->execution.epoch);
+         move != NULL && move->kind == EXECUTION_FAILOVER;
+         move = find_replaced(state, s->name, move->epoch)) {
+        *delay_ms -= move->took_ms < *delay_ms ? move->took_ms : *delay_ms;
+        continues = continues || move->epoch == thread;
+    }
+    *delay_ms = thread != 0 ? 0 : *delay_ms;
+    return continues;
 }
 
 bool ending_left_half_moved(const struct state *state, uint32_t service) {

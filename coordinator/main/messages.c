@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "explain/ending.h"
 #include "notify/compose.h"
 #include "errands.h"
 
@@ -37,11 +38,13 @@ static uint32_t number_to_commit(const struct subject *subject, uint32_t number)
     return is_first ? MESSAGE_FIRST + (uint32_t)passed : number;
 }
 
-static void tell(struct noctuad *node, const struct subject *subject, enum severity severity,
+static void tell(struct noctuad *node, struct subject *subject, enum severity severity,
                  const struct notify_receiver *receiver) {
     const struct run *run = subject->run;
-    const struct message_times times = {subject->wall_ms, subject->own->every_ms,
-                                        receiver->delay_ms[severity]};
+    struct message_times times = {subject->wall_ms, subject->own->every_ms,
+                                  receiver->delay_ms[severity]};
+    subject->continues = run == NULL && ending_continues_thread(subject->state, subject->service,
+                                                                receiver->name, &times.delay_ms);
     uint32_t number = run != NULL
                           ? message_due_of_run(run, receiver->name, &times)
                           : message_due(subject->state, subject->service, receiver->name, &times);
@@ -59,7 +62,7 @@ static void tell(struct noctuad *node, const struct subject *subject, enum sever
     }
 }
 
-static void tell_all(struct noctuad *node, const struct subject *subject) {
+static void tell_all(struct noctuad *node, struct subject *subject) {
     const struct notify *notify = node->messages->notify;
     enum severity severity = compose_severity(subject);
     for (uint32_t i = 0; i < notify->receiver_count; i++) {

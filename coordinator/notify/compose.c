@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/standing.h"
 
 #define ABORTED_TEXT                                                                               \
     "Update: We are closing this incident of $service. No more updates will follow."
@@ -116,14 +117,16 @@ static void describe_progress(const struct state *state, const struct execution 
         done += execution->steps[i].phase == STEP_DONE;
     }
     if (execution->phase != EXECUTION_ENDED) {
-        (void)snprintf(status, REASON_SIZE,
-                       "moving to %s, %" PRIu32 " of %" PRIu32 " steps are done", to, done,
-                       execution->step_count);
+        (void)snprintf(
+            status, REASON_SIZE, "moving %sto %s, %" PRIu32 " of %" PRIu32 " steps are done",
+            execution->turn == TURN_UNDO ? "back " : "", to, done, execution->step_count);
     } else if (execution->result == RESULT_DONE || execution->result == RESULT_RELEASED) {
         (void)snprintf(status, REASON_SIZE, "it runs in %s", to);
     } else if (execution->result == RESULT_HALF_MOVED) {
         (void)snprintf(status, REASON_SIZE, "a part of it is still in %s",
                        region_of(state, execution->from));
+    } else if (execution->withdrawn) {
+        (void)snprintf(status, REASON_SIZE, "it stays in %s", region_of(state, execution->from));
     } else {
         (void)text_copy(status, REASON_SIZE,
                         execution->result == RESULT_CANCELLED ? "it was cancelled"
@@ -131,11 +134,22 @@ static void describe_progress(const struct state *state, const struct execution 
     }
 }
 
+/* A move may end in a region that is down, if the region that it left is dead. */
+static bool is_resolved_too_soon(const struct subject *subject, uint32_t number) {
+    const struct execution *execution = &service_of(subject)->execution;
+    return message_kind_of(subject->state, subject->service, number) == MESSAGE_RESOLUTION &&
+           execution->has_stages && execution->to < subject->state->spec.region_count &&
+           !standing_is_alive(standing_of(subject->state, subject->service, execution->to));
+}
+
 static void compose_move(const struct subject *subject, uint32_t number, struct message *ret) {
     const struct state *state = subject->state;
     const struct execution *execution = &service_of(subject)->execution;
     struct words words = {.eta = "not known yet"};
     begin_message(subject, message_kind_of(state, subject->service, number), ret);
+    if (ret->kind == MESSAGE_INITIAL && subject->continues) {
+        ret->kind = MESSAGE_PROGRESS;
+    }
     (void)snprintf(ret->id, sizeof ret->id, "%s/%s/%" PRIu64 ".%" PRIu64 "/%" PRIu32, ret->cluster,
                    ret->service, state->incarnation, execution->epoch, number);
     if (execution->automatic) {
@@ -222,7 +236,7 @@ static bool compose_incident(const struct subject *subject, uint32_t number, str
 bool compose_numbered(const struct subject *subject, uint32_t number, struct message *ret) {
     if (subject->run == NULL) {
         compose_move(subject, number, ret);
-        return true;
+        return !is_resolved_too_soon(subject, number);
     }
     /* A run whose runbook has left the spec may be a drill: only its end is told. */
     return (number == MESSAGE_LAST || runbook_of(subject, subject->run) != NULL) &&

@@ -9,8 +9,8 @@
 #include "base/advice.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "core/move.h"
 #include "core/clocks.h"
+#include "explain/course.h"
 #include "explain/document_parts.h"
 #include "server_private.h"
 
@@ -390,7 +390,8 @@ static bool veto_is_too_late(struct api_request *request, const struct api_facts
         return false;
     }
     const struct execution *execution = &facts->state->services[service].execution;
-    if (!execution_is_moving(execution) || execution->begun_index == 0) {
+    if (!execution_is_moving(execution) || execution->begun_index == 0 ||
+        course_may_be_replaced(facts->state, service)) {
         return false;
     }
     const char *running = "it";
@@ -518,8 +519,9 @@ static bool complete_choice(struct api_request *request, const struct api_facts 
         return false;
     }
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
-        uint32_t to = move_turn_target(state, service);
-        to = to != NONE_INDEX ? to : preview_choose_target(facts, service);
+        struct course course;
+        bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
+        uint32_t to = turns ? course.turn_to : preview_choose_target(facts, service);
         if (to == NONE_INDEX) {
             api_request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
                              "no region can take %s now. Name one with --to REGION", s->name);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "yaml/control.h"
+#include "explain/course.h"
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 #include "server_private.h"
@@ -163,14 +164,18 @@ static void say_override(const struct api_facts *facts, const Noctua__OverrideRe
     bool sent = service != NONE_INDEX &&
                 execution_is_open(&facts->state->services[service].execution) &&
                 facts->state->services[service].execution.begun_index != 0;
+    const char *effect =
+        !sent ? " Nothing was sent."
+        : held->kind == OVERRIDE_PAUSE
+            ? " The open move starts no further step."
+            : " The open move goes on, but Noctua begins no undo, redirection or failover.";
     if (held->until_ms != 0) {
         (void)document_clock_or_date(facts, held->until_ms, until);
     }
     say_still_down(facts, service, still, sizeof still);
     answer->document = override_document(held);
     (void)snprintf(answer->message, sizeof answer->message, "%s until %s by %s.%s%s",
-                   words[held->kind], until, held->actor,
-                   sent ? " The open move starts no further step." : " Nothing was sent.", still);
+                   words[held->kind], until, held->actor, effect, still);
 }
 
 /* A cancel takes back what it can: what stands of the move by then is told. */
@@ -204,6 +209,35 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
     }
 }
 
+/* False: the approval was of a failover, and not of an undo or a redirection. */
+static bool say_turn_approved(const struct api_facts *facts, uint32_t service,
+                              struct answer *answer) {
+    const struct service *s = &facts->state->services[service];
+    const struct execution *execution = &s->execution;
+    struct course course;
+    if (!course_judge(facts, service, &course)) {
+        return false;
+    }
+    if (course.wait == COURSE_GATE) {
+        (void)snprintf(answer->message, sizeof answer->message,
+                       "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name,
+                       course.why, course.purpose, course.command);
+        return true;
+    }
+    /* The leader may have begun it already. */
+    bool has_begun =
+        !s->suspect.open && (execution->turn == TURN_UNDO || execution->turn == TURN_REDIRECT);
+    if (course.turn_to == NONE_INDEX && !has_begun) {
+        return false;
+    }
+    uint32_t to = course.turn_to != NONE_INDEX ? course.turn_to : execution->to;
+    (void)snprintf(
+        answer->message, sizeof answer->message, "approved: Noctua %s the move of %s%s to %s. %s",
+        to == s->active ? "undoes" : "redirects", s->name, to == s->active ? ", back" : "",
+        document_region_name(facts->state, to), ADVICE(watch, s->name));
+    return true;
+}
+
 /* An approval reads as "done": so the answer names whatever still holds the move. */
 static void say_approved(const struct api_facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
@@ -231,7 +265,9 @@ static void say_choice(const struct api_facts *facts, const Noctua__ChoiceReques
     answer->document = document_service(facts, service);
     switch (request->kind) {
     case NOCTUA__CHOICE_REQUEST__KIND__APPROVE:
-        say_approved(facts, service, answer);
+        if (!say_turn_approved(facts, service, answer)) {
+            say_approved(facts, service, answer);
+        }
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
         (void)snprintf(answer->message, sizeof answer->message,

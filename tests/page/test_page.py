@@ -269,3 +269,19 @@ def test_below_the_documented_proxy(browser, large_group, tmp_path):
             check_manners(tab, base)
     finally:
         nginx.terminate()
+
+
+def test_a_move_whose_new_region_is_down(browser, tmp_path):
+    """The move waits for copies, and a person's failover is never given up."""
+    with scene.running_group(tmp_path) as group:
+        world = group.world
+        scene.apply(group, [scene.full_service(world, "advise", "10m")])
+        scene.adopt_full_service(group)
+        scene.set_room(world, 4)
+        group.ctl("failover", "nocturnal", "--to", NEXT, "--reason", "a test", "--yes")
+        with Tab(browser, f"http://{group.followers()[0].http}/") as tab:
+            tab.wait_for(".chart .course", f"{NEXT} has too few copies ready", f"Users are in {HOME}")
+            world.region(f"{NEXT}/http", "status:503")
+            tab.wait_for(".card.bad", "Switch waits", f"{NEXT} is down", "never gives up a person's failover")
+            tab.wait_for(row("nocturnal"), "has the users", "but held")
+            check_looks(tab)

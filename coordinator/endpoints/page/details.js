@@ -5,7 +5,7 @@ import { operationChart, operationOrigin, operationTitle } from "./operation.js"
 import { runbooksSection, runsSection } from "./runs.js";
 import { isInTrouble } from "./services.js";
 import { timelineSection } from "./timeline.js";
-import { checkWords, count, duration, isMove, joined, moment, splitCommand, took } from "./words.js";
+import { checkWords, count, duration, isMove, joined, moment, resultWords, splitCommand, took } from "./words.js";
 
 /** @typedef {import("./dom.js").Tone} Tone */
 
@@ -93,7 +93,7 @@ function capacityRow(capacity) {
 /** @param {Move} move @param {number} now */
 function moveRow(move, now) {
     const what = move.from === move.to || move.from === null ? `in ${move.to}` : `from ${move.from} to ${move.to}`;
-    const result = move.took_ms === null ? move.result : `${move.result} in ${took(move.took_ms)}`;
+    const result = joined([resultWords(move), move.took_ms !== null && took(move.took_ms)], move.ending ? " after " : " in ");
     return tag("li.event", element("time", { datetime: move.at ?? "" }, moment(move.at, now)),
         tag("div", unbroken(`${move.kind} ${what}: ${result}`),
             note(joined([move.by === "auto" ? "automatic" : `by ${move.by}`, move.reason && `“${move.reason}”`,

@@ -59,7 +59,7 @@ interface Service {
     errors: { region: string; percent: number }[];
     places: Place[];
     /** The open operation, else the last one. */
-    move: { kind: string; result: string; to: string | null; took_ms: number } | null;
+    move: { kind: string; result: string; turn: string | null; to: string | null; took_ms: number } | null;
     ended_at: string | null;
     /** Null unless it is open. */
     operation: Operation | null;
@@ -84,10 +84,21 @@ interface FailingCheck {
     failing_ms: number;
 }
 
+/** Why an open move waits, and where its users are meanwhile. */
+interface Course {
+    waits_for: string;
+    held: boolean;
+    users_in: string;
+    text: string;
+}
+
 interface Operation {
     kind: string;
     phase: string;
     result: string;
+    ending: string | null;
+    turn: string | null;
+    course: Course | null;
     open: boolean;
     automatic: boolean;
     from: string | null;
@@ -156,6 +167,7 @@ interface TimelineEvent {
     kind: string;
     operation: string | null;
     result: string | null;
+    ending: string | null;
     service: string | null;
     region: string | null;
     to: string | null;
@@ -236,6 +248,7 @@ interface Move {
     at: string | null;
     kind: string;
     result: string;
+    ending: string | null;
     from: string | null;
     to: string | null;
     by: string | null;

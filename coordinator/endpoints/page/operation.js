@@ -1,7 +1,7 @@
 // An operation's steps on one time axis, beside the time that they usually take.
 
 import { commandLine, element, fold, marked, note, serviceLink, tag, unbroken } from "./dom.js";
-import { duration, isMove, joined, listed, moment, took, wholeDuration } from "./words.js";
+import { duration, isMove, joined, listed, moment, resultWords, took, wholeDuration } from "./words.js";
 
 /** @typedef {{step: Step, fromMs: number, tookMs: number | null, hasEnded: boolean}} Span tookMs null: not begun */
 
@@ -104,11 +104,15 @@ export function operationChart(operation, now) {
             tag("div.legend", tag("span", tag("i.took"), "this time"), tag("span", tag("i.usual"), usual)),
             tag("div.ticks", [0, axisMs / 2, axisMs].map((ms) => tag("span", duration(ms))))),
         tag("ol", spans.map((span) => stepRow(span, axisMs, operation.open ? nowMs : null))),
+        operation.course && tag("div.foot.course", unbroken(operation.course.text)),
         operation.cancel && tag("div.foot", commandLine("To stop it between two steps", operation.cancel)));
 }
 
 /** "Failover from us-east-1 to us-west-2" @param {Operation} operation */
-export function operationTitle({ kind, from, to }) {
+export function operationTitle({ kind, from, to, turn }) {
+    if (turn === "undo") {
+        return `Undo of the move to ${from}, back to ${to}`;
+    }
     const name = kind.charAt(0).toUpperCase() + kind.slice(1);
     return isMove(kind) ? `${name} from ${from} to ${to}` : `${name} in ${to}`;
 }
@@ -116,7 +120,7 @@ export function operationTitle({ kind, from, to }) {
 /** Who began it, when and why. @param {Operation} operation @param {number} now */
 export function operationOrigin(operation, now) {
     const who = operation.automatic ? "automatically" : `by ${operation.actor}`;
-    const how = operation.open ? operation.phase === "cancelling" && "is being cancelled" : operation.result;
+    const how = operation.open ? operation.phase === "cancelling" && "is being cancelled" : resultWords(operation);
     return joined([`begun ${who} at ${moment(operation.began_at, now)}`, how,
         !operation.automatic && operation.reason && `“${operation.reason}”`]);
 }

@@ -45,6 +45,12 @@ function activeWord(service, place, group) {
     if (place.verdict === "down" || place.looks_down) {
         return ["bad", place.verdict === "down" ? "active, down" : "active, looks down"];
     }
+    if ((service.operation?.course?.users_in ?? place.region) !== place.region) {
+        return ["move", "active, users to come"];
+    }
+    if (service.operation?.course?.held || service.operation?.turn === "undo") {
+        return ["watch", "has the users"];
+    }
     if (service.state === "errors" || place.verdict === "degraded") {
         return ["watch", service.state === "errors" ? "serves with errors" : "serves, degraded"];
     }
@@ -60,6 +66,9 @@ function standbyWord(service, place, group) {
     const wouldMove = /^(moves|asks|waits)/.test(service.if_active_died ?? "");
     if (place.verdict === "down" || place.looks_down) {
         return ["bad", place.verdict === "down" ? "standby, down" : "standby, looks down"];
+    }
+    if (service.operation?.course?.users_in === place.region) {
+        return ["watch", "still has the users"];
     }
     if (service.operation?.to === place.region && isMove(service.operation.kind)) {
         return ["move", "takes over"];
@@ -102,7 +111,9 @@ function nextWords(service, now) {
     const { operation } = service;
     if (operation !== null) {
         const since = operation.began_at === null ? "" : ` for ${wholeDuration(now - Date.parse(operation.began_at))}`;
-        return (isMove(operation.kind) ? "moving" : `${operation.kind} runs`) + since;
+        const moving = operation.turn === "undo" ? "moving back" : "moving";
+        return (isMove(operation.kind) ? moving : `${operation.kind} runs`) + since +
+            (operation.course?.held ? ", but held" : "");
     }
     const words = service.if_active_died ?? "";
     const isDown = isInTrouble(service);
@@ -117,7 +128,8 @@ function nextWords(service, now) {
 
 /** When the service moved, if that was in this night. @param {Service} service @param {number} now */
 function movedAt({ move, ended_at: at }, now) {
-    const hasMoved = move !== null && at !== null && isMove(move.kind) && move.result === "done";
+    const hasMoved = move !== null && at !== null && isMove(move.kind) && move.result === "done" &&
+        move.turn !== "undo";
     return hasMoved && now - Date.parse(at) < 12 * HOUR ? at : null;
 }
 

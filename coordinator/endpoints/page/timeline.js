@@ -15,6 +15,9 @@ function ending(event) {
     if (operation === "adopt" && result === "done") {
         return joined([`${service} was adopted in ${to}`, who]);
     }
+    if (event.ending) {
+        return `${service}, ${event.text}`;
+    }
     return `The ${operation ?? "operation"} of ${service} ended: ${result ?? event.text}`;
 }
 

@@ -77,6 +77,12 @@ export function isMove(kind) {
     return kind === "failover" || kind === "switchover";
 }
 
+/** "undone" says more than the result "half-moved". @param {{result: string | null, ending: string | null}} move */
+export function resultWords({ result, ending }) {
+    const words = { "ended": "ended by Noctua", "gave-way": "gave way to the next operation" };
+    return Object.entries(words).find(([word]) => word === ending)?.[1] ?? ending ?? result;
+}
+
 /**
  * Takes the command off the end of a sentence: "shop is moving. To stop it: noctuactl cancel shop".
  * @param {string} sentence

@@ -4,6 +4,7 @@
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "documents/errors.h"
+#include "explain/document_parts.h"
 #include "explain/outage.h"
 
 /* The page tells whether another region is better, and the last node's word may be on its way. */
@@ -47,7 +48,13 @@ static void say_no_help(const struct api_facts *facts, uint32_t service, struct 
         }
         concern_say(concern->text, "%s", before);
         before = "; ";
-        if (votes_say_alive(state, service, r)) {
+        uint64_t retry_ms = errors_retry_ms(state, service, r);
+        char at[CLOCK_TEXT_SIZE];
+        if (capacity_is_cold(state, service, r) && state->time_ms < retry_ms) {
+            concern_say(
+                concern->text, "%s failed to start, so errors don't raise it again before %s",
+                document_region_name(state, r), document_clock_or_date(facts, retry_ms, at));
+        } else if (votes_say_alive(state, service, r)) {
             document_say_errors(facts, service, r, concern->text);
         } else {
             concern_say(concern->text, "too few regions see %s up", document_region_name(state, r));

@@ -330,11 +330,6 @@ static json_t *declared_dead(const struct mongo_view *view) {
     return hosts;
 }
 
-static const char *turn_word(enum execution_turn turn) {
-    static const char *const words[EXECUTION_TURN_COUNT] = {"", "undo", "redirect", "takeover"};
-    return words[turn];
-}
-
 json_t *document_execution(const struct api_facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
@@ -354,7 +349,7 @@ json_t *document_execution(const struct api_facts *facts, uint32_t service) {
         object, "ending",
         document_text(ending_word(
             ending_of_epoch(state, state->services[service].name, execution->epoch).kind)));
-    document_set(object, "turn", document_text(turn_word(execution->turn)));
+    document_set(object, "turn", document_text(course_turn_word(execution->turn)));
     document_set(object, "course", course_document(facts, service));
     document_set(object, "open", document_bool(execution_is_open(execution)));
     document_set(object, "only_raises", document_bool(capacity_only_continues(execution)));

@@ -181,6 +181,7 @@ static json_t *move_of_service(const struct api_facts *facts, uint32_t service) 
         move, "ending",
         document_text(ending_word(
             ending_of_epoch(state, state->services[service].name, execution->epoch).kind)));
+    document_set(move, "turn", document_text(course_turn_word(execution->turn)));
     document_set(move, "from", document_region(state, execution->from));
     document_set(move, "to", document_region(state, execution->to));
     document_set(move, "step", document_text(open ? current_step(execution) : ""));

@@ -9,7 +9,9 @@
 #include <cmocka.h>
 
 #include "base/text.h"
+#include "core/message.h"
 #include "explain/course.h"
+#include "explain/ending.h"
 #include "shown.h"
 
 #define NORTH 3
@@ -382,6 +384,40 @@ static void test_a_redirection(void **state) {
     expect_ending("redirected");
 }
 
+static void test_messages_continue_in_a_redirection(void **state) {
+    (void)state;
+    const enum opinion_value seen[REGION_MAX] = {OPINION_DOWN, OPINION_UP, [NORTH] = OPINION_UP};
+    open_with(WITH_NORTH);
+    begin_failover(seen);
+    carry_on_until(STEP_SWITCH);
+    struct service *s = group_service(&group);
+    s->told[s->told_count++] =
+        (struct told){.receiver = "slack", .epoch = 2, .number = MESSAGE_FIRST};
+    pass(only_north, 35);
+    uint64_t delay_ms = 60000;
+    assert_true(ending_continues_thread(group.state, 0, "slack", &delay_ms));
+    assert_int_equal(delay_ms, 0);
+    delay_ms = 60000;
+    assert_false(ending_continues_thread(group.state, 0, "customers", &delay_ms));
+    assert_in_range(delay_ms, 25000, 30000);
+}
+
+static void test_errors_say_why_a_cold_standby_is_not_tried_again(void **state) {
+    (void)state;
+    static const enum opinion_value east_alone[REGION_MAX] = {OPINION_UP};
+    open_with(WITH_COPIES);
+    group.state->spec.services[0].capacity[0].has_standby = true;
+    group.state->spec.services[0].checks[0].standby = STANDBY_SKIP;
+    assert_int_equal(group_tick(&group), CORE_OK);
+    group_service(&group)->failed_start_ms[WEST] = group.state->time_ms;
+    group.errors[EAST] = ERRORS_TOO_MANY;
+    pass(east_alone, 5);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.text",
+                "us-east-1 fails many of its probes, and moving won't help: us-west-2 failed to "
+                "start, so errors don't raise it again before 22:43:23Z");
+}
+
 static void test_records_wait_and_give_way(void **state) {
     (void)state;
     open_with(0);
@@ -472,6 +508,8 @@ int main(void) {
         SHOWN(test_an_undo_asks_nobody_to_mend_the_service),
         SHOWN(test_an_undo_waits_for_a_gate_and_for_approval),
         SHOWN(test_a_redirection),
+        SHOWN(test_messages_continue_in_a_redirection),
+        SHOWN(test_errors_say_why_a_cold_standby_is_not_tried_again),
         SHOWN(test_records_wait_and_give_way),
         SHOWN(test_a_failover_of_a_person_waits),
         SHOWN(test_a_move_below_level_4),

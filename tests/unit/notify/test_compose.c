@@ -151,6 +151,52 @@ static void only_the_first_message_opens_an_incident(void **state) {
     assert_false(of_step(scene, TEXT)->opens);
 }
 
+/* An automatic failover to the east. */
+static struct execution *begin_move(struct scene *scene) {
+    struct execution *execution = &scene->state.services[0].execution;
+    (void)TEXT_COPY(scene->state.spec.regions[scene->state.spec.region_count++].name, "west");
+    *execution = (struct execution){.kind = EXECUTION_FAILOVER,
+                                    .phase = EXECUTION_RUNNING,
+                                    .epoch = 3,
+                                    .from = 1,
+                                    .automatic = true,
+                                    .has_stages = true};
+    scene->subject.run = NULL;
+    return execution;
+}
+
+static void an_undo_continues_the_incident(void **state) {
+    struct scene *scene = *state;
+    begin_move(scene)->turn = TURN_UNDO;
+    assert_int_equal(of_number(scene, MESSAGE_FIRST)->kind, MESSAGE_INITIAL);
+    scene->subject.continues = true;
+    const struct message *message = of_number(scene, MESSAGE_FIRST);
+    assert_int_equal(message->kind, MESSAGE_PROGRESS);
+    assert_non_null(strstr(message->text, "moving back to east"));
+}
+
+static void a_move_that_noctua_ended_resolves_nothing(void **state) {
+    struct scene *scene = *state;
+    struct execution *execution = begin_move(scene);
+    execution->phase = EXECUTION_ENDED;
+    execution->result = RESULT_CANCELLED;
+    execution->withdrawn = true;
+    const struct message *message = of_number(scene, MESSAGE_LAST);
+    assert_false(message->closes);
+    assert_non_null(strstr(message->text, "it stays in west"));
+}
+
+static void nothing_is_resolved_while_the_new_region_is_down(void **state) {
+    struct scene *scene = *state;
+    struct execution *execution = begin_move(scene);
+    execution->phase = EXECUTION_ENDED;
+    execution->result = RESULT_DONE;
+    scene->state.services[0].back_ms[0] = STEADY_DOWN;
+    assert_false(compose_numbered(&scene->subject, MESSAGE_LAST, &scene->message));
+    scene->state.services[0].back_ms[0] = STEADY_UNDATED;
+    assert_true(of_number(scene, MESSAGE_LAST)->closes);
+}
+
 #define ROW(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void) {
@@ -160,6 +206,9 @@ int main(void) {
         ROW(abort_closes_the_incident_unless_trouble_lasts),
         ROW(only_a_step_says_that_all_is_well),
         ROW(only_the_first_message_opens_an_incident),
+        ROW(an_undo_continues_the_incident),
+        ROW(a_move_that_noctua_ended_resolves_nothing),
+        ROW(nothing_is_resolved_while_the_new_region_is_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

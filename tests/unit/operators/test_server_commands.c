@@ -339,6 +339,26 @@ static void test_veto_too_late(void **state) {
     leave(&tester);
 }
 
+/* The suspicion of the new region advises a veto, although a move is open. */
+static void test_a_move_that_gives_way_can_be_vetoed(void **state) {
+    (void)state;
+    static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+    static struct tester tester;
+    Noctua__OverrideRequest override;
+    Noctua__Request request;
+    open_as(&tester, OPERATOR);
+    assert_int_equal(group_move(&node.group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    carry_out_the_switch();
+    make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, 0);
+    expect(ask(&tester, &request), 3, "TOO_LATE");
+    (void)group_run(&node.group, EVERYBODY, west_down, 5, 1000, NULL);
+    make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, 0);
+    const Noctua__Reply *reply = ask(&tester, &request);
+    expect(reply, 0, "");
+    assert_non_null(strstr(reply->message, "The open move goes on, but Noctua begins no undo"));
+    leave(&tester);
+}
+
 static void test_a_preparing_switchover_can_be_vetoed(void **state) {
     (void)state;
     static struct tester tester;
@@ -538,6 +558,7 @@ int main(void) {
         CASE(test_end_of_an_override),
         CASE(test_veto_too_late),
         CASE(test_a_preparing_switchover_can_be_vetoed),
+        CASE(test_a_move_that_gives_way_can_be_vetoed),
         CASE(test_choices),
         CASE(test_spec),
         CASE(test_spec_of_a_later_level),

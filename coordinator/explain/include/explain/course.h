@@ -55,11 +55,18 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
 /* The region to which Noctua has last sent the users, also in a move below feature level 4. */
 uint32_t course_users_region(const struct service *service);
 
+/* Whether Noctua may be about to put another move in the open move's place: an undo, a redirection
+ * or the next failover. A veto holds these. */
+bool course_may_be_replaced(const struct state *state, uint32_t service);
+
 /* A number that changes whenever the open move makes progress. 0: no move is open, or it costs the
  * users nothing yet. */
 uint64_t course_progress(const struct state *state, uint32_t service);
 
-/* The same facts for programs; NULL where course_judge is false. */
+/* "undo"; "" for TURN_NONE. */
+const char *course_turn_word(enum execution_turn turn);
+
+/* The facts of course_judge for programs; NULL where course_judge is false. */
 json_t *course_document(const struct api_facts *facts, uint32_t service);
 
 #endif

@@ -30,9 +30,11 @@ const char *ending_word(enum ending_kind kind);
 /* Appends "us-west-2 was down, so Noctua undid the failover: epoch 9 goes back to us-east-1". */
 void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]);
 
-/* The oldest of the moves whose place the service's last move has taken, one after the other; NULL:
- * it took no move's place. */
-const struct move *ending_first_replaced(const struct state *state, uint32_t service);
+/* Messages are numbered by move, but for their readers a failover and the moves that take its place
+ * are one incident. Returns whether the receiver was told of such an earlier failover. Shortens
+ * *delay_ms, the receiver's `delay`, by the time that the incident had lasted before this move. */
+bool ending_continues_thread(const struct state *state, uint32_t service, const char *receiver,
+                             uint64_t *delay_ms);
 
 /* Whether the service is between two regions, and the open move isn't the one that took the place
  * of the move that left it there. */

@@ -12,11 +12,12 @@ struct subject {
     const struct run *run; /* NULL: the service's move */
     uint64_t wall_ms;
     uint32_t service;
+    bool continues; /* the receiver was told of a failover whose place this move has taken */
 };
 
 enum severity compose_severity(const struct subject *subject);
 
-/* The message of this number (core/message.h). False: there is nothing to say. */
+/* The message of this number (core/message.h). False: there is nothing to say, or not yet. */
 bool compose_numbered(const struct subject *subject, uint32_t number, struct message *ret);
 
 /* The message of the run's current step, which is a `notify`. */
