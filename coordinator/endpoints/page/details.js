@@ -93,7 +93,8 @@ function capacityRow(capacity) {
 /** @param {Move} move @param {number} now */
 function moveRow(move, now) {
     const what = move.from === move.to || move.from === null ? `in ${move.to}` : `from ${move.from} to ${move.to}`;
-    const result = joined([resultWords(move), move.took_ms !== null && took(move.took_ms)], move.ending ? " after " : " in ");
+    const span = move.took_ms !== null && `${move.ending ? "after" : "in"} ${took(move.took_ms)}`;
+    const result = joined([resultWords(move), span], " ");
     return tag("li.event", element("time", { datetime: move.at ?? "" }, moment(move.at, now)),
         tag("div", unbroken(`${move.kind} ${what}: ${result}`),
             note(joined([move.by === "auto" ? "automatic" : `by ${move.by}`, move.reason && `“${move.reason}”`,

@@ -110,7 +110,7 @@ bool concern_move_turned(const struct api_facts *facts, uint32_t service, struct
         concern_say(concern->text, ". ");
         course_say_users(state, service, concern->text);
         if (!execution_is_open(&s->execution) && s->execution.epoch > ending.move->epoch) {
-            concern_say(concern->text, ". Epoch %" PRIu64 " has ended: %s", s->execution.epoch,
+            concern_say(concern->text, ". Epoch %" PRIu64 " is over (%s)", s->execution.epoch,
                         execution_result_text(s->execution.result));
         }
     }

@@ -334,7 +334,7 @@ static void test_an_undo_asks_nobody_to_mend_the_service(void **state) {
     expect_status("MOVE UNDONE",
                   "nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the switchover, "
                   "back to us-east-1. Users are in us-east-1, which is up and has the lease. Epoch "
-                  "3 has ended: done. The details: noctuactl status nocturnal");
+                  "3 is over (done). The details: noctuactl status nocturnal");
     expect_ending("undone");
 }
 
@@ -380,7 +380,7 @@ static void test_a_redirection(void **state) {
     expect_status("MOVE REDIRECTED",
                   "nocturnal: us-west-2 was down, so Noctua redirected the failover to "
                   "ca-central-1, as epoch 3. Users are in ca-central-1, which is up and has the "
-                  "lease. Epoch 3 has ended: done. The details: noctuactl status nocturnal");
+                  "lease. Epoch 3 is over (done). The details: noctuactl status nocturnal");
     expect_ending("redirected");
 }
 
@@ -486,6 +486,10 @@ static void test_a_store_that_may_be_writable(void **state) {
                   "nocturnal: before_switch may have left the store writable in us-east-1, and the "
                   "active region is us-west-2. Runbook prepare must succeed from us-east-1 to "
                   "us-west-2. To put it right: noctuactl run nocturnal prepare");
+
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_ADOPT, 0), CORE_OK);
+    group_carry_out(&group);
+    expect_alarms(0);
 
     open_with(WITH_RUNBOOK);
     begin_switchover(STEP_SWITCH);
