@@ -252,8 +252,9 @@ def test_a_move_that_waits_for_route_53_hides_no_outage(group, world, receiver):
     group.ctl("switchover", "nocturnal", "--to", OTHER, "--yes")
     group.wait_for_active(OTHER)
     world.region(OTHER, "refuse")
-    noctua.wait_until(lambda: paged(receiver, "down") == ["trigger"], 60, "the outage is paged")
-    assert f"{OTHER} is down" in group.ctl("status").stdout
+    noctua.wait_until(lambda: paged(receiver, "suspect"), 60, "the outage is paged")
+    group.wait_for_active(HOME)
+    noctua.wait_until(lambda: group.ask("history")["moves"][0]["ending"] == "gave-way", 30, "history tells of it")
 
 
 @pytest.mark.slow

@@ -24,7 +24,8 @@ concern_test concern_no_quorum, concern_halted, concern_clocks_differ, concern_c
 concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving,
     concern_capacity;
 /* turns.c */
-concern_test concern_turn_blocked, concern_turn_approval, concern_move_waits, concern_move_turned,
+concern_test concern_turn_blocked, concern_turn_approval, concern_switch_waits,
+    concern_records_wait, concern_move_ended, concern_move_undone, concern_move_redirected,
     concern_store_writable;
 /* targets.c */
 concern_test concern_records_elsewhere, concern_records_repaired, concern_answers_elsewhere,

@@ -53,10 +53,11 @@ bool concern_turn_approval(const struct api_facts *facts, uint32_t service,
 }
 
 /* The destination is in trouble, or the move has made no progress for a minute (invariant 30). */
-bool concern_move_waits(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+static bool move_waits(const struct api_facts *facts, uint32_t service, bool has_switched,
+                       struct concern *concern) {
     uint64_t stalled_ms = facts->waiting[service].stalled_ms;
     struct course course;
-    if (!course_judge(facts, service, &course)) {
+    if (!course_judge(facts, service, &course) || course.has_switched != has_switched) {
         return false;
     }
     struct concern of_step = {0};
@@ -65,10 +66,19 @@ bool concern_move_waits(const struct api_facts *facts, uint32_t service, struct 
         return false;
     }
     concern->hidden = course.wait >= COURSE_GATE; /* the rows above say the same */
-    concern->word = course.has_switched ? "RECORDS WAIT" : concern->word;
     concern->since_wall_ms = course_is_held(&course) ? 0 : facts->wall_ms - stalled_ms;
     describe_wait(facts, service, &course, concern);
     return true;
+}
+
+bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
+                          struct concern *concern) {
+    return move_waits(facts, service, false, concern);
+}
+
+bool concern_records_wait(const struct api_facts *facts, uint32_t service,
+                          struct concern *concern) {
+    return move_waits(facts, service, true, concern);
 }
 
 /* --- a move that Noctua gave up --- */
@@ -88,17 +98,15 @@ static struct ending find_recent_turn(const struct api_facts *facts, const char 
     return ending_of(state, NULL);
 }
 
-bool concern_move_turned(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+static bool was_given_up(const struct api_facts *facts, uint32_t service, enum ending_kind kind,
+                         struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct ending ending = find_recent_turn(facts, s->name);
     struct course course;
-    if (ending.kind == ENDING_NONE || !service_is_managed(s)) {
+    if (ending.kind != kind || !service_is_managed(s)) {
         return false;
     }
-    concern->word = ending.kind == ENDING_UNDONE       ? "MOVE UNDONE"
-                    : ending.kind == ENDING_REDIRECTED ? "MOVE REDIRECTED"
-                                                       : concern->word;
     concern->region = spec_find_region(&state->spec, ending.move->to);
     concern->since_wall_ms = ending.move->wall_ms + ending.move->took_ms;
     concern->news = ending.move->epoch;
@@ -118,6 +126,19 @@ bool concern_move_turned(const struct api_facts *facts, uint32_t service, struct
     concern_say(concern->sentence, "%s: ", s->name);
     concern_end_sentence(concern, concern->text, "The details");
     return true;
+}
+
+bool concern_move_ended(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    return was_given_up(facts, service, ENDING_ENDED, concern);
+}
+
+bool concern_move_undone(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+    return was_given_up(facts, service, ENDING_UNDONE, concern);
+}
+
+bool concern_move_redirected(const struct api_facts *facts, uint32_t service,
+                             struct concern *concern) {
+    return was_given_up(facts, service, ENDING_REDIRECTED, concern);
 }
 
 /* --- a store that `before_switch` may have left writable --- */

@@ -154,7 +154,8 @@ static void only_the_first_message_opens_an_incident(void **state) {
 /* An automatic failover to the east. */
 static struct execution *begin_move(struct scene *scene) {
     struct execution *execution = &scene->state.services[0].execution;
-    (void)TEXT_COPY(scene->state.spec.regions[scene->state.spec.region_count++].name, "west");
+    scene->state.spec.region_count = 2;
+    (void)TEXT_COPY(scene->state.spec.regions[1].name, "west");
     *execution = (struct execution){.kind = EXECUTION_FAILOVER,
                                     .phase = EXECUTION_RUNNING,
                                     .epoch = 3,

@@ -13,7 +13,7 @@
 #include "explain/facts.h"
 #include "base/alarm.h"
 
-#define CONCERN_KIND_MAX 48
+#define CONCERN_KIND_MAX 64
 #define CONCERN_TEXT_SIZE 512
 
 enum concern_level {
