@@ -1,4 +1,5 @@
 /* A move to the active region gives way to the next failover when that region dies. */
+#include "core/capacity.h"
 #include "core/debts.h"
 #include "plan_rules.h"
 #include "play.h"
@@ -11,6 +12,19 @@ static struct group *open_switched(uint32_t features) {
     return group;
 }
 
+/* The latch gets its first request while the records wait. Returns the fields of the reply. */
+static struct command_step send_latch(struct group *group) {
+    struct command_step latch = {.step = group_execution(group)->step_count - 1,
+                                 .before = {.used = true, .size_bytes = 4, .bytes = "east"},
+                                 .after = {.used = true, .size_bytes = 4, .bytes = "west"}};
+    (void)TEXT_COPY(latch.fence, play_step(group, STEP_DNS)->fence_before);
+    assert_int_equal(group_step(group, COMMAND_INTENT, &latch), CORE_OK);
+    latch = (struct command_step){.step = latch.step, .attempt = 1};
+    assert_int_equal(group_step(group, COMMAND_ATTEMPT, &latch), CORE_OK);
+    (void)TEXT_COPY(latch.change_id, "C1");
+    return latch;
+}
+
 static void swap_health(struct group *group) {
     play_vote(group, EAST, OPINION_UP);
     play_kill(group, WEST);
@@ -20,15 +34,6 @@ static void assert_takes_over(struct group *group, uint32_t to) {
     assert_true(play_lead(group, 2 * CONFIRM_S));
     assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
     assert_int_equal(group_execution(group)->to, to);
-}
-
-static void assert_arrives(struct group *group, uint32_t region) {
-    play_on(group);
-    assert_int_equal(group_execution(group)->result, RESULT_DONE);
-    assert_int_equal(lease_region(group->state, 0), region);
-    assert_int_equal(move_users_region(group_service(group)), region);
-    assert_false(group_service(group)->half_moved);
-    assert_int_equal(group_service(group)->debt_count, 0);
 }
 
 static void test_only_the_records_of_the_next_failover_wait_for_the_debt(void **state) {
@@ -46,7 +51,7 @@ static void test_only_the_records_of_the_next_failover_wait_for_the_debt(void **
     const struct step *steps = group_execution(group)->steps;
     assert_false(
         step_can_start(group_execution(group), (uint32_t)(play_step(group, STEP_DNS) - steps)));
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
@@ -58,21 +63,14 @@ static void test_records_that_were_never_sent_leave_no_debt(void **state) {
     play_kill(group, WEST);
     assert_takes_over(group, EAST);
     assert_int_equal(group_service(group)->debt_count, 0);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
     assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
 static void test_sent_records_and_a_sent_latch_both_become_debts(void **state) {
     struct group *group = open_switched(WITH_LATCH);
-    const struct execution *execution = group_execution(group);
-    struct command_step latch = {.step = execution->step_count - 1,
-                                 .before = {.used = true, .size_bytes = 4, .bytes = "east"},
-                                 .after = {.used = true, .size_bytes = 4, .bytes = "west"}};
     (void)state;
-    (void)TEXT_COPY(latch.fence, play_step(group, STEP_DNS)->fence_before);
-    assert_int_equal(group_step(group, COMMAND_INTENT, &latch), CORE_OK);
-    latch = (struct command_step){.step = latch.step, .attempt = 1};
-    assert_int_equal(group_step(group, COMMAND_ATTEMPT, &latch), CORE_OK);
+    (void)send_latch(group);
     swap_health(group);
     assert_takes_over(group, EAST);
     assert_int_equal(group_service(group)->debt_count, 2);
@@ -93,6 +91,30 @@ static void test_cooldown_holds_the_way_back_once_the_records_are_accepted(void 
     assert_false(play_lead(group, COOLDOWN_S - 2 * CONFIRM_S));
     assert_true(has_suspect(group));
     assert_true(play_lead(group, 4 * CONFIRM_S));
+}
+
+static void test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region(void **state) {
+    struct group *group = open_switched(WITH_LATCH);
+    (void)state;
+    play_next(group);
+    play_next(group);
+    assert_int_equal(play_step(group, STEP_DNS)->phase, STEP_DONE);
+    swap_health(group);
+    assert_null(group_next_step(group, 0));
+    assert_false(play_lead(group, COOLDOWN_S - 2 * CONFIRM_S));
+    assert_true(play_lead(group, 4 * CONFIRM_S));
+}
+
+static void test_only_an_armed_latch_starts_the_cooldown(void **state) {
+    (void)state;
+    for (uint32_t is_armed = 0; is_armed < 2; is_armed++) {
+        struct group *group = open_switched(WITH_LATCH);
+        struct command_step latch = send_latch(group);
+        group_service(group)->armed = is_armed;
+        assert_int_equal(group_step(group, COMMAND_ACCEPTED, &latch), CORE_OK);
+        swap_health(group);
+        assert_int_equal(play_lead(group, 2 * CONFIRM_S), !is_armed);
+    }
 }
 
 static void test_max_moves_holds_the_way_back_until_its_window_has_passed(void **state) {
@@ -118,7 +140,61 @@ static void test_a_failover_by_a_person_gives_way_only_to_a_person(void **state)
     assert_false(has_suspect(group));
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_IN_PROGRESS);
     play_order(group, EXECUTION_FAILOVER, EAST);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
+}
+
+static void test_a_move_home_that_cannot_begin_gives_way_to_a_person(void **state) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    (void)play_begin_run(group);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_order(group, EXECUTION_SWITCHOVER, EAST);
+    play_kill(group, EAST);
+    assert_null(group_next_step(group, 0));
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    play_assert_arrives(group, WEST);
+}
+
+static void test_a_move_does_not_give_way_while_its_forced_config_is_under_way(void **state) {
+    struct group *group = play_open(WITH_SET);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    mongo_lose_majority(play_facts());
+    play_facts()->config_committed = true;
+    group->dead = LOST;
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    play_until_sent(group, STEP_FORCE);
+    assert_true(move_holds_failover(group_service(group), false));
+    play_next(group);
+    assert_false(move_holds_failover(group_service(group), false));
+}
+
+static void test_a_move_does_not_give_way_without_room_for_its_debts(void **state) {
+    struct group *group = open_switched(0);
+    (void)state;
+    group_service(group)->debt_count = DEBT_MAX - 2;
+    assert_false(move_holds_failover(group_service(group), true));
+    group_service(group)->debt_count++;
+    assert_true(move_holds_failover(group_service(group), true));
+}
+
+static void test_without_zones_the_switch_starts_the_cooldown(void **state) {
+    struct group *group = play_open(WITH_COPIES);
+    struct spec_service *spec = &group->state->spec.services[0];
+    (void)state;
+    spec->zone_count = spec->record_count = 0;
+    play_failover(group);
+    assert_int_equal(play_start(group, STEP_CAPACITY), CORE_OK);
+    assert_int_equal(play_end(group, STEP_CAPACITY, STEP_DONE), CORE_OK);
+    assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+    assert_int_equal(play_end(group, STEP_LEASE, STEP_DONE), CORE_OK);
+    assert_int_equal(play_start(group, STEP_SWITCH), CORE_OK);
+    assert_true(execution_is_open(group_execution(group))); /* it still raises copies */
+    assert_int_equal(group_service(group)->last_move_end_ms, group->state->time_ms);
 }
 
 static void test_errors_open_no_window_while_the_move_arrives(void **state) {
@@ -161,7 +237,7 @@ static void test_an_undo_gives_way_when_the_origin_dies(void **state) {
     play_kill(group, EAST);
     assert_takes_over(group, NORTH);
     assert_int_equal(run->phase, RUN_ABORTED);
-    assert_arrives(group, NORTH);
+    play_assert_arrives(group, NORTH);
 }
 
 static void test_a_takeover_that_lapses_is_decided_again(void **state) {
@@ -174,7 +250,7 @@ static void test_a_takeover_that_lapses_is_decided_again(void **state) {
     assert_int_equal(move_users_region(group_service(group)), EAST);
     assert_takes_over(group, EAST);
     assert_int_equal(group_execution(group)->users_in, EAST);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
 }
 
 /* Nobody else would put the records right, or give the lease to anybody. */
@@ -189,7 +265,7 @@ static void test_a_takeover_is_undone_rather_than_ended(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 1);
     assert_true(play_lead(group, 2));
     assert_int_equal(group_execution(group)->turn, TURN_UNDO);
-    assert_arrives(group, WEST);
+    play_assert_arrives(group, WEST);
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
@@ -201,7 +277,7 @@ static void test_errors_do_not_hold_a_takeover(void **state) {
     play_next(group);
     play_errors(group, EAST, ERRORS_MANY, false);
     play_revive(group, WEST);
-    assert_arrives(group, EAST);
+    play_assert_arrives(group, EAST);
 }
 
 /* The takeover's origin is the west, but the records still name the east. */
@@ -215,6 +291,17 @@ static void test_records_leave_only_a_dead_region_for_one_that_is_down(void **st
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_NONE);
     play_vote(group, EAST, OPINION_UP);
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
+}
+
+static void test_a_cold_region_is_probed_while_the_records_name_it(void **state) {
+    struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
+    (void)state;
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    play_vote(group, WEST, OPINION_UP);
+    play_until_sent(group, STEP_DNS);
+    assert_int_equal(capacity_probed_regions(group->state, 0), BIT(EAST));
+    play_order(group, EXECUTION_FAILOVER, NORTH);
+    assert_int_equal(capacity_probed_regions(group->state, 0), BIT(EAST) | BIT(NORTH));
 }
 
 static void test_the_records_of_a_cancelled_move_stay_in_the_living_region(void **state) {
@@ -235,8 +322,14 @@ int main(void) {
         PLAY(test_records_that_were_never_sent_leave_no_debt),
         PLAY(test_sent_records_and_a_sent_latch_both_become_debts),
         PLAY(test_cooldown_holds_the_way_back_once_the_records_are_accepted),
+        PLAY(test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region),
+        PLAY(test_only_an_armed_latch_starts_the_cooldown),
         PLAY(test_max_moves_holds_the_way_back_until_its_window_has_passed),
         PLAY(test_a_failover_by_a_person_gives_way_only_to_a_person),
+        PLAY(test_a_move_home_that_cannot_begin_gives_way_to_a_person),
+        PLAY(test_a_move_does_not_give_way_while_its_forced_config_is_under_way),
+        PLAY(test_a_move_does_not_give_way_without_room_for_its_debts),
+        PLAY(test_without_zones_the_switch_starts_the_cooldown),
         PLAY(test_errors_open_no_window_while_the_move_arrives),
         PLAY(test_the_window_outlasts_steps_and_a_cancel_of_the_move),
         PLAY(test_an_undo_gives_way_when_the_origin_dies),
@@ -244,6 +337,7 @@ int main(void) {
         PLAY(test_a_takeover_is_undone_rather_than_ended),
         PLAY(test_errors_do_not_hold_a_takeover),
         PLAY(test_records_leave_only_a_dead_region_for_one_that_is_down),
+        PLAY(test_a_cold_region_is_probed_while_the_records_name_it),
         PLAY(test_the_records_of_a_cancelled_move_stay_in_the_living_region),
     };
     return cmocka_run_group_tests_name("giving way", tests, NULL, NULL);
