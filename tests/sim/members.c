@@ -74,13 +74,6 @@ static void act_on(struct sim_node *node, enum member_wish wish) {
 
 /* A spare starts first (`noctuad join`), and is added as soon as somebody leads. */
 bool people_add_node(struct sim *sim) {
-    /* A new node has never heard from one that runs on an old copy, and would take it in
-     * (docs/limits.md). */
-    for (uint32_t i = 0; i < sim->node_count; i++) {
-        if (sim->nodes[i].has_lost_storage && sim->nodes[i].wanted) {
-            return false;
-        }
-    }
     for (uint32_t i = sim->member_count; i < sim->node_count; i++) {
         struct sim_node *node = &sim->nodes[i];
         if (!node->wanted && !node->was_member) {

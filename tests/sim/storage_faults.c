@@ -40,10 +40,23 @@ static bool leaves_quorum(struct sim *sim) {
     return voters >= 3;
 }
 
+static uint32_t machines_at_loss; /* a process lives through one world at a time */
+
+/* Those that are in the group, were, or are about to be. */
+static uint32_t count_machines(const struct sim *sim) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < sim->node_count; i++) {
+        count += sim->nodes[i].wanted || sim->nodes[i].was_member;
+    }
+    return count;
+}
+
 static void on_look(void *context) {
     struct sim_node *node = context;
     struct sim *sim = node->sim;
-    if (!node->wanted) {
+    /* A node that has joined since has never heard from it, and takes it in (docs/limits.md). */
+    bool has_newcomer = sim->counts[SIM_PUT_BACK] > 0 && count_machines(sim) > machines_at_loss;
+    if (!node->wanted || has_newcomer) {
         return;
     }
     bool late = sim->healed_us != 0 && sim->now_us >= sim->healed_us + REFUSED_WITHIN_US;
@@ -68,6 +81,7 @@ static bool lose(struct sim_node *node, bool (*forget)(struct sim_disk *disk), c
         return false;
     }
     sim->has_lost_storage = true;
+    machines_at_loss = count_machines(sim);
     node->has_lost_storage = true;
     node->was_member = true; /* the group knows it, though people may not have looked yet */
     sim_at(sim, sim->now_us + LOOK_US, on_look, node);
