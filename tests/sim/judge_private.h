@@ -1,6 +1,8 @@
 /* What the judge's files share.
  *
- *   judge.c          states and decisions, as each command leaves them; the end
+ *   judge.c          states and executions, as each command leaves them; the end
+ *   judge_decisions.c  automatic moves and turns
+ *   judge_users*.c   what users get (judge_users.h)
  *   judge_overrides.c  what people have forbidden
  *   judge_order.c    steps in their order
  *   judge_pace.c     `cooldown` and `max_moves`
@@ -272,6 +274,10 @@ static inline bool judged_is_turn(const struct execution *execution) {
 /* judge_order.c: of a plan that has just been opened; and after each command. */
 void judge_plan(struct judged_service *kept, const struct execution *execution);
 void judge_order(struct sim *sim, const struct execution *execution, uint32_t service);
+
+/* judge_decisions.c: after each command. */
+void judge_decision(struct sim *sim, const struct state *state, uint32_t service);
+void judge_begin(struct sim *sim, const struct state *state, uint32_t service);
 
 /* judge_pace.c: at a decision; and after each command. */
 void judge_pace(struct sim *sim, const struct state *state, uint32_t service);

@@ -14,6 +14,7 @@ sim_sources = files(
   'http.c',
   'judge.c',
   'judge_capacity.c',
+  'judge_decisions.c',
   'judge_effects.c',
   'judge_endpoints.c',
   'judge_evidence.c',
@@ -46,6 +47,7 @@ sim_sources = files(
   'pairs.c',
   'parts.c',
   'people.c',
+  'people_on_call.c',
   'pollers.c',
   'probes.c',
   'programs.c',
@@ -76,6 +78,8 @@ sim_sources = files(
   'versions.c',
   'world.c',
   'world_features.c',
+  'world_probes.c',
+  'world_spec.c',
 )
 
 # The same names twice in one program: of this version's core only one is kept.

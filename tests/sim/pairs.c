@@ -38,7 +38,8 @@ static uint32_t needs_of(int item) {
  * by itself what becomes of the writes that were under way. */
 static bool is_drawn(int item) {
     enum sim_fault fault = fault_of(item);
-    return item < WITH_COUNT || !(sim_fault_is_outcome(fault) || fault == SIM_DISK_LOST || fault == SIM_DISK_TORN);
+    return item < WITH_COUNT ||
+           !(sim_fault_is_outcome(fault) || fault == SIM_DISK_LOST || fault == SIM_DISK_TORN);
 }
 
 /* A group doesn't promise to bear two of these, so a world has at most one. */
@@ -78,7 +79,7 @@ void pairs_add(struct pairs *sum, const struct pairs *part) {
     }
 }
 
-uint64_t pairs_print(const struct pairs *pairs, bool lists_all) {
+uint64_t pairs_print(const struct pairs *pairs, bool is_demanded) {
     uint64_t possible = 0;
     uint64_t unmet = 0;
     for (int a = 0; a < PAIRS_ITEM_COUNT; a++) {
@@ -87,8 +88,10 @@ uint64_t pairs_print(const struct pairs *pairs, bool lists_all) {
                 continue;
             }
             possible++;
-            if (!pairs->have_met[a][b] && (unmet++ < LISTED_MAX || lists_all)) {
-                (void)printf("no world had %s and %s\n", word_of(b), word_of(a));
+            unmet += !pairs->have_met[a][b];
+            if (!pairs->have_met[a][b] && (is_demanded || unmet <= LISTED_MAX)) {
+                (void)printf("%s %s and %s\n", is_demanded ? "unmet pair:" : "no world had",
+                             word_of(b), word_of(a));
             }
         }
     }

@@ -13,7 +13,8 @@ struct pairs {
 /* Adds the pairs of a world that has ended. */
 void pairs_add_world(struct pairs *pairs, const struct sim *sim);
 void pairs_add(struct pairs *sum, const struct pairs *part);
-/* Lists the possible pairs that have not met, or the first of them. Returns their number. */
-uint64_t pairs_print(const struct pairs *pairs, bool lists_all);
+/* Lists the possible pairs that have not met: all if the run demands them, else the first few.
+ * Returns their number. */
+uint64_t pairs_print(const struct pairs *pairs, bool is_demanded);
 
 #endif

@@ -1,6 +1,4 @@
 /* Operators: at random, through the API's own calls on the node that leads (operators/server.h). */
-#include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,11 +6,8 @@
 #include "base/text.h"
 #include "core/move.h"
 #include "parts.h"
+#include "people_private.h"
 #include "set.h"
-#include "world.h"
-
-#define EAST 0
-#define WEST 1
 
 struct act {
     struct sim *sim;
@@ -37,100 +32,6 @@ struct sim_node *people_leader(struct sim *sim) {
     return NULL;
 }
 
-static void fill_checks(const struct sim *sim, struct spec_service *service) {
-    for (uint32_t c = 0; c < sim->check_count; c++) {
-        struct spec_check *check = &service->checks[c];
-        (void)TEXT_COPY(check->name, world_checks[c].name);
-        for (uint32_t r = 0; r < world_serving_count(sim); r++) {
-            (void)snprintf(check->url[r], sizeof check->url[r], "http://%s/%s", world_regions[r],
-                           world_checks[c].name);
-        }
-        check->expect[0] = (struct status_range){200, 399};
-        check->expect_count = 1;
-        check->rise = 2;
-        check->critical = world_checks[c].critical;
-    }
-    service->check_count = sim->check_count;
-}
-
-/* The limit must be four probes or more. */
-static void fill_errors(const struct sim *sim, struct spec_service *service) {
-    for (uint32_t c = 0; c < service->check_count; c++) {
-        struct spec_check *check = &service->checks[c];
-        uint64_t least_ms = check->interval_ms * UINT64_C(400) / sim->errors_percent;
-        check->errors_percent = sim->errors_percent;
-        check->errors_window_ms =
-            (uint32_t)(least_ms > sim->errors_window_ms ? least_ms : sim->errors_window_ms);
-    }
-}
-
-static struct spec *make_spec(struct sim *sim, uint32_t feature_level) {
-    struct spec *spec = calloc(1, sizeof *spec);
-    if (spec == NULL) {
-        abort();
-    }
-    for (uint32_t r = 0; r < 3; r++) {
-        (void)snprintf(spec->regions[r].name, NAME_SIZE, "%s", world_regions[r]);
-        spec->regions[r].role = r < world_serving_count(sim) ? REGION_SERVE : REGION_WITNESS;
-    }
-    spec->region_count = 3;
-    spec->service_count = sim->service_count;
-    for (uint32_t s = 0; s < spec->service_count; s++) {
-        struct spec_service *service = &spec->services[s];
-        (void)snprintf(service->name, sizeof service->name, "svc%u", s + 1);
-        (void)TEXT_COPY(service->owner, WORLD_OWNER);
-        service->mode = sim->usual;
-        service->home = EAST;
-        for (uint32_t r = 1; r < world_serving_count(sim); r++) {
-            service->targets[service->target_count++] = r;
-        }
-        fill_checks(sim, service);
-        service->zone_count = sim->zone_count;
-        service->record_count = sim->zone_count;
-        for (uint32_t z = 0; z < sim->zone_count; z++) {
-            struct spec_zone *zone = &service->zones[z];
-            struct spec_record *record = &service->records[z];
-            (void)snprintf(zone->id, sizeof zone->id, "Z%u", z + 1);
-            (void)snprintf(zone->fence_name, sizeof zone->fence_name, "_noctua-svc%u.%s", s + 1,
-                           target_domains[z]);
-            record->zone = z;
-            (void)snprintf(record->name, sizeof record->name, "svc%u.%s", s + 1, target_domains[z]);
-            (void)TEXT_COPY(record->type, "A");
-            record->kind = RECORD_VALUES;
-            for (uint32_t r = 0; r < world_serving_count(sim); r++) {
-                (void)TEXT_COPY(record->value[r].text, world_addresses[r]);
-            }
-        }
-        if (s == 0 && sim->set != NULL) {
-            set_fill_spec(sim, &service->mongo);
-        }
-        paces_fill_spec(sim, s, feature_level, service);
-        if (sim->errors_percent != 0 && feature_level >= 3) {
-            fill_errors(sim, service);
-        }
-        if (world_with(sim, WITH_LATCH) && feature_level >= 2) {
-            service->latch.region = WEST;
-            (void)TEXT_COPY(service->latch.bucket.id, LATCH_BUCKET);
-            (void)TEXT_COPY(service->latch.bucket.fence_name, LATCH_HOST);
-        }
-        if (sim->clusters != NULL && feature_level >= 2) {
-            clusters_fill_spec(sim->clusters, s, feature_level, service);
-        }
-        if (sim->runbooks != NULL && feature_level >= 2) {
-            runbooks_fill_spec(sim->runbooks, service, feature_level);
-        }
-        service->policy = (struct spec_policy){.confirm_ms = sim->confirm_ms,
-                                               .cooldown_ms = sim->cooldown_ms,
-                                               .max_moves = sim->max_moves,
-                                               .max_moves_window_ms = 3600000,
-                                               .lease_ms = sim->lease_ms};
-        if (world_with(sim, WITH_REPAIR) && feature_level >= 3) {
-            service->policy.foreign_change = FOREIGN_REPAIR;
-        }
-    }
-    return spec;
-}
-
 static struct command *new_command(enum command_kind kind) {
     struct command *command = calloc(1, sizeof *command);
     if (command == NULL) {
@@ -152,8 +53,7 @@ static void change_plan(struct sim *sim, struct plan *plan) {
     }
 }
 
-/* Home, if it names no region. */
-static uint32_t region_of_record(struct sim *sim, uint32_t service) {
+uint32_t people_region_of_record(struct sim *sim, uint32_t service) {
     char address[64];
     target_address(sim->target, 0, world_services[service], address);
     return world_region_at(address) == NONE_INDEX ? EAST : world_region_at(address);
@@ -169,7 +69,7 @@ static void move(const struct act *act, const struct api_facts *facts, enum exec
     uint32_t to = moves ? other : active;
     struct move_preview preview;
     if (kind == EXECUTION_ADOPT) { /* as the record says */
-        to = region_of_record(act->sim, act->service);
+        to = people_region_of_record(act->sim, act->service);
     }
     if (kind == EXECUTION_STANDBY && chance_below(&act->sim->chance, 4) != 0) {
         to = other;
@@ -249,7 +149,7 @@ static void choose(const struct act *act, const struct api_facts *facts, enum co
 
 static void apply_spec(const struct act *act, const struct api_facts *facts) {
     struct sim *sim = act->sim;
-    struct spec *spec = make_spec(sim, facts->state->feature_level);
+    struct spec *spec = world_make_spec(sim, facts->state->feature_level);
     bool is_first = facts->state->spec_index == 0;
     sim->has_whole_spec |= facts->state->feature_level >= USERS_LEVEL && sim->healed_us == 0;
     for (uint32_t s = 0; act->tidies && !is_first && s < spec->service_count; s++) {
@@ -387,7 +287,7 @@ static void act_at(struct sim_node *node, enum people_wish wish, uint32_t servic
     sim_at_node(node, node->sim->now_us, on_act, act, true);
 }
 
-static void act_as(struct sim *sim, enum people_wish wish, uint32_t service, bool tidies) {
+void people_act_as(struct sim *sim, enum people_wish wish, uint32_t service, bool tidies) {
     struct sim_node *leader = people_leader(sim);
     if (leader != NULL) {
         act_at(leader, wish, service, tidies);
@@ -395,11 +295,11 @@ static void act_as(struct sim *sim, enum people_wish wish, uint32_t service, boo
 }
 
 void people_cancel(struct sim *sim) {
-    act_as(sim, WISH_CANCEL, 0, false);
+    people_act_as(sim, WISH_CANCEL, 0, false);
 }
 
 void people_release_step(struct sim *sim) {
-    act_as(sim, WISH_RELEASE_STEP, 0, false);
+    people_act_as(sim, WISH_RELEASE_STEP, 0, false);
 }
 
 /* Of each that thinks that it leads. */
@@ -417,17 +317,17 @@ static void read_everywhere(struct sim *sim) {
     }
 }
 
-static bool is_wished(const struct sim *sim, enum people_wish wish) {
+bool people_may_wish(const struct sim *sim, enum people_wish wish) {
     return (sim->unwished >> wish & 1) == 0;
 }
 
 void people_ask_for(struct sim *sim, enum people_wish wish, uint32_t service) {
-    if (is_wished(sim, wish)) {
-        act_as(sim, wish, service, false);
+    if (people_may_wish(sim, wish)) {
+        people_act_as(sim, wish, service, false);
     }
 }
 
-static const struct state *leader_state(struct sim *sim) {
+const struct state *people_leader_state(struct sim *sim) {
     const struct sim_node *leader = people_leader(sim);
     return leader == NULL ? NULL : node_state(leader);
 }
@@ -457,15 +357,15 @@ bool people_act(struct sim *sim) {
         WISH_MAINTENANCE, WISH_APPROVE,    WISH_RELEASE_STEP, WISH_RELEASE_STEP, WISH_REPAIR,
         WISH_REJECT,      WISH_RELEASE,
     };
-    const struct state *state = leader_state(sim);
+    const struct state *state = people_leader_state(sim);
     uint32_t service = (uint32_t)chance_below(&sim->chance, sim->service_count);
     enum people_wish wish = wishes[chance_below(&sim->chance, ARRAY_LENGTH(wishes))];
     if (state != NULL && service < state->spec.service_count &&
         chance_below(&sim->chance, 2) == 0) {
         wish = likely_wish(sim, &state->services[service]);
     }
-    if (is_wished(sim, wish)) {
-        act_as(sim, wish, service, false);
+    if (people_may_wish(sim, wish)) {
+        people_act_as(sim, wish, service, false);
     }
     read_everywhere(sim);
     return false;
@@ -480,8 +380,8 @@ struct news {
 static void on_news(void *context) {
     struct news news = *(struct news *)context;
     free(context);
-    if (is_wished(news.sim, news.wish)) {
-        act_as(news.sim, news.wish, news.service, false);
+    if (people_may_wish(news.sim, news.wish)) {
+        people_act_as(news.sim, news.wish, news.service, false);
     }
 }
 
@@ -531,7 +431,7 @@ void people_hear_of_decision(struct sim *sim, uint32_t service) {
     struct sim_node *leader = people_leader(sim);
     if (chance_below(&sim->chance, 2) == 0 || leader != sim_current()) {
         act_later(sim, wish, service, 20 * SIM_MS);
-    } else if (is_wished(sim, wish)) {
+    } else if (people_may_wish(sim, wish)) {
         act_at_once(leader, wish, service);
     }
 }
@@ -564,238 +464,10 @@ void people_plan_switchover(struct sim *sim) {
 }
 
 void people_first_spec(struct sim *sim) {
-    act_as(sim, WISH_SPEC, 0, true);
+    people_act_as(sim, WISH_SPEC, 0, true);
 }
 
 bool people_change_spec(struct sim *sim) {
-    act_as(sim, WISH_SPEC, (uint32_t)chance_below(&sim->chance, sim->service_count), false);
+    people_act_as(sim, WISH_SPEC, (uint32_t)chance_below(&sim->chance, sim->service_count), false);
     return false;
-}
-
-/* Its plan went on without it. */
-static bool has_failed_step(const struct execution *execution) {
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        enum step_phase phase = execution->steps[i].phase;
-        bool records = execution->steps[i].kind != STEP_SCALE &&
-                       execution->steps[i].kind != STEP_BEFORE_SWITCH;
-        if (records && (phase == STEP_REFUSED || phase == STEP_UNKNOWN)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool wants_adoption(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    bool stopped = execution->phase == EXECUTION_ENDED && !judge_is_of_capacity(execution) &&
-                   (execution->result == RESULT_STOPPED || execution->result == RESULT_HALF_MOVED ||
-                    (execution->result == RESULT_DONE && has_failed_step(execution)));
-    return !execution_is_open(execution) &&
-           (!service->adopted || service->released || service->half_moved || stopped);
-}
-
-/* Whether its records are as they were left before it, and its own result says nothing of them. A
- * move that switched, or sent a record, isn't excused by having been cancelled. */
-static bool hides_what_was_left(const struct sim *sim, uint32_t s, const struct service *service) {
-    const struct execution *execution = &service->execution;
-    if (execution->kind == EXECUTION_READMIT || execution->kind == EXECUTION_ADOPT ||
-        judge_is_of_capacity(execution)) {
-        return true;
-    }
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        bool switched = step->kind == STEP_SWITCH && step->phase == STEP_DONE;
-        if (switched || (step->kind == STEP_DNS && step->attempts > 0)) {
-            return false;
-        }
-    }
-    return judge_left_open(sim, s) &&
-           (execution->result == RESULT_CANCELLED || execution->result == RESULT_LAPSED);
-}
-
-static void put_right(struct sim *sim, uint32_t s, const struct service *service, uint32_t zone) {
-    char address[64];
-    target_address(sim->target, zone, service->name, address);
-    const char *wanted = world_addresses[service->adopted ? service->active : EAST];
-    bool ours = world_region_at(address) != NONE_INDEX &&
-                (!sim->has_old_records[s] || text_equal(address, wanted));
-    /* What has stopped or was released before a readmission, an adoption that only put fences back,
-     * or a move that was cancelled at once, is as it was left, and status shows the latter:
-     * TARGET_FOREIGN tells them. */
-    bool left = hides_what_was_left(sim, s, service) && service->adopted && !service->half_moved &&
-                !sim->faults_on && !text_equal(address, wanted);
-    /* Somebody's. An adoption that is under way has looked at it already. Put right by hand, seldom
-     * before Noctua has found it itself */
-    if ((!ours || left) && !execution_is_open(&service->execution) &&
-        (!sim->faults_on || chance_below(&sim->chance, 8) == 0)) {
-        target_edit_record(sim->target, zone, service->name, wanted);
-    }
-}
-
-/* An adoption takes what is there for true: records and replica set have to agree. False: they
- * can't, since a forced config has left that region out. */
-static bool lead_where_the_record_says(struct sim *sim, uint32_t service) {
-    uint32_t region = region_of_record(sim, service);
-    if (service != 0 || sim->set == NULL || sim->set_steer != MONGO_STEER_CONFIG ||
-        set_primary_region(sim->set) == region) {
-        return true;
-    }
-    set_lead_to(sim->set, region);
-    return set_has_voter(sim->set, region);
-}
-
-/* In the healing they make the zones say the same. */
-static void make_records_agree(struct sim *sim, uint32_t service) {
-    const char *name = world_services[service];
-    char first[64];
-    char other[64];
-    target_address(sim->target, 0, name, first);
-    for (uint32_t z = 1; z < sim->zone_count && !sim->faults_on; z++) {
-        target_address(sim->target, z, name, other);
-        if (!text_equal(first, other)) {
-            target_edit_record(sim->target, z, name, first);
-        }
-    }
-}
-
-/* Whoever has let go of `prefer`, or has taken it back by hand in the middle of the move, must see
- * to it that the set doesn't go back by itself: nothing of the move does. Likewise where it was
- * refused, as on a set without a fence: the move shows the step and why, and goes on. */
-static bool is_without_preference(struct sim *sim, const struct execution *execution) {
-    if (execution_is_open(execution) && execution_kind_moves(execution->kind) &&
-        set_touched_us(sim->set) >= judge_opened_us(sim, 0)) {
-        return true;
-    }
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        if (step->kind == STEP_PREFER &&
-            (step->phase == STEP_RELEASED || step->phase == STEP_REFUSED)) {
-            return execution_is_open(execution);
-        }
-    }
-    return false;
-}
-
-/* Whoever has changed the set by hand, or has adopted it with other priorities than the service
- * needs, is told that its primary isn't where the service is. A move sees to that by itself. */
-static void lead_back(struct sim *sim, const struct service *service) {
-    if (sim->set_steer != MONGO_STEER_CONFIG) {
-        return; /* moves must end wherever the primary has gone */
-    }
-    bool moved = execution_kind_moves(service->execution.kind) &&
-                 service->execution.result == RESULT_DONE &&
-                 set_touched_us(sim->set) < judge_opened_us(sim, 0);
-    bool at_rest =
-        service->adopted && !service->half_moved && !execution_is_open(&service->execution);
-    bool waits = !sim->faults_on && wants_adoption(service); /* which goes by the records */
-    bool asked = !sim->faults_on || chance_below(&sim->set_chance, 8) == 0;
-    bool astray = set_primary_region(sim->set) != service->active;
-    bool split = !sim->faults_on && set_is_split(sim->set);
-    if (at_rest && asked && !waits && ((astray && !moved) || split)) {
-        if (set_has_voter(sim->set, service->active)) {
-            set_lead_to(sim->set, service->active);
-        } else { /* a forced config has left that region out, and its move was given up */
-            act_as(sim, WISH_FAILOVER, 0, true);
-        }
-    }
-    if (asked && is_without_preference(sim, &service->execution) &&
-        set_primary_region(sim->set) != service->execution.to) {
-        set_lead_to(sim->set, service->execution.to);
-    }
-}
-
-void people_lead_back(struct sim *sim) {
-    const struct state *state = leader_state(sim);
-    if (state != NULL && sim->set != NULL) {
-        lead_back(sim, &state->services[0]);
-    }
-}
-
-/* What befalls a set in the middle of a move takes many moves to be seen. */
-static void perhaps_move(struct sim *sim, const struct service *service) {
-    bool often = sim->options.of_set || chance_below(&sim->set_chance, 3) == 0;
-    bool asked = sim->faults_on && !sim->falls_often && often;
-    enum people_wish wish =
-        chance_below(&sim->set_chance, 2) == 0 ? WISH_FAILOVER : WISH_SWITCHOVER;
-    if (asked && service->adopted && !execution_is_open(&service->execution) &&
-        is_wished(sim, wish)) {
-        act_as(sim, wish, 0, false);
-    }
-}
-
-/* A service that nobody has adopted can't be moved: its records follow the replica set. */
-static bool record_where_the_set_leads(struct sim *sim, uint32_t service) {
-    const struct state *state = leader_state(sim);
-    uint32_t region = set_primary_region(sim->set);
-    bool may = !sim->faults_on && state != NULL && !service_is_managed(&state->services[service]) &&
-               region < world_serving_count(sim);
-    for (uint32_t z = 0; z < sim->zone_count && may; z++) {
-        target_edit_record(sim->target, z, state->services[service].name, world_addresses[region]);
-    }
-    return may;
-}
-
-void people_adopt(struct sim *sim, uint32_t service) {
-    make_records_agree(sim, service);
-    bool agrees =
-        lead_where_the_record_says(sim, service) || record_where_the_set_leads(sim, service);
-    act_as(sim, agrees ? WISH_ADOPT : WISH_FAILOVER, service, true);
-}
-
-void people_prepare(struct sim *sim, uint32_t service, bool repairs) {
-    act_as(sim, repairs ? WISH_REPAIR : WISH_PREPARE, service, true);
-}
-
-void people_heed_pages(struct sim *sim) {
-    for (uint32_t s = 0; s < sim->service_count; s++) {
-        uint64_t alarms = pages_about(sim->pages, world_services[s], sim->now_us);
-        if ((alarms & ALARM_BIT(ALARM_APPROVAL_WANTED)) != 0) {
-            people_ask_for(sim, WISH_APPROVE, s);
-        }
-        if ((alarms & ALARM_BIT(ALARM_STORE_WRITABLE)) != 0) {
-            runbooks_mend_store(sim->runbooks, s);
-        }
-    }
-}
-
-void people_look_after(struct sim *sim) {
-    people_look_after_nodes(sim);
-    const struct state *state = leader_state(sim);
-    if (state == NULL) {
-        return;
-    }
-    if (state->spec_index == 0) {
-        people_first_spec(sim);
-        return;
-    }
-    runbooks_answer_switchovers(sim->runbooks);
-    if (!sim->faults_on || chance_below(&sim->chance, 2) == 0) {
-        people_heed_pages(sim);
-    }
-    if (sim->set != NULL) {
-        lead_back(sim, &state->services[0]);
-        perhaps_move(sim, &state->services[0]);
-    }
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        for (uint32_t z = 0; z < sim->zone_count; z++) {
-            put_right(sim, s, &state->services[s], z);
-        }
-        /* In a calm world, what a move has left stays for a while. */
-        bool leaves_it = sim->is_calm && sim->faults_on &&
-                         service_is_managed(&state->services[s]) &&
-                         chance_below(&sim->chance, 4) != 0;
-        if (wants_adoption(&state->services[s]) && !leaves_it) {
-            people_adopt(sim, s);
-        }
-    }
-}
-
-void people_tidy(struct sim *sim) {
-    const struct state *state = leader_state(sim);
-    for (uint32_t s = 0; state != NULL && s < state->spec.service_count; s++) {
-        for (uint32_t i = 0; i < 2 * state->override_count; i++) {
-            act_as(sim, WISH_END, s, true);
-        }
-    }
-    people_look_after(sim);
 }

@@ -157,7 +157,7 @@ struct sim {
     uint64_t disk_most_us;     /* that a sync takes, usually */
     uint64_t distance_us;      /* one way between two regions */
     bool is_calm;          /* nodes, disks, links and requests seldom fail, so that moves get far */
-    bool is_storm; /* every fault comes, so that the rare ones meet */
+    bool is_storm;         /* every fault comes, so that the rare ones meet */
     bool has_whole_spec;   /* with all features, before the faults ended */
     bool has_lost_storage; /* a node has, once */
     enum mongo_steer set_steer;
@@ -338,6 +338,9 @@ void old_records_at_repair(struct sim *sim);
 uint32_t judge_repairs_since(const struct sim *sim, uint32_t service, uint64_t since_us);
 uint64_t judge_last_repair_us(const struct sim *sim, uint32_t service);
 
+/* world_spec.c: the caller frees it */
+struct spec *world_make_spec(struct sim *sim, uint32_t feature_level);
+
 /* set_world.c: whether this world has a replica set, and what it is like */
 void set_draw(struct sim *sim);
 void set_begin(struct sim *sim);
@@ -347,7 +350,7 @@ void set_fill_spec(const struct sim *sim, struct spec_mongo *ret);
 void recovery_draw(struct sim *sim);
 void recovery_begin(struct sim *sim);
 
-/* people.c */
+/* people.c, people_on_call.c */
 /* What is asked for counts when it is accepted (true never comes of these). */
 bool people_act(struct sim *sim);
 /* A later step of `before_switch` has begun: somebody may get doubts. */
