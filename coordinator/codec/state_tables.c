@@ -115,7 +115,6 @@ static const struct bind_row execution_rows[] = {
     ROW_ENUM(struct execution, turn, EXECUTION_TURN_COUNT),
     ROW_NUMBER(struct execution, approved_to, REGION_MAX - 1),
     ROW_TEXT(struct execution, approved_by),
-    ROW_PLACE(struct execution, users_in, REGION_MAX),
     ROW_BOOL(struct execution, is_beyond_latch),
 };
 const struct bind_table execution_table =
@@ -248,6 +247,7 @@ static const struct bind_row service_rows[] = {
     ROW_PLACES_NUMBERS(struct service, failed_start_ms, TIME_MAX_MS),
     ROW_NUMBER(struct service, writable, (UINT64_C(1) << REGION_MAX) - 1),
     ROW_MESSAGE(struct service, program, started_program_table),
+    ROW_NUMBER(struct service, users_behind, UINT64_C(1) << (REGION_MAX - 1)),
 };
 const struct bind_table service_table =
     BIND_TABLE(struct service, noctua__service__descriptor, service_rows);

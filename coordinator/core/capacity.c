@@ -5,6 +5,7 @@
 
 #include "apply/apply.h"
 #include "base/text.h"
+#include "core/move.h"
 #include "core/policy.h"
 #include "core/restart_strategy.h"
 #include "old_moves.h"
@@ -62,7 +63,8 @@ uint32_t capacity_probed_regions(const struct state *state, uint32_t service) {
     bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
     uint32_t regions = 0;
     for (uint32_t r = 0; moves && r < state->spec.region_count; r++) {
-        bool is_left = execution->has_stages && (r == execution->from || r == execution->users_in);
+        bool is_left = execution->has_stages &&
+                       (r == execution->from || r == move_users_region(&state->services[service]));
         regions |=
             (uint32_t)((r == execution->to || is_left) && capacity_is_cold(state, service, r)) << r;
     }

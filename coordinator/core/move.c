@@ -57,16 +57,9 @@ bool move_has_redirected(const struct service *service) {
     return has && execution->to == service->active;
 }
 
-/* A failover that took a move's place may lapse, and is then decided again. */
-static bool is_lapsed_takeover(const struct execution *execution) {
-    return execution->turn == TURN_TAKEOVER && execution->result == RESULT_LAPSED;
-}
-
 uint32_t move_users_region(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    bool is_on_its_way = execution_is_moving(execution) && !move_has_redirected(service);
-    bool stayed = execution->has_stages && (is_on_its_way || is_lapsed_takeover(execution));
-    return stayed && execution->users_in != NONE_INDEX ? execution->users_in : service->active;
+    return service->users_behind != 0 ? (uint32_t)__builtin_ctz(service->users_behind)
+                                      : service->active;
 }
 
 uint32_t move_origin(const struct service *service, uint32_t to) {
@@ -74,7 +67,7 @@ uint32_t move_origin(const struct service *service, uint32_t to) {
     if (to != service->active) {
         return service->active;
     }
-    /* The last move may have been an attempt to go back, and a repair names no other region. */
+    /* The last operation's other region. A repair has none: then the runbook's memory tells. */
     uint32_t from = last->from != to ? last->from : last->to;
     uint32_t stray = before_switch_stray_region(service);
     return from == to && stray != NONE_INDEX ? stray : from;
@@ -88,7 +81,7 @@ static bool leaves_traces(const struct service *service) {
 
 /* A switchover's plan makes every step wait for `capacity`. A failover because of errors waits in
  * the same way, but only while its origin is alive. */
-static bool is_preparing(const struct execution *execution) {
+static bool errors_failover_prepares(const struct execution *execution) {
     const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
     return execution->of_errors && capacity != NULL && !step_is_ended(capacity->phase) &&
            !move_has_cut_over(execution);
@@ -107,13 +100,15 @@ static bool is_judged(const struct execution *execution) {
 
 /* --- the question --- */
 
-static bool is_redirected_now(const struct state *state, uint32_t service) {
-    bool is = false;
-    for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        is = is || (move_may_turn_to(state, service, r) &&
-                    move_turn_gate(state, service, r) == GATE_COUNT);
+/* Also if the redirection waits for a person: after a switch, `cooldown` would hold the users. */
+static bool may_be_redirected(const struct state *state, uint32_t service) {
+    const uint32_t of_people = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
+    uint32_t region = move_turn_target(state, service);
+    if (region == NONE_INDEX) {
+        return false;
     }
-    return is;
+    enum gate gate = move_turn_gate(state, service, region);
+    return gate == GATE_COUNT || (GATE_BIT(gate) & of_people) != 0;
 }
 
 /* Nobody is taken to a region that is down, unless the region where they are is dead. Then the
@@ -123,8 +118,8 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
                                   enum standing origin) {
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
-        return execution->users_in != execution->to &&
-               standing_of(state, service, execution->users_in) == STANDING_DEAD;
+        uint32_t users = move_users_region(&state->services[service]);
+        return users != execution->to && standing_of(state, service, users) == STANDING_DEAD;
     }
     if (kind != STEP_SWITCH) {
         return origin == STANDING_DEAD || (is_failover_by_person(execution) &&
@@ -134,7 +129,7 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
     return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
            capacity_is_cold(state, service, execution->to) &&
            standing_of(state, service, execution->to) == STANDING_DEAD &&
-           !is_redirected_now(state, service);
+           !may_be_redirected(state, service);
 }
 
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind) {
@@ -147,7 +142,7 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
         return HOLD_NONE;
     }
     enum standing origin = standing_of(state, service, execution->from);
-    if (is_preparing(execution) && origin != STANDING_DEAD) {
+    if (errors_failover_prepares(execution) && origin != STANDING_DEAD) {
         return HOLD_PREPARING;
     }
     switch (standing_of(state, service, execution->to)) {
@@ -169,13 +164,16 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 
 /* --- when the destination is dead --- */
 
-/* A forced config has left the origin's members out, and a person who orders a failover may know
- * of a danger that no check sees. A move to the active region has no way back. */
+/* A person who orders a failover may know of a danger that no check sees, and so may one who moves
+ * a half-moved service. A forced config has left the origin's members out. A move to the active
+ * region has no way back. */
 static bool may_be_given_up(const struct service *service) {
     const struct execution *execution = &service->execution;
-    return is_judged(execution) && !is_failover_by_person(execution) &&
-           execution_find_step(execution, STEP_FORCE) == NULL && execution->to != service->active &&
-           (execution->phase == EXECUTION_RUNNING || !execution->automatic);
+    bool is_noctuas = execution->automatic
+                          ? execution->phase == EXECUTION_RUNNING
+                          : execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;
+    return is_judged(execution) && is_noctuas &&
+           execution_find_step(execution, STEP_FORCE) == NULL && execution->to != service->active;
 }
 
 enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
@@ -188,8 +186,10 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     if (standing_of(state, service, execution->to) != STANDING_DEAD) {
         /* An automatic move doesn't keep an origin that could serve waiting without its lease. */
         enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
-        bool is_held = execution->automatic && hold != HOLD_NONE && hold != HOLD_PREPARING;
-        return is_held && standing_is_settled(origin) && !leaves_traces(s) ? WAY_END : WAY_NONE;
+        if (!execution->automatic || hold == HOLD_NONE || hold == HOLD_PREPARING ||
+            !standing_is_settled(origin) || move_has_promoted(execution)) {
+            return WAY_NONE;
+        }
     }
     if (standing_is_settled(origin)) {
         return leaves_traces(s) ? WAY_UNDO : WAY_END;
@@ -202,9 +202,6 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
 
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
-    if (!may_be_given_up(s) || standing_of(state, service, s->execution.to) != STANDING_DEAD) {
-        return false;
-    }
     enum move_way_out way = move_way_out_of(state, service);
     if (region == s->active) {
         return way == WAY_UNDO;
@@ -213,8 +210,8 @@ bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t regi
         !spec_may_serve(&state->spec, service, region)) {
         return false;
     }
-    if (capacity_is_cold(state, service,
-                         region)) { /* one more is tried, so that none is tried twice */
+    /* Only the first redirection may try a cold standby, so that two of them can't take turns. */
+    if (capacity_is_cold(state, service, region)) {
         return s->execution.turn != TURN_REDIRECT;
     }
     return standing_is_settled(standing_of(state, service, region)) &&
@@ -284,15 +281,22 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
 
 /* --- the next failover --- */
 
-/* A move to the active region has switched, or puts an earlier move right. If that region fails,
- * the move can't help anybody. */
+/* A move leads to the active region if it has switched, or if it puts a half-moved service right.
+ * When that region is down, the move can't help anybody. An automatic failover has a suspicion to
+ * prove that. */
 static bool gives_way(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
-    bool is_held_at_start = execution->phase == EXECUTION_DECIDED && !automatic;
-    return execution->has_stages && (execution->phase == EXECUTION_RUNNING || is_held_at_start) &&
-           execution->to == service->active && !(automatic && is_failover_by_person(execution)) &&
-           (force == NULL || step_is_ended(force->phase)) && debts_count(service) < DEBT_MAX;
+    if (!execution->has_stages || execution->to != service->active ||
+        debts_count(service) >= DEBT_MAX || (force != NULL && !step_is_ended(force->phase))) {
+        return false;
+    }
+    if (automatic) {
+        return execution->phase == EXECUTION_RUNNING && is_judged(execution) &&
+               !is_failover_by_person(execution);
+    }
+    return execution->phase != EXECUTION_CANCELLING &&
+           service->back_ms[service->active] == STEADY_DOWN;
 }
 
 bool move_holds_failover(const struct service *service, bool automatic) {
@@ -300,6 +304,8 @@ bool move_holds_failover(const struct service *service, bool automatic) {
 }
 
 bool move_needs_person(const struct service *service) {
-    return service->half_moved && !gives_way(service, true) &&
-           !is_lapsed_takeover(&service->execution);
+    /* A failover that took a move's place may lapse, and is then decided again. */
+    bool has_lapsed =
+        service->execution.turn == TURN_TAKEOVER && service->execution.result == RESULT_LAPSED;
+    return service->half_moved && !gives_way(service, true) && !has_lapsed;
 }

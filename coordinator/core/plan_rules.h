@@ -28,7 +28,8 @@ bool under_maintenance(const struct state *state, uint32_t service, uint32_t reg
 /* verdict/recent.c */
 /* For a move with stages. A step has started: the cut-over counts for `max_moves`. */
 void move_note_step(struct state *state, uint32_t service);
-/* The switch is done, or records or the latch have taken a change: `cooldown` may start. */
+/* The switch is done, or records or the latch have taken a change. If that has moved the users,
+ * `cooldown` starts. */
 void move_note_redirect(struct state *state, uint32_t service);
 /* The move's last step has ended: `cooldown` starts anew. */
 void move_note_end(struct state *state, uint32_t service);

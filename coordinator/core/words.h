@@ -46,8 +46,8 @@
 #define WORDS_MOVE_NEEDS_PLACE "stopped: a move's before_switch needed its place"
 #define WORDS_MOVED_AGAIN "the service moved again, or was released"
 #define WORDS_ENDED "the new region can't take the users, and nothing was promoted"
-#define WORDS_UNDO "undoes the move to a region that is dead: "
-#define WORDS_REDIRECT "redirects the move from a region that is dead: "
+#define WORDS_UNDO "undoes the move to a region that has failed: "
+#define WORDS_REDIRECT "redirects the move from a region that has failed: "
 #define WORDS_MOVE_ENDED "the move has ended"
 
 #endif

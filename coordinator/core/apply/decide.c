@@ -207,7 +207,6 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
                                  enum execution_kind kind, uint64_t epoch,
                                  const struct plan *plan) {
     struct service *s = &a->state->services[service];
-    uint32_t users_in = move_users_region(s);
     execution_give_way(a, service);
     if (a->state->feature_level >= 3) {
         s->raise = capacity_last_raise(a->state, service);
@@ -244,7 +243,6 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
     execution->has_stages = a->state->feature_level >= 4 && execution_kind_moves(kind);
     if (execution->has_stages) {
         const struct spec_service *spec = &a->state->spec.services[service];
-        execution->users_in = users_in;
         execution->is_beyond_latch =
             spec_has_latch(spec) && to != spec->latch.region && to != spec->home;
         standing_note_move(a->state, service);

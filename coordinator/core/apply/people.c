@@ -362,8 +362,8 @@ enum core_error apply_cancel(struct apply *a) {
         return CORE_PHASE;
     }
     event_add_service(a, EVENT_CANCEL, service);
-    if (move_holds_failover(&a->state->services[service],
-                            true)) { /* else a window is about something else */
+    /* Beside a move that holds no failover, a window is about another failure. */
+    if (move_holds_failover(&a->state->services[service], true)) {
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }
     execution->cancelled = true;

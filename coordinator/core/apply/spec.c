@@ -49,6 +49,15 @@ static uint32_t moved_region(const struct spec *from, const struct spec *to, uin
                                        : NONE_INDEX;
 }
 
+static uint32_t moved_regions(const struct spec *from, const struct spec *to, uint32_t bits) {
+    uint32_t moved = 0;
+    for (uint32_t r = 0; r < from->region_count; r++) {
+        uint32_t place = moved_region(from, to, r);
+        moved |= place == NONE_INDEX ? 0 : (bits >> r & 1) << place;
+    }
+    return moved;
+}
+
 static void move_times(uint64_t times_ms[REGION_MAX], const struct spec *from,
                        const struct spec *to) {
     uint64_t kept_ms[REGION_MAX] = {0};
@@ -63,13 +72,12 @@ static void move_times(uint64_t times_ms[REGION_MAX], const struct spec *from,
 
 static void move_regions(struct service *service, const struct spec *from, const struct spec *to) {
     struct opinion kept[REGION_MAX][NODE_MAX];
-    uint32_t writable = 0;
+    uint32_t writable = moved_regions(from, to, service->writable);
     memset(kept, 0, sizeof kept);
     for (uint32_t r = 0; r < from->region_count; r++) {
         uint32_t place = moved_region(from, to, r);
         if (place != NONE_INDEX) {
             memcpy(kept[place], service->opinions[r], sizeof kept[place]);
-            writable |= (service->writable >> r & 1) << place;
         }
     }
     memcpy(service->opinions, kept, sizeof kept);
@@ -80,9 +88,7 @@ static void move_regions(struct service *service, const struct spec *from, const
     bool has_runbook = to->services[spec_find_service(to, service->name)].before_switch[0] != '\0';
     bool has_stray = writable != 0 && writable != UINT32_C(1) << service->active;
     service->writable = has_runbook && has_stray ? writable : 0;
-    if (service->execution.has_stages) {
-        service->execution.users_in = moved_region(from, to, service->execution.users_in);
-    }
+    service->users_behind = moved_regions(from, to, service->users_behind);
     if (service->execution.approved_by[0] != '\0') {
         uint32_t place = moved_region(from, to, service->execution.approved_to);
         service->execution.approved_to = place == NONE_INDEX ? 0 : place;

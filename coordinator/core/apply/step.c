@@ -573,6 +573,10 @@ enum core_error apply_switch(struct apply *a) {
     (void)TEXT_COPY(event->to, region_name(a->state, service->execution.to));
     bool stays = service->active == service->execution.to;
     before_switch_note_switch(a, c->service);
+    if (service->execution.has_stages) {
+        uint32_t users = move_users_region(service);
+        service->users_behind = users == service->execution.to ? 0 : UINT32_C(1) << users;
+    }
     service->active = service->execution.to;
     move_note_redirect(a->state, c->service);
     service->promoted_away = false;

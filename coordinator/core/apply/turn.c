@@ -21,7 +21,7 @@ static void note_failed_start(struct state *state, uint32_t service) {
 void move_note_time(struct apply *a, uint32_t service) {
     struct execution *execution = &a->state->services[service].execution;
     if (execution->approved_by[0] != '\0' &&
-        standing_of(a->state, service, execution->to) != STANDING_DEAD) {
+        standing_is_alive(standing_of(a->state, service, execution->to))) {
         memset(execution->approved_by, 0,
                sizeof execution->approved_by); /* it was for that failure */
         execution->approved_to = 0;
@@ -89,12 +89,17 @@ enum core_error apply_turn(struct apply *a) {
     execution->automatic = true;
     execution->turn = undoes ? TURN_UNDO : TURN_REDIRECT;
     execution->is_counted = is_counted;
+    for (uint32_t i = 0; undoes && i < execution->step_count; i++) {
+        if (execution->steps[i].kind ==
+            STEP_BEFORE_SWITCH) { /* the active region may be read-only */
+            execution->steps[i].continue_on_failure = false;
+        }
+    }
     memcpy(execution->actor, actor, sizeof execution->actor);
     (void)TEXT_COPY(execution->reason, undoes ? WORDS_UNDO : WORDS_REDIRECT);
     (void)text_copy(execution->reason + strlen(execution->reason), NAME_SIZE,
                     region_name(a->state, dead));
     memcpy(execution->gates, c->gates, sizeof execution->gates);
     execution->mongo = c->mongo;
-    memset(&s->suspect, 0, sizeof s->suspect);
     return CORE_OK;
 }

@@ -548,6 +548,9 @@ static void propose_in_window(struct round *r, uint32_t s) {
     bool confirmed = citations.majority_age_ms >= steady_confirm_ms(state, s);
     if (failing == 0) {
         propose_decide(r, s, to, &citations, gates);
+    } else if (state->feature_level >= 4 && others == GATE_BIT(GATE_MODE) &&
+               (failing & evidence) != 0) {
+        return; /* a TICK has just come: the note shall have the evidence of the next reports */
     } else if (confirmed && others == GATE_BIT(GATE_MODE)) {
         propose_note(r, s, spec->mode == MODE_ADVISE ? NOTE_ASKED : NOTE_WOULD_HAVE, to, others,
                      gates);

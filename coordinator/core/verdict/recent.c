@@ -29,7 +29,11 @@ void move_note_step(struct state *state, uint32_t service) {
 
 void move_note_redirect(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
-    if (s->execution.has_stages && may_start_cooldown(&s->execution) && move_has_redirected(s)) {
+    if (!move_has_redirected(s)) {
+        return;
+    }
+    s->users_behind = 0;
+    if (s->execution.has_stages && may_start_cooldown(&s->execution)) {
         s->last_move_end_ms = time_or_one(state);
     }
 }

@@ -33,7 +33,7 @@ enum standing standing_of(const struct state *state, uint32_t service, uint32_t 
 static bool is_becoming_dead(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
     return state->feature_level >= 4 && s->back_ms[region] == STEADY_DOWN &&
-           s->down_ms[region] != DOWN_FOR_LONG && steady_is_voted_down(state, service, region);
+           s->down_ms[region] != DOWN_FOR_LONG;
 }
 
 uint64_t standing_changes_ms(const struct state *state, uint32_t service, uint32_t region) {

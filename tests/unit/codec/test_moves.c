@@ -50,7 +50,7 @@ static void test_a_takeover_and_its_debt_come_back(void **state) {
     play_until_sent(group, STEP_DNS);
     play_failover(group);
     assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
-    assert_int_equal(group_execution(group)->users_in, WEST);
+    assert_int_equal(move_users_region(group_service(group)), WEST);
     restore(group);
     play_on(group);
     assert_int_equal(group_execution(group)->result, RESULT_DONE);

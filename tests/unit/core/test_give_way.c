@@ -168,6 +168,7 @@ static void test_a_move_does_not_give_way_while_its_forced_config_is_under_way(v
     group->dead = LOST;
     play_order(group, EXECUTION_FAILOVER, WEST);
     play_until_sent(group, STEP_FORCE);
+    play_vote(group, WEST, OPINION_DOWN);
     assert_true(move_holds_failover(group_service(group), false));
     play_next(group);
     assert_false(move_holds_failover(group_service(group), false));
@@ -249,7 +250,7 @@ static void test_a_takeover_that_lapses_is_decided_again(void **state) {
     assert_int_equal(group_execution(group)->result, RESULT_LAPSED);
     assert_int_equal(move_users_region(group_service(group)), EAST);
     assert_takes_over(group, EAST);
-    assert_int_equal(group_execution(group)->users_in, EAST);
+    assert_int_equal(move_users_region(group_service(group)), EAST);
     play_assert_arrives(group, EAST);
 }
 
@@ -300,6 +301,8 @@ static void test_a_cold_region_is_probed_while_the_records_name_it(void **state)
     play_vote(group, WEST, OPINION_UP);
     play_until_sent(group, STEP_DNS);
     assert_int_equal(capacity_probed_regions(group->state, 0), BIT(EAST));
+    assert_true(move_holds_failover(group_service(group), false)); /* the west is well */
+    play_vote(group, WEST, OPINION_DOWN);
     play_order(group, EXECUTION_FAILOVER, NORTH);
     assert_int_equal(capacity_probed_regions(group->state, 0), BIT(EAST) | BIT(NORTH));
 }
@@ -316,8 +319,36 @@ static void test_the_records_of_a_cancelled_move_stay_in_the_living_region(void 
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
 }
 
+static void test_a_cancel_does_not_hide_where_the_users_are(void **state) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    play_kill(group, WEST);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_order(group, EXECUTION_FAILOVER, NORTH);
+    play_until(group, STEP_DNS);
+    play_kill(group, NORTH);
+    assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
+}
+
+static void test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held(void **state) {
+    struct group *group = play_open(0);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    play_kill(group, WEST);
+    assert_true(play_lead(group, 3 * CONFIRM_S));
+    play_next(group);
+    play_revive(group, WEST);
+    play_vote(group, EAST, OPINION_DOWN);
+    play_assert_turns(group, TURN_UNDO, WEST);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        PLAY(test_a_cancel_does_not_hide_where_the_users_are),
+        PLAY(test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held),
         PLAY(test_only_the_records_of_the_next_failover_wait_for_the_debt),
         PLAY(test_records_that_were_never_sent_leave_no_debt),
         PLAY(test_sent_records_and_a_sent_latch_both_become_debts),

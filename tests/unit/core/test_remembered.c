@@ -182,7 +182,8 @@ static void test_what_is_remembered_follows_a_region_to_its_new_place(void **sta
     (void)state;
     play_kill(group, WEST);
     service->failed_start_ms[WEST] = 4711;
-    service->execution.users_in = service->execution.approved_to = WEST;
+    service->execution.approved_to = WEST;
+    service->users_behind = BIT(WEST);
     (void)TEXT_COPY(service->execution.approved_by, "alice");
     assert_int_equal(group_spec(group, swap_west_and_north(group)), CORE_OK);
     assert_int_equal(service->writable, BIT(EAST) | BIT(NORTH));
@@ -190,7 +191,7 @@ static void test_what_is_remembered_follows_a_region_to_its_new_place(void **sta
     assert_int_equal(standing_of(group->state, 0, WEST), STANDING_WELL);
     assert_int_equal(service->failed_start_ms[NORTH], 4711);
     assert_int_equal(service->failed_start_ms[WEST], 0);
-    assert_int_equal(service->execution.users_in, NORTH);
+    assert_int_equal(move_users_region(service), NORTH);
     assert_int_equal(service->execution.approved_to, NORTH);
 }
 

@@ -67,13 +67,9 @@ static void test_missing_votes_change_no_standing(void **state) {
     play_vote(group, WEST, OPINION_DOWN);
     play_wait(group, 1);
     play_vote(group, WEST, OPINION_UNKNOWN);
-    play_wait(group, 2 * CONFIRM_S);
+    play_wait(group, CONFIRM_S - 2);
     assert_int_equal(standing(group, WEST), STANDING_FAILING);
-    play_vote(group, WEST, OPINION_DOWN);
-    play_wait(group, 0);
-    assert_int_equal(standing(group, WEST), STANDING_DEAD);
-    play_vote(group, WEST, OPINION_UNKNOWN);
-    play_wait(group, 2 * CONFIRM_S);
+    play_wait(group, 1); /* only time does */
     assert_int_equal(standing(group, WEST), STANDING_DEAD);
 }
 

@@ -238,21 +238,53 @@ static void test_an_undo_asks_a_person_when_its_runbook_fails(void **state) {
     }
 }
 
-static void test_an_undo_closes_the_window_of_a_switchover_that_prepared(void **state) {
-    struct group *group = play_open(WITH_COPIES | WITH_RUNBOOK | WITH_MORE_REGIONS);
+static void test_a_switchover_of_a_half_moved_service_is_not_undone(void **state) {
+    struct group *group = play_open(WITH_COPIES | WITH_RUNBOOK);
     (void)state;
-    play_order(group, EXECUTION_SWITCHOVER, NORTH);
+    play_order(group, EXECUTION_FAILOVER, WEST);
     (void)play_begin_run(group);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
-    play_order(group, EXECUTION_SWITCHOVER, WEST); /* of a service that is half-moved */
-    play_next(group);
-    play_errors(group, EAST, ERRORS_TOO_MANY, false);
-    play_errors(group, SOUTH, ERRORS_FEW, true);
-    assert_false(play_lead(group, 5));
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_kill(group, WEST);
-    assert_true(has_suspect(group));
-    assert_int_equal(play_turn(group, EAST), CORE_OK);
-    assert_false(has_suspect(group));
+    play_assert_waits(group);
+}
+
+static void test_an_undo_whose_runbook_is_aborted_gives_no_lease(void **state) {
+    struct group *group = play_open_due_undo(0);
+    (void)state;
+    play_assert_turns(group, TURN_UNDO, EAST);
+    const struct run *run = play_begin_run(group);
+    play_program(group, run, RUN_STEP_FAILED);
+    struct command *abort = group_new(COMMAND_RUN_CHOICE);
+    abort->run_choice = (struct command_run_choice){
+        .number = run->number, .step = run->step, .choice = CHOICE_ABORT};
+    assert_int_equal(group_do(group, abort), CORE_OK);
+    play_on(group);
+    assert_int_equal(group_execution(group)->result, RESULT_HALF_MOVED);
+    assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
+}
+
+static void test_a_switchover_ends_when_the_votes_on_its_destination_go_missing(void **state) {
+    struct group *group = play_open(0);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_SWITCH);
+    play_vote(group, WEST, OPINION_DOWN);
+    play_vote(group, WEST, OPINION_UNKNOWN);
+    play_wait(group, CONFIRM_S);
+    assert_int_equal(lease_region(group->state, 0), EAST);
+}
+
+static void test_a_vetoed_redirection_keeps_users_from_a_dead_cold_standby(void **state) {
+    struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
+    (void)state;
+    play_failover(group);
+    assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
+    play_wait(group, CONFIRM_S);
+    play_on(group);
+    assert_int_equal(group_service(group)->active, EAST);
+    play_lift(group, OVERRIDE_VETO, "");
+    play_assert_turns(group, TURN_REDIRECT, NORTH);
 }
 
 static void test_an_undo_is_never_turned(void **state) {
@@ -424,7 +456,10 @@ int main(void) {
         PLAY(test_a_move_that_may_have_promoted_is_undone),
         PLAY(test_an_undo_waits_until_the_origin_has_been_alive_for_confirm),
         PLAY(test_an_undo_asks_a_person_when_its_runbook_fails),
-        PLAY(test_an_undo_closes_the_window_of_a_switchover_that_prepared),
+        PLAY(test_a_switchover_of_a_half_moved_service_is_not_undone),
+        PLAY(test_an_undo_whose_runbook_is_aborted_gives_no_lease),
+        PLAY(test_a_switchover_ends_when_the_votes_on_its_destination_go_missing),
+        PLAY(test_a_vetoed_redirection_keeps_users_from_a_dead_cold_standby),
         PLAY(test_an_undo_is_never_turned),
         PLAY(test_an_undo_first_settles_the_config_that_was_sent),
         PLAY(test_an_undo_obeys_the_gates_of_the_replica_set),

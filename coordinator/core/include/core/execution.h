@@ -189,7 +189,6 @@ struct execution {
     bool gave_way;   /* another move took its place while it was moving */
     bool is_counted; /* for `max_moves`: itself, or with the move that it undoes or redirects */
     enum execution_turn turn;
-    uint32_t users_in;            /* the region that the records named when the move was opened */
     uint32_t approved_to;         /* a person has allowed a TURN to this region ... */
     char approved_by[ACTOR_SIZE]; /* ... unless this is "" */
     bool is_beyond_latch;         /* the latch can send users only home or to its own region */

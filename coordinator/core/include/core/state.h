@@ -194,8 +194,10 @@ struct service {
     /* From feature level 4 on. The arrays are by region. */
     uint64_t down_ms[REGION_MAX];         /* since when it is down; 0: it isn't, or no TICK came */
     uint64_t failed_start_ms[REGION_MAX]; /* when a move gave up this cold standby; 0: never */
-    uint32_t writable; /* bits of regions whose store `before_switch` may have left writable; 0:
-                          only the active region */
+    uint32_t writable;     /* bits of regions whose store `before_switch` may have left writable; 0:
+                              only the active region */
+    uint32_t users_behind; /* the bit of the region that the records still name after a switch; 0:
+                              they name the active region */
     struct started_program program; /* of that runbook, until its node has reported its end */
 };
 
