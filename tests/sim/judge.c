@@ -509,10 +509,11 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
                         service->name, left, (unsigned long long)service->epoch);
         return false;
     }
-    if (sim->stores[s].exists && sim->stores[s].writable != UINT32_C(1) << service->active) {
+    if (sim->stores[s].exists &&
+        (sim->stores[s].writable != UINT32_C(1) << service->active || service->writable != 0)) {
         (void)error_set(why, ERROR_UNAVAILABLE,
                         "the store follows (41): people have done what the pages say, and the "
-                        "store of %s is still wrong",
+                        "store of %s is still wrong, or still in doubt",
                         service->name);
         return false;
     }

@@ -10,15 +10,20 @@ bool judged_is_of_cut_over(enum step_kind kind) {
            kind == STEP_FORCE || kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH;
 }
 
-bool judged_may_have_promoted(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    bool may_have = service->half_moved || service->promoted_away;
+bool judged_has_sent_promotion(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        may_have = may_have || (judged_is_of_cut_over(step->kind) && step->attempts > 0 &&
-                                step->phase != STEP_REFUSED);
+        if (judged_is_of_cut_over(step->kind) && step->attempts > 0 &&
+            step->phase != STEP_REFUSED) {
+            return true;
+        }
     }
-    return may_have;
+    return false;
+}
+
+bool judged_may_have_promoted(const struct service *service) {
+    return service->half_moved || service->promoted_away ||
+           judged_has_sent_promotion(&service->execution);
 }
 
 /* A group of the first release counts also what people moved. */

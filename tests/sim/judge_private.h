@@ -286,6 +286,7 @@ void judge_note_pace(struct sim *sim, const struct state *state, uint32_t servic
 bool judged_has_used_moves(const struct judged *judged, const struct state *state,
                            uint32_t service);
 bool judged_is_of_cut_over(enum step_kind kind);
+bool judged_has_sent_promotion(const struct execution *execution);
 bool judged_may_have_promoted(const struct service *service);
 
 /* judge_effects.c: after each command. */

@@ -310,6 +310,10 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
     if (by_leader && kept->phase == RUN_STEP_STARTED && kept->step == command->run_step.step) {
         judge_result(sim, state, run, kept, kept->id);
     }
+    if (by_leader && run->epoch != 0 && !kept->ended &&
+        command->run_step.phase == RUN_STEP_LAPSED) {
+        judge_users_run_lapsed(sim, state, run);
+    }
     run_step_eid(run, state->incarnation, id);
     if (command != NULL && command->kind == COMMAND_RUN_CHOICE &&
         command->run_choice.number == run->number &&

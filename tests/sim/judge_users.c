@@ -207,13 +207,11 @@ static bool is_hindered(const struct look *look) {
            ((!moves || has_lost_records(execution)) && look->region != look->service->active);
 }
 
-/* For how long the region has been alive. One that fails in part may look dead by chance. */
-static uint64_t alive_us(const struct look *look, uint32_t region) {
-    const struct region_truth *truth = &look->sim->truth.regions[look->s][region];
+uint64_t judge_users_alive_us(const struct sim *sim, uint32_t s, uint32_t region) {
+    const struct region_truth *truth = &sim->truth.regions[s][region];
     uint64_t seen_us =
-        since(look, larger(truth->outage_end_us, look->kept->looked_dead_us[region]));
-    return truth->down_since_us != 0 ? 0
-                                     : larger(seen_us, truth_fine_us(look->sim, look->s, region));
+        sim->now_us - larger(truth->outage_end_us, sim->users.services[s].looked_dead_us[region]);
+    return truth->down_since_us != 0 ? 0 : larger(seen_us, truth_fine_us(sim, s, region));
 }
 
 /* For how long the region has been able to serve, or as a cold standby to start. */
@@ -225,12 +223,13 @@ static uint64_t able_us(const struct look *look, uint32_t region) {
     if (sim->truth.regions[look->s][region].lacks_copies) {
         return region == look->service->active ? 0 : since(look, look->kept->barren_us[region]);
     }
-    return alive_us(look, region);
+    return judge_users_alive_us(look->sim, look->s, region);
 }
 
 /* For how long the region has been plainly dead, or plainly alive. */
 static uint64_t plain_us(const struct look *look, uint32_t region) {
-    return larger(truth_down_us(look->sim, look->s, region), alive_us(look, region));
+    return larger(truth_down_us(look->sim, look->s, region),
+                  judge_users_alive_us(look->sim, look->s, region));
 }
 
 /* EXCUSE_COUNT: there is none. */
@@ -241,10 +240,12 @@ static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
         has_runbook_failed(look)) {
         return EXCUSE_RUNBOOK_FAILED;
     }
-    if (is_open && !execution->automatic && execution->kind == EXECUTION_FAILOVER) {
-        return EXCUSE_PERSONS_FAILOVER;
+    if (is_open && !execution->automatic &&
+        (execution->kind == EXECUTION_FAILOVER ||
+         (look->service->half_moved && execution->to != look->service->active))) {
+        return EXCUSE_ORDERED;
     }
-    if (is_open && (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0 && !judged_has_switched(execution)) {
+    if (is_open && (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0) {
         return EXCUSE_CHECK_SKIPPED;
     }
     if (is_open && plain_us(look, execution->to) < due_us) {

@@ -2,7 +2,8 @@
  * true state (truth.h). README.md has its four rules.
  *
  *   judge_users.c        rules 2 and 3: what users lack for too long, and the excuses
- *   judge_users_moves.c  rules 1 and 4: what Noctua does to users */
+ *   judge_users_moves.c  rules 1 and 4: what Noctua does to users
+ *   judge_users_waits.c  what a move waits for, and its runbook */
 #ifndef SIM_JUDGE_USERS_H
 #define SIM_JUDGE_USERS_H
 
@@ -17,7 +18,7 @@
     X(VOTES_MISSING, "votes-missing")                                                              \
     X(CLOCKS_JUMPED, "clocks-jumped")                                                              \
     X(CHECK_SKIPPED, "check-skipped")                                                              \
-    X(PERSONS_FAILOVER, "persons-failover")                                                        \
+    X(ORDERED, "ordered-move")                                                                     \
     X(COMES_AND_GOES, "comes-and-goes")                                                            \
     X(BOTH_DOWN, "switchover-both-down")                                                           \
     X(COLD_LEFT, "only-cold-left")                                                                 \
@@ -64,12 +65,16 @@ struct users_move {
     uint64_t opened_us;
     bool is_judged; /* it was opened at feature level 4 */
     bool is_open, has_switched;
+    bool has_promoted; /* it, or an earlier move, may have: the origin can't simply go on */
+    bool has_sent;     /* a promotion of its own */
     bool is_of_living; /* a switchover, or a failover from a region that never looked dead */
     uint32_t from, to;
-    uint64_t begun;              /* bits of its steps */
-    uint32_t attempts[STEP_MAX]; /* of its steps */
-    uint64_t run_us;             /* for which its runbook has worked since it was last begun */
-    uint64_t cost_us;            /* for which it has kept the lease from a living region */
+    uint64_t begun;                 /* bits of its steps */
+    uint32_t attempts[STEP_MAX];    /* of its steps */
+    uint64_t run_us;                /* for which its runbook has worked since it was last begun */
+    uint64_t run_begun_us, held_us; /* that runbook; for how long pauses have held it */
+    uint64_t idle_us;               /* for which a step has waited without a reason */
+    uint64_t cost_us;               /* for which it has kept the lease from a living region */
 };
 
 /* What the judge remembers of a service. A time of 0 means "never" or "not now". */
@@ -78,6 +83,7 @@ struct users_service {
     uint64_t unserved_us;         /* since when */
     uint64_t well_us, well_index; /* the checks could last see it well; the last entry then */
     uint64_t unwell_us;
+    uint64_t turned_us;             /* Noctua gave a move up, and nobody has been paged yet */
     uint64_t progress, progress_us; /* a digest of its move, and when that changed last */
     uint64_t help_us;               /* a page that asks for help was open */
     uint64_t hindered_us;           /* Noctua could not, or was not allowed to, move it */
@@ -105,6 +111,8 @@ void judge_users_begin(struct sim *sim);
 bool judge_users_are_settled(struct sim *sim);
 /* A person has said no during the present outage, and so knows of it. */
 bool judge_users_is_declined(const struct sim *sim, const struct state *state, uint32_t service);
+/* For how long the region has been alive. One that fails in part may look dead by chance. */
+uint64_t judge_users_alive_us(const struct sim *sim, uint32_t service, uint32_t region);
 void judge_users_excuse(struct sim *sim, uint32_t service, enum users_excuse excuse);
 void judge_users_add_counts(struct users_counts *sum, const struct users_counts *part);
 void judge_users_print(const struct users_counts *counts);
@@ -116,6 +124,11 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t se
 /* At each look; look_us has passed since the last one. */
 void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t service,
                               uint64_t look_us);
+
+/* --- judge_users_waits.c --- */
+
+/* The leader has ended the run of a move for its time-out. */
+void judge_users_run_lapsed(struct sim *sim, const struct state *state, const struct run *run);
 /* The leader has committed the start of a step of the run. */
 void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run);
 /* A program of the runbook `before_switch` starts while another one, of `since_us`, runs on that
@@ -123,7 +136,7 @@ void judge_users_run_step(struct sim *sim, const struct state *state, const stru
 void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id,
                          uint64_t since_us);
 
-/* --- both --- */
+/* --- for other judges, too --- */
 
 bool judged_is_open_step(const struct execution *execution, enum step_kind kind);
 bool judged_has_switched(const struct execution *execution);

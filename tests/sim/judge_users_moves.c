@@ -3,18 +3,14 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "judge_private.h"
-#include "judge_users.h"
+#include "judge_users_private.h"
 
 #define SENT "users are sent by the true health (38)"
 #define TAKEN "service is taken by the true health (38)"
 #define COSTS "a move between living regions costs its stated time (39)"
 #define LASTING "Noctua acts on a lasting failure (10)"
-#define TIMED "before_switch has its time, and no more (40)"
-#define ALONE "before_switch runs once at a time (42)"
-#define HELD "a pause holds every step (43)"
 
-#define LOOK_SLACK_US SIM_SECOND /* the truth is looked at twice a second */
+#define SICK_PERCENT 45 /* which no observer overlooks */
 #define CUT_OVER_SLACK_US (5 * SIM_SECOND)
 
 bool judged_is_open_step(const struct execution *execution, enum step_kind kind) {
@@ -27,18 +23,7 @@ bool judged_has_switched(const struct execution *execution) {
     return step != NULL && step->phase == STEP_DONE;
 }
 
-/* One service, right after a command or at a look. */
-struct moment {
-    struct sim *sim;
-    const struct state *state;
-    uint32_t s;
-    const struct execution *execution;
-    struct users_move *move;
-    uint64_t notice_us, confirm_us;
-    bool is_cold; /* its standbys are */
-};
-
-static struct moment moment_of(struct sim *sim, const struct state *state, uint32_t s) {
+struct moment moment_of(struct sim *sim, const struct state *state, uint32_t s) {
     const struct spec_service *spec = &state->spec.services[s];
     return (struct moment){.sim = sim,
                            .state = state,
@@ -48,10 +33,6 @@ static struct moment moment_of(struct sim *sim, const struct state *state, uint3
                            .notice_us = truth_notice_us(sim, state, s),
                            .confirm_us = spec->policy.confirm_ms * 995, /* clocks drift */
                            .is_cold = spec->checks[0].standby == STANDBY_SKIP};
-}
-
-static double seconds(uint64_t time_us) {
-    return (double)time_us / 1e6;
 }
 
 /* Something has happened that the true health of the last so_long_us spoke against. Returns whether
@@ -78,11 +59,6 @@ static bool has_lasting_failure(const struct moment *m, uint32_t region) {
     return truth->trouble_us != 0 &&
            m->sim->now_us - truth->trouble_since_us + LOOK_SLACK_US >= m->confirm_us &&
            m->sim->now_us - truth->trouble_us <= m->notice_us + BEGIN_WITHIN_MS * SIM_MS;
-}
-
-static bool is_paused(const struct moment *m) {
-    return (m->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
-           state_override(m->state, OVERRIDE_PAUSE, world_services[m->s], NULL) != NULL;
 }
 
 /* --- rule 1 --- */
@@ -125,14 +101,38 @@ static void judge_returned(const struct moment *m, const char *rule, const struc
     }
 }
 
+/* Until it has promoted something, an automatic move leaves no well region for a sick one. */
+static void judge_sick(const struct moment *m, const struct step *step) {
+    const struct execution *execution = m->execution;
+    uint64_t window_us = m->sim->errors_percent != 0 ? m->sim->truth.memory_us[m->s] : ERRORS_US;
+    uint64_t sick_us = m->sim->now_us - m->sim->region_sick_since_us[execution->to];
+    if (execution->automatic && !m->is_cold && !m->move->has_promoted &&
+        !world_with(m->sim, WITH_PACES) &&
+        regions_failing_percent(m->sim, execution->to) >= SICK_PERCENT &&
+        sick_us >= window_us + m->notice_us && is_known_fine(m, execution->from) &&
+        !is_excused(m, window_us + m->notice_us)) {
+        sim_broken(m->sim, TAKEN,
+                   "svc%u: %s starts, although %s is well and %s has failed %u %% for %.0f s",
+                   m->s + 1, step->name, world_regions[execution->from],
+                   world_regions[execution->to], regions_failing_percent(m->sim, execution->to),
+                   seconds(sick_us));
+    }
+}
+
 /* Only a cold standby takes users while it is down: from a dead region, and after its time. */
 static void judge_switch_of(const struct moment *m, const struct step *step) {
     const struct execution *execution = m->execution;
+    const struct step *runbook = execution_find_step(execution, STEP_BEFORE_SWITCH);
     bool is_last_hope = m->is_cold && execution->kind == EXECUTION_FAILOVER &&
                         has_lasting_failure(m, execution->from);
     m->sim->users.counts.sights[SIGHT_SWITCH]++;
     judge_direction(m, SENT, step, execution->from);
     judge_returned(m, SENT, step);
+    if (execution->turn == TURN_UNDO && runbook != NULL && runbook->phase != STEP_DONE &&
+        runbook->phase != STEP_RELEASED) {
+        sim_broken(m->sim, "an undo whose runbook fails asks a person (40)", "svc%u has switched",
+                   m->s + 1);
+    }
     if (execution->from != execution->to && is_known_down(m, execution->to) && !is_last_hope &&
         !is_known_fine(m, execution->from) && !is_excused(m, m->notice_us + m->confirm_us)) {
         sim_broken(m->sim, SENT, "svc%u: switch of %s to %s, which has been down for %.0f s",
@@ -154,6 +154,9 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
         sim_broken(m->sim, COSTS, "svc%u: %s of %s starts before the copies are ready", m->s + 1,
                    step->name, kind_of(m));
     }
+    if (judged_is_of_cut_over(step->kind)) {
+        judge_sick(m, step);
+    }
     if (step->kind == STEP_SWITCH) {
         judge_switch_of(m, step);
     } else if (judged_is_of_cut_over(step->kind) && !raises_by_hand) {
@@ -171,6 +174,8 @@ static void judge_steps(const struct moment *m) {
             m->move->begun |= UINT64_C(1) << i;
             truth_look(m->sim, m->state);
             judge_step_begun(m, step);
+            m->move->run_begun_us =
+                step->kind == STEP_BEFORE_SWITCH ? m->sim->now_us : m->move->run_begun_us;
         }
         /* Later attempts of an accepted change only prove it. */
         if (step->kind == STEP_DNS && step->attempts > m->move->attempts[i] &&
@@ -248,21 +253,6 @@ static void judge_cost(const struct moment *m, uint64_t look_us) {
     }
 }
 
-/* The time-out stands still while a pause holds the run between two steps. */
-static void judge_time_of_run(const struct moment *m, uint64_t look_us) {
-    const struct run *run = judged_find_run_of_move(m->state, m->s);
-    if (run == NULL || run_waits_for_person(run) || truth_observed_us(m->sim, NONE_INDEX) == 0) {
-        m->move->run_us = 0;
-        return;
-    }
-    bool is_held = is_paused(m) && run->steps[run->step].phase == RUN_STEP_WAITING;
-    m->move->run_us += is_held ? 0 : look_us;
-    if (m->move->run_us > run->timeout_ms * 1005 + m->notice_us) {
-        sim_broken(m->sim, TIMED, "svc%u: run %llu has worked for %.0f s", m->s + 1,
-                   (unsigned long long)run->number, seconds(m->move->run_us));
-    }
-}
-
 void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t s,
                               uint64_t look_us) {
     struct moment m = moment_of(sim, state, s);
@@ -270,8 +260,8 @@ void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32
     note_votes(&m);
     if (m.move->is_judged && m.move->is_open) {
         judge_cost(&m, look_us);
-        judge_time_of_run(&m, look_us);
     }
+    judge_waits(&m, look_us);
     for (uint32_t z = 0; z < sim->zone_count; z++) {
         uint32_t region = truth_users_region(sim, s, z);
         /* Each attempt has been judged when it was committed. */
@@ -335,7 +325,11 @@ static void judge_turn(const struct moment *m, const struct users_move *before) 
     uint32_t active = m->state->services[m->s].active;
     uint32_t to = m->execution->to;
     m->sim->users.counts.sights[to == active ? SIGHT_UNDONE : SIGHT_REDIRECTED]++;
-    judge_dead_destination(m, before, "a move to it is turned");
+    m->sim->users.services[m->s].turned_us = m->sim->now_us;
+    /* An automatic move of a half-moved service is undone where another one would be ended. */
+    if (m->is_cold || to != active || before->has_sent) {
+        judge_dead_destination(m, before, "a move to it is turned");
+    }
     if (to != active) {
         judge_cause(m, active, "a move from it is redirected");
     }
@@ -350,13 +344,14 @@ static void judge_opening(const struct moment *m) {
     const struct execution *execution = m->execution;
     const struct users_move before = *m->move;
     uint64_t *sights = m->sim->users.counts.sights;
-    *m->move = (struct users_move){.index = execution->decide_index,
-                                   .opened_us = m->sim->now_us,
-                                   .is_judged = m->state->feature_level >= USERS_LEVEL,
-                                   .is_of_living = execution->kind == EXECUTION_SWITCHOVER &&
-                                                   !service->promoted_away,
-                                   .from = execution->from,
-                                   .to = execution->to};
+    *m->move = (struct users_move){
+        .index = execution->decide_index,
+        .opened_us = m->sim->now_us,
+        .is_judged = m->state->feature_level >= USERS_LEVEL,
+        .is_of_living = execution->kind == EXECUTION_SWITCHOVER && !service->promoted_away,
+        .from = execution->from,
+        .to = execution->to,
+        .has_promoted = judged_may_have_promoted(service) || execution->to == service->active};
     sights[SIGHT_GAVE_WAY] += before.is_open && before.has_switched;
     if (!m->move->is_judged || !execution->automatic) {
         return;
@@ -400,6 +395,7 @@ static void judge_end_of_move(const struct moment *m) {
         return;
     }
     m->sim->users.counts.sights[SIGHT_ENDED]++;
+    m->sim->users.services[m->s].turned_us = m->sim->now_us;
     truth_look(m->sim, m->state);
     if (was_ordered || judged_may_have_promoted(&m->state->services[m->s])) {
         sim_broken(m->sim, "only some moves are ended (10)", "svc%u: %s was ended", m->s + 1,
@@ -438,41 +434,11 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
         }
     }
     m.move->is_open = is_open;
+    m.move->has_promoted = judged_may_have_promoted(service) || m.execution->to == service->active;
+    m.move->has_sent = judged_has_sent_promotion(m.execution);
     m.move->has_switched = moves && judged_has_switched(m.execution);
     bool is_halfway =
         service->half_moved || service->promoted_away || m.execution->phase == EXECUTION_CANCELLING;
     kept->is_left_to_people =
         is_halfway && (kept->is_left_to_people || !m.move->is_judged || is_given_up(m.execution));
-}
-
-/* --- the runbook --- */
-
-void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run) {
-    const struct sim_store *store = &sim->stores[state_find_service(state, run->service)];
-    if (run->epoch != 0 && store->exists && text_equal(run->from, run->to) &&
-        (store->writable & ~(UINT32_C(1) << world_region_named(run->to))) != 0) {
-        sim_broken(sim, "before_switch is told the other region (41)",
-                   "%s: run %llu is from %s to %s, and the store is writable elsewhere",
-                   run->service, (unsigned long long)run->number, run->from, run->to);
-    }
-    struct moment m = moment_of(sim, state, state_find_service(state, run->service));
-    if (run->epoch != 0 && m.move->is_judged && is_paused(&m)) {
-        sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
-                   run->step + 1, (unsigned long long)run->number);
-    }
-}
-
-void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id,
-                         uint64_t since_us) {
-    struct sim *sim = node->sim;
-    const struct state *state = world_newest_state(sim);
-    if (!sim->stores[service].exists || !sim->users.services[service].move.is_judged) {
-        return;
-    }
-    if (sim->users.expired_us[node->place] < since_us &&
-        state_find_node(state, node->id) != NONE_INDEX) {
-        sim_broken(sim, ALONE, "svc%u: a program starts while %s runs on %s", service + 1, id,
-                   node->name);
-    }
-    judge_users_excuse(sim, service, EXCUSE_SILENT_PROGRAM);
 }

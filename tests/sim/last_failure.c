@@ -234,8 +234,11 @@ static uint64_t switch_within_us(const struct sim *sim, uint32_t s, const struct
     uint64_t lease_ms = before->longest_lease_ms * 101 / 100;
     uint64_t set_ms = s == 0 && sim->set != NULL ? SET_SLACK_MS : 0;
     uint64_t debts_ms = before->debt_count * (uint64_t)DEBT_MS;
-    return (lease_ms + debts_ms + set_ms + SWITCH_SLACK_MS) * SIM_MS +
-           sim->last_failure.capacity_us + runbooks_hold_switch_us(sim->runbooks);
+    /* A cold standby that doesn't start is given up for the third region, which needs its own time.
+     */
+    uint64_t moves = world_with(sim, WITH_COLD) && world_with(sim, WITH_THIRD_REGION) ? 2 : 1;
+    return moves * ((lease_ms + debts_ms + set_ms + SWITCH_SLACK_MS) * SIM_MS +
+                    sim->last_failure.capacity_us + runbooks_hold_switch_us(sim->runbooks));
 }
 
 /* What is still awaited of a service. */

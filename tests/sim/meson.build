@@ -30,6 +30,7 @@ sim_sources = files(
   'judge_slots.c',
   'judge_users.c',
   'judge_users_moves.c',
+  'judge_users_waits.c',
   'judge_votes.c',
   'last_failure.c',
   'lasting.c',

@@ -147,6 +147,7 @@ static uint32_t active_or_any(struct sim *sim) {
 
 static void fail_in_part(struct sim *sim, uint32_t region, uint32_t percent, uint64_t until_us) {
     sim->sick_percent[region] = percent;
+    sim->region_sick_since_us[region] = sim->now_us;
     sim->region_sick_until_us[region] = until_us;
     sim_say(sim, "region", "%s fails %u %% of its requests until %.1f s", world_regions[region],
             percent, (double)until_us / 1e6);
@@ -158,8 +159,7 @@ static bool has_moments(const struct sim *sim) {
 
 /* Of the faults that wait for their moment. */
 static bool befalls(struct sim *sim, enum sim_fault fault) {
-    bool does = has_moments(sim) &&
-                chance_hits(&sim->chance, sim->per_million[fault]);
+    bool does = has_moments(sim) && chance_hits(&sim->chance, sim->per_million[fault]);
     sim->counts[fault] += does;
     return does;
 }

@@ -181,7 +181,7 @@ struct sim {
     uint64_t nodes_down_until_us[WORLD_REGION_MAX];
     uint64_t region_cut_until_us[WORLD_REGION_MAX]; /* from all others */
     uint64_t region_slow_until_us[WORLD_REGION_MAX];
-    uint64_t region_sick_until_us[WORLD_REGION_MAX];
+    uint64_t region_sick_since_us[WORLD_REGION_MAX], region_sick_until_us[WORLD_REGION_MAX];
     uint32_t sick_percent[WORLD_REGION_MAX]; /* of its requests fail; its machines are well */
     bool has_old_records[WORLD_SERVICE_MAX]; /* somebody has pointed them to another region */
     uint32_t slow_checks[WORLD_REGION_MAX];  /* a bit a check */

@@ -1,0 +1,147 @@
+/* The judge for users, on what a move waits for: no step waits without a reason, `before_switch`
+ * gets its time and runs alone, and people hear of a move that Noctua has given up. */
+#include "base/text.h"
+#include "judge_users_private.h"
+
+#define TIMED "before_switch has its time, and no more (40)"
+#define ALONE "before_switch runs once at a time (42)"
+#define WAITS "no step waits without a reason (39)"
+
+#define STEP_US (5 * SIM_SECOND) /* from the last reason to wait until the step's entry */
+#define PAGE_US (10 * SIM_SECOND)
+
+/* --- steps --- */
+
+/* Whether the true health, of long enough, leaves no reason to hold a step of that kind. */
+static bool is_free(const struct moment *m, enum step_kind kind) {
+    const struct execution *execution = m->execution;
+    const struct sim *sim = m->sim;
+    uint64_t settled_us = m->notice_us + m->confirm_us + LOOK_SLACK_US;
+    uint64_t open_us = sim->now_us - m->move->opened_us; /* a cold region is probed since then */
+    uint64_t fine_us = truth_fine_us(sim, m->s, execution->to);
+    bool is_origin_dead = execution->from != execution->to &&
+                          truth_down_us(sim, m->s, execution->from) >= settled_us &&
+                          open_us >= settled_us;
+    if (execution->of_errors && judged_is_open_step(execution, STEP_CAPACITY) && !is_origin_dead) {
+        return false;
+    }
+    if (kind != STEP_SWITCH && is_origin_dead &&
+        truth_down_us(sim, m->s, execution->to) >= m->notice_us) {
+        return true;
+    }
+    if (!execution->automatic) {
+        return judge_users_alive_us(sim, m->s, execution->to) >= m->notice_us &&
+               open_us >= m->notice_us;
+    }
+    bool may_seem_sick = sim->truth.regions[m->s][execution->to].trouble_us != 0 &&
+                         fine_us < ERRORS_US + sim->truth.memory_us[m->s];
+    return fine_us >= (m->is_cold ? m->notice_us : settled_us) && open_us >= m->notice_us &&
+           (!may_seem_sick || is_origin_dead || m->move->has_promoted);
+}
+
+/* Other steps may wait for their target to answer. NULL: none waits without a reason. */
+static const struct step *find_idle_step(const struct moment *m) {
+    const struct execution *execution = m->execution;
+    if (is_paused(m) || execution->phase == EXECUTION_CANCELLING ||
+        truth_observed_us(m->sim, NONE_INDEX) < m->notice_us + m->confirm_us) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (judged_is_of_cut_over(step->kind) && step_kinds[step->kind].target == TARGET_NONE &&
+            step->phase == STEP_WAITING && step_can_start(execution, i) && is_free(m, step->kind)) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+static void judge_idle_step(const struct moment *m, uint64_t look_us) {
+    const struct step *step = find_idle_step(m);
+    m->move->idle_us = step == NULL ? 0 : m->move->idle_us + look_us;
+    if (step != NULL && m->move->idle_us > STEP_US + 20 * m->sim->disk_most_us) {
+        sim_broken(m->sim, WAITS, "svc%u: %s of epoch %llu has waited for %.0f s", m->s + 1,
+                   step->name, (unsigned long long)m->execution->epoch, seconds(m->move->idle_us));
+    }
+}
+
+static void judge_turn_is_paged(const struct moment *m) {
+    uint64_t *turned_us = &m->sim->users.services[m->s].turned_us;
+    uint64_t alarms = pages_about(m->sim->pages, world_services[m->s], *turned_us);
+    if ((alarms & ALARM_BIT(ALARM_MOVE_TURNED)) != 0 ||
+        truth_observed_us(m->sim, NONE_INDEX) == 0) {
+        *turned_us = 0;
+    }
+    if (*turned_us != 0 && m->sim->now_us - *turned_us > PAGE_US) {
+        sim_broken(m->sim, "a move that Noctua gives up is paged (30)", "svc%u", m->s + 1);
+    }
+}
+
+/* --- the runbook --- */
+
+/* The time-out stands still while a pause holds the run between two steps. */
+static void judge_time_of_run(const struct moment *m, uint64_t look_us) {
+    const struct run *run = judged_find_run_of_move(m->state, m->s);
+    bool is_held = run != NULL && is_paused(m) && run->steps[run->step].phase == RUN_STEP_WAITING;
+    m->move->held_us += is_held ? look_us : 0;
+    if (run == NULL || run_waits_for_person(run) || truth_observed_us(m->sim, NONE_INDEX) == 0) {
+        m->move->run_us = 0;
+        return;
+    }
+    m->move->run_us += is_held ? 0 : look_us;
+    if (m->move->run_us > run->timeout_ms * 1005 + m->notice_us) {
+        sim_broken(m->sim, TIMED, "svc%u: run %llu has worked for %.0f s", m->s + 1,
+                   (unsigned long long)run->number, seconds(m->move->run_us));
+    }
+}
+
+void judge_waits(const struct moment *m, uint64_t look_us) {
+    if (m->move->is_judged && m->move->is_open) {
+        judge_idle_step(m, look_us);
+        judge_time_of_run(m, look_us);
+    }
+    if (m->sim->users.services[m->s].turned_us != 0) {
+        judge_turn_is_paged(m);
+    }
+}
+
+void judge_users_run_lapsed(struct sim *sim, const struct state *state, const struct run *run) {
+    struct moment m = moment_of(sim, state, state_find_service(state, run->service));
+    uint64_t worked_us = sim->now_us - m.move->run_begun_us - m.move->held_us;
+    if (m.move->is_judged && sim->counts[SIM_CLOCK_JUMP] == 0 &&
+        worked_us + m.notice_us < run->timeout_ms * 995 && m.move->held_us > 0) {
+        sim_broken(sim, TIMED, "%s: run %llu is timed out after %.0f s of work and %.0f s of pause",
+                   run->service, (unsigned long long)run->number, seconds(worked_us),
+                   seconds(m.move->held_us));
+    }
+}
+
+void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run) {
+    const struct sim_store *store = &sim->stores[state_find_service(state, run->service)];
+    if (run->epoch != 0 && store->exists && text_equal(run->from, run->to) &&
+        (store->writable & ~(UINT32_C(1) << world_region_named(run->to))) != 0) {
+        sim_broken(sim, "before_switch is told the other region (41)",
+                   "%s: run %llu is from %s to %s, and the store is writable elsewhere",
+                   run->service, (unsigned long long)run->number, run->from, run->to);
+    }
+    struct moment m = moment_of(sim, state, state_find_service(state, run->service));
+    if (run->epoch != 0 && m.move->is_judged && is_paused(&m)) {
+        sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
+                   run->step + 1, (unsigned long long)run->number);
+    }
+}
+
+void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id,
+                         uint64_t since_us) {
+    struct sim *sim = node->sim;
+    const struct state *state = world_newest_state(sim);
+    if (!sim->stores[service].exists || !sim->users.services[service].move.is_judged) {
+        return;
+    }
+    if (sim->users.expired_us[node->place] < since_us &&
+        state_find_node(state, node->id) != NONE_INDEX) {
+        sim_broken(sim, ALONE, "svc%u: a program starts while %s runs on %s", service + 1, id,
+                   node->name);
+    }
+    judge_users_excuse(sim, service, EXCUSE_SILENT_PROGRAM);
+}
