@@ -43,7 +43,7 @@ sim: ## whole groups on virtual time: SEEDS=1000 from SEED=1 on, JOBS=2; SEED=7 
 	@$(NINJA) -C build/$(SIM_BUILD) tests/sim/noctua-sim
 	@build/$(SIM_BUILD)/tests/sim/noctua-sim $(if $(SEED),--seed $(SEED)) $(if $(MONTH),--month) \
 	    $(if $(SECONDS),--seconds $(SECONDS)) $(if $(WITHOUT),--without $(WITHOUT)) \
-	    $(if $(SMALL),--small) $(if $(SET),--set) $(if $(WITH),--with $(WITH)) $(if $(PAIRS),--all-pairs) $(if $(SALT),--salt $(SALT)) \
+	    $(if $(SMALL),--small) $(if $(SET),--set) $(if $(WITH),--with $(WITH)) $(if $(WILD),--wild) $(if $(PAIRS),--all-pairs) $(if $(SALT),--salt $(SALT)) \
 	    $(if $(STAGED),--staged $(STAGED)) $(if $(READY),--ready) $(if $(STORY),--story $(STORY)) \
 	    $(if $(TRACE),--trace,$(if $(SHRINK),--shrink,--seeds $(SEEDS) --jobs $(JOBS)$(if $(MONTH), --batch 1)))
 

@@ -26,7 +26,7 @@ static const char help[] =
     "                  [--batch N] [--shrink] [--with FEATURE,...] [--without FAULT,...] "
     "[--small]\n"
     "                  [--set] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
-    "                  [--all-pairs]\n"
+    "                  [--wild] [--all-pairs]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -34,6 +34,7 @@ static const char help[] =
     "the --without, --small (three nodes, one service) and --salt (another course) that make it.\n"
     "--set: in each world there is a replica set, which fails, and hardly anything else does.\n"
     "--with: each world has these features; README.md lists them.\n"
+    "--wild: no world is calm; nodes, disks and links fail more often.\n"
     "--all-pairs: the run fails unless every possible pair of features and faults has met.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
     "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
@@ -297,6 +298,7 @@ int main(int argc, char **argv) {
         {"set", no_argument, NULL, 'o'},
         {"salt", required_argument, NULL, 'a'},
         {"with", required_argument, NULL, 'W'},
+        {"wild", no_argument, NULL, 'i'},
         {"all-pairs", no_argument, NULL, 'p'},
         {"staged", required_argument, NULL, 'g'},
         {"trace", no_argument, NULL, 'v'},
@@ -341,6 +343,9 @@ int main(int argc, char **argv) {
             break;
         case 'W':
             force_features(optarg, &options);
+            break;
+        case 'i':
+            options.wild = true;
             break;
         case 'p':
             wants_all_pairs = true;

@@ -9,6 +9,7 @@ sim_sources = files(
   'disk.c',
   'disk_copy.c',
   'faults.c',
+  'faults_draw.c',
   'fiber.c',
   'files.c',
   'http.c',

@@ -52,6 +52,9 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
             separator = ",";
         }
     }
+    if (options->wild) {
+        add(ret_line, " WILD=1");
+    }
     if (options->of_ready) {
         add(ret_line, " READY=1");
     }

@@ -59,10 +59,10 @@ struct sim_runbooks *runbooks_create(struct sim *sim) {
         runbooks->people_every_us *= 600;
         runbooks->power_every_us *= 600;
         runbooks->per_million /= 4;
-    } else if (sim->is_calm) {
+    } else if (sim->is_calm && !sim->has_rarities) {
         runbooks->people_every_us *= 4;
         runbooks->power_every_us *= 8;
-    } else if (sim->is_storm) {
+    } else if (sim->is_storm || sim->has_rarities) {
         runbooks->people_every_us = 3 * SIM_SECOND;
         runbooks->power_every_us = 30 * SIM_SECOND;
         runbooks->per_million = 400000;

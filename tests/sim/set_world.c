@@ -44,6 +44,9 @@ void set_draw(struct sim *sim) {
         uint64_t most = of_once ? 700000 : 60000;
         sim->per_million[of_questions[i]] =
             wanted ? (uint32_t)chance_between(chance, most / 30, most) : 0;
+        if (of_once && (sim->is_storm || sim->has_rarities)) {
+            sim->per_million[of_questions[i]] = 400000;
+        }
     }
     sim->every_us[SIM_NO_PRIMARY] =
         chance_below(chance, 3) == 0 || sim->is_storm ? chance_between(chance, 40, 120) * SIM_SECOND : 0;

@@ -71,6 +71,7 @@ struct sim_options {
     bool small;    /* three nodes, one service, one zone */
     bool of_set;   /* the replica set fails, its majority too, and hardly anything else */
     uint32_t with; /* bits of the features that each world has */
+    bool wild; /* no world is calm */
     bool month;    /* month.h */
     bool of_ready; /* ready.h */
     enum story_kind story;
@@ -158,6 +159,7 @@ struct sim {
     uint64_t distance_us;      /* one way between two regions */
     bool is_calm;          /* nodes, disks, links and requests seldom fail, so that moves get far */
     bool is_storm;         /* every fault comes, so that the rare ones meet */
+    bool has_rarities; /* a calm world in which the faults come that need a working group */
     bool has_whole_spec;   /* with all features, before the faults ended */
     bool has_lost_storage; /* a node has, once */
     enum mongo_steer set_steer;
@@ -256,8 +258,13 @@ void world_on_death(struct sim_node *node);
 void world_on_applied(struct sim_node *node);
 void world_on_published(struct sim_node *node);
 
-/* faults.c */
+/* faults_draw.c */
 void faults_draw(struct sim *sim);
+
+/* faults.c */
+/* The faults that come at times of their own. */
+size_t faults_timed_count(void);
+enum sim_fault faults_timed(size_t place);
 void faults_begin(struct sim *sim);
 /* No new fault comes, and the nodes are well again, but for those of fallen regions. */
 void faults_stop(struct sim *sim);
