@@ -131,6 +131,10 @@ static void draw_settings(struct sim *sim) {
     sim->snapshot_threshold = (uint32_t)chance_between(chance, 8, 200);
     sim->lease_ms = world_with(sim, WITH_LEASE) ? 5000 : 0;
     sim->confirm_ms = chance_between(chance, 3, 10) * 1000;
+    if (chance_below(chance, 5) == 0 && sim->is_calm) { /* far longer than probes take to notice */
+        sim->confirm_ms = 25000;
+        sim->lease_ms *= 3;
+    }
     sim->cooldown_ms = chance_between(chance, 0, chance_below(chance, 3) == 0 ? 300 : 20) * 1000;
     sim->max_moves = chance_below(chance, 3) == 0 ? (uint32_t)chance_between(chance, 1, 2) : 16;
 }

@@ -6,6 +6,7 @@
  *   judge_overrides.c  what people have forbidden
  *   judge_order.c    steps in their order
  *   judge_pace.c     `cooldown` and `max_moves`
+ *   judge_standings.c  steps and turns, by the committed votes
  *   judge_evidence.c decisions, from what they say they rest on
  *   judge_effects.c  what has happened at the target
  *   judge_set.c      what has happened at the replica set
@@ -173,6 +174,8 @@ struct judged_service {
     struct promotion promotion;
     bool left_open; /* by the last execution that might touch the records: they may say anything */
     struct judged_pace pace;
+    uint64_t voted_down_us[WORLD_SERVING_MAX]; /* first since it was voted alive; 0: it wasn't */
+    bool records_are_known; /* they named the origin when the last execution was opened */
     struct active_since {
         uint64_t index;
         uint32_t active;
@@ -278,6 +281,13 @@ void judge_order(struct sim *sim, const struct execution *execution, uint32_t se
 /* judge_decisions.c: after each command. */
 void judge_decision(struct sim *sim, const struct state *state, uint32_t service);
 void judge_begin(struct sim *sim, const struct state *state, uint32_t service);
+
+/* judge_standings.c: after each command, before the next two. */
+void judge_note_standings(struct sim *sim, const struct state *state, uint32_t service);
+/* A step of the cut-over has begun, or an attempt at records. */
+void judge_question(struct sim *sim, const struct state *state, uint32_t service, const struct step *step);
+/* Noctua has just done what needs a dead region. */
+void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service, uint32_t region, const char *action);
 
 /* judge_pace.c: at a decision; and after each command. */
 void judge_pace(struct sim *sim, const struct state *state, uint32_t service);

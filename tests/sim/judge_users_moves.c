@@ -156,13 +156,15 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
     }
     if (judged_is_of_cut_over(step->kind)) {
         judge_sick(m, step);
+        judge_question(m->sim, m->state, m->s, step);
     }
     if (step->kind == STEP_SWITCH) {
         judge_switch_of(m, step);
     } else if (judged_is_of_cut_over(step->kind) && !raises_by_hand) {
         judge_direction(m, TAKEN, step, execution->from);
     }
-    if (step->kind == STEP_BEFORE_SWITCH) {
+    /* While the origin is dead, the runbook may start for a destination that still seems down. */
+    if (step->kind == STEP_BEFORE_SWITCH && (is_known_fine(m, execution->from) || judge_users_alive_us(m->sim, m->s, execution->to) > m->notice_us)) {
         judge_returned(m, TAKEN, step);
     }
 }
@@ -181,6 +183,7 @@ static void judge_steps(const struct moment *m) {
         if (step->kind == STEP_DNS && step->attempts > m->move->attempts[i] &&
             step->phase == STEP_ATTEMPTED) {
             truth_look(m->sim, m->state);
+            judge_question(m->sim, m->state, m->s, step);
             uint32_t zone = step_is_latch(step) ? 0 : step->zone;
             judge_direction(m, SENT, step, truth_users_region(m->sim, m->s, zone));
         }
@@ -315,6 +318,7 @@ static void judge_dead_destination(const struct moment *m, const struct users_mo
                                    const char *action) {
     if (!m->is_cold) {
         judge_cause(m, move->to, action);
+        judge_is_dead(m->sim, m->state, m->s, move->to, action);
     } else if (truth_down_us(m->sim, m->s, move->to) + LOOK_SLACK_US >=
                m->sim->now_us - move->opened_us) {
         m->sim->users.services[m->s].failed_start_ms[move->to] = m->state->time_ms;
@@ -332,6 +336,7 @@ static void judge_turn(const struct moment *m, const struct users_move *before) 
     }
     if (to != active) {
         judge_cause(m, active, "a move from it is redirected");
+        judge_is_dead(m->sim, m->state, m->s, active, "a move is redirected");
     }
     if ((to == active || !m->is_cold) && is_known_down(m, to) && !is_excused(m, m->notice_us)) {
         sim_broken(m->sim, LASTING, "svc%u: a move is turned to %s, which has been down for %.0f s",
@@ -359,6 +364,7 @@ static void judge_opening(const struct moment *m) {
     truth_look(m->sim, m->state);
     if (execution->kind == EXECUTION_REPAIR) {
         sights[SIGHT_REPAIR]++;
+        judge_is_dead(m->sim, m->state, m->s, world_region_named(service->repairs.region), "records are repaired");
         judge_cause(m, spec_find_region(&m->state->spec, service->repairs.region),
                     "records are repaired");
     } else if (judged_is_turn(execution)) {

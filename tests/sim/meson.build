@@ -29,6 +29,7 @@ sim_sources = files(
   'judge_runs.c',
   'judge_set.c',
   'judge_slots.c',
+  'judge_standings.c',
   'judge_users.c',
   'judge_users_moves.c',
   'judge_users_waits.c',

@@ -71,7 +71,7 @@ struct sim_options {
     bool small;    /* three nodes, one service, one zone */
     bool of_set;   /* the replica set fails, its majority too, and hardly anything else */
     uint32_t with; /* bits of the features that each world has */
-    bool wild; /* no world is calm */
+    bool wild;     /* no world is calm */
     bool month;    /* month.h */
     bool of_ready; /* ready.h */
     enum story_kind story;
@@ -132,11 +132,11 @@ struct sim {
     struct sim_users users;
 
     /* what this world is like: for each kind of fault, how often; 0: never */
-    uint32_t features; /* bits of enum world_feature */
     uint64_t every_us[SIM_FAULT_COUNT];
     uint32_t per_million[SIM_FAULT_COUNT]; /* of requests */
     uint64_t counts[SIM_FAULT_COUNT];
     struct wish_count wishes[WISH_COUNT];
+    uint32_t features; /* bits of enum world_feature */
     uint32_t snapshot_threshold;
     uint32_t service_count, zone_count;
     uint32_t check_count; /* of each service: the first of world_checks */
@@ -144,24 +144,25 @@ struct sim {
     struct world_pace paces[WORLD_SERVICE_MAX][WORLD_CHECK_MAX];
     struct world_pace set_pace; /* all zero: the usual one */
     enum world_failing failing;
-    uint32_t errors_percent;   /* of their `errors`; 0: they have none */
-    uint64_t errors_window_ms; /* at least; a slow check gets more */
-    enum service_mode usual;   /* mode of the services, unless somebody changes it */
+    uint32_t errors_percent; /* of their `errors`; 0: they have none */
+    enum service_mode usual; /* mode of the services, unless somebody changes it */
     uint64_t lease_ms, confirm_ms, cooldown_ms;
-    bool falls_often;   /* the active region does */
     uint32_t max_moves; /* in an hour */
     bool faults_on;
-    uint64_t moments_until_us; /* what waits for a moment of a move may come after the faults */
     uint32_t unwished;         /* what operators never do here, a bit an enum people_wish */
     uint32_t oldest_level;     /* feature level of all nodes in the beginning */
+    uint64_t errors_window_ms; /* of `errors`, at least; a slow check gets more */
+    uint64_t moments_until_us; /* what waits for a moment of a move may come after the faults */
     uint64_t lateness_ms;      /* of late requests, at most */
     uint64_t disk_most_us;     /* that a sync takes, usually */
     uint64_t distance_us;      /* one way between two regions */
-    bool is_calm;          /* nodes, disks, links and requests seldom fail, so that moves get far */
-    bool is_storm;         /* every fault comes, so that the rare ones meet */
-    bool has_rarities; /* a calm world in which the faults come that need a working group */
-    bool has_whole_spec;   /* with all features, before the faults ended */
-    bool has_lost_storage; /* a node has, once */
+    bool is_calm;        /* nodes, disks, links and requests seldom fail, so that moves get far */
+    bool is_storm;       /* every fault comes, so that the rare ones meet */
+    bool has_rarities;   /* a calm world in which the faults come that need a working group */
+    bool has_whole_spec; /* with all features, before the faults ended */
+    bool has_old_records[WORLD_SERVICE_MAX]; /* somebody has pointed them to another region */
+    bool falls_often;                        /* the active region does */
+    bool has_lost_storage;                   /* a node has, once */
     enum mongo_steer set_steer;
     bool has_set, set_checks_writes; /* write_check of its spec */
     struct chance set_chance;        /* of what is decided about it: other worlds draw as before */
@@ -185,7 +186,6 @@ struct sim {
     uint64_t region_slow_until_us[WORLD_REGION_MAX];
     uint64_t region_sick_since_us[WORLD_REGION_MAX], region_sick_until_us[WORLD_REGION_MAX];
     uint32_t sick_percent[WORLD_REGION_MAX]; /* of its requests fail; its machines are well */
-    bool has_old_records[WORLD_SERVICE_MAX]; /* somebody has pointed them to another region */
     uint32_t slow_checks[WORLD_REGION_MAX];  /* a bit a check */
     uint32_t slow_percent[WORLD_REGION_MAX]; /* of the timeout: the fastest answer */
     uint64_t unseen_until_us[SIM_NODE_MAX][WORLD_REGION_MAX];

@@ -1,0 +1,80 @@
+/* Invariant 38 by the judge's own book of committed votes. The judge for users must allow for the
+ * time that probes take; this one is exact to the entry. */
+#include "core/policy.h"
+#include "judge_private.h"
+
+#define QUESTION "the question is asked (38)"
+#define LONG_AGO 1
+
+/* Whether a majority of the regions with nodes holds the region to be down, or to be alive. */
+static bool is_voted(const struct state *state, uint32_t s, uint32_t region, bool down) {
+    uint32_t nodes[WORLD_SERVING_MAX] = {0};
+    uint32_t saying[WORLD_SERVING_MAX] = {0};
+    uint32_t regions = 0;
+    uint32_t votes = 0;
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        uint32_t r = world_region_named(state->nodes[n].region);
+        enum opinion_value value = state->services[s].opinions[region][n].value;
+        if (r != NONE_INDEX) {
+            nodes[r]++;
+            saying[r] += value != OPINION_UNKNOWN && (value == OPINION_DOWN) == down;
+        }
+    }
+    for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
+        regions += nodes[r] > 0;
+        votes += saying[r] * 2 > nodes[r];
+    }
+    return votes * 2 > regions;
+}
+
+void judge_note_standings(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct execution *execution = &state->services[s].execution;
+    uint64_t *since_us = sim->judged->services[s].voted_down_us;
+    for (uint32_t r = 0; r < world_serving_count(sim); r++) {
+        if (is_voted(state, s, r, false)) {
+            since_us[r] = 0;
+        } else if (since_us[r] == 0 && is_voted(state, s, r, true)) {
+            since_us[r] = sim->now_us;
+        }
+    }
+    /* A cold standby that never answers is dead when its time is over, however short that is. */
+    if (execution->decide_index == state->applied_index && execution_kind_moves(execution->kind) &&
+        state->spec.services[s].checks[0].standby == STANDBY_SKIP &&
+        !is_voted(state, s, execution->to, false)) {
+        since_us[execution->to] = LONG_AGO;
+    }
+}
+
+void judge_is_dead(struct sim *sim, const struct state *state, uint32_t s, uint32_t region,
+                   const char *action) {
+    uint64_t since_us = sim->judged->services[s].voted_down_us[region];
+    /* The times are those of TICKs, by clocks that may have jumped, in reports that may be old. */
+    uint64_t slack_us = REPORT_EXPIRE_MS * SIM_MS;
+    bool is_early = sim->counts[SIM_CLOCK_JUMP] == 0 &&
+                    sim->now_us - since_us + slack_us < state->spec.services[s].policy.confirm_ms * SIM_MS;
+    if (since_us == 0 || is_early) {
+        sim_broken(sim, QUESTION, "svc%u: %s, although %s %s", s + 1, action, world_regions[region],
+                   since_us == 0 ? "isn't voted down" : "was voted down less than `confirm` ago");
+    }
+}
+
+void judge_question(struct sim *sim, const struct state *state, uint32_t s,
+                    const struct step *step) {
+    const struct execution *execution = &state->services[s].execution;
+    bool is_cold = state->spec.services[s].checks[0].standby == STANDBY_SKIP;
+    bool is_failover = execution->kind == EXECUTION_FAILOVER;
+    bool raises_by_hand = is_cold && is_failover && !execution->automatic &&
+                          judged_is_open_step(execution, STEP_CAPACITY);
+    if ((execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0 || raises_by_hand ||
+        !is_voted(state, s, execution->to, true)) {
+        return;
+    }
+    if (step->kind == STEP_SWITCH && !(is_cold && is_failover)) {
+        sim_broken(sim, QUESTION, "svc%u switches to %s, which is voted down", s + 1,
+                   world_regions[execution->to]);
+    }
+    /* After a move that gave way, the records may name any region. */
+    if (step->kind != STEP_DNS || sim->judged->services[s].records_are_known) {
+        judge_is_dead(sim, state, s, execution->from, "a step goes to a region that is voted down");
+    }
+}
