@@ -191,6 +191,14 @@ enum error_code probe_engine_configure(struct probe_engine *engine,
             }
         }
     }
+    /* A region that is probed anew begins without an opinion, as in probe/engine.c. */
+    for (size_t i = 0; i < count; i++) {
+        struct probe_opinion last;
+        if (!probe_engine_opinion(engine, targets[i].service, targets[i].region, &last)) {
+            engine->opinions[targets[i].service][targets[i].region] =
+                (struct probe_opinion){.value = OPINION_UNKNOWN};
+        }
+    }
     free(engine->checks);
     engine->checks = checks;
     engine->count = (uint32_t)count;
