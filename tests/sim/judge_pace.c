@@ -109,6 +109,7 @@ static void note_old_move(struct judged_pace *pace, const struct state *state,
     }
 }
 
+/* An armed latch moves users only between home and its own region. */
 static void note_move(struct judged_pace *pace, const struct state *state,
                       const struct service *service, bool has_ended) {
     const struct execution *execution = &service->execution;
@@ -118,7 +119,8 @@ static void note_move(struct judged_pace *pace, const struct state *state,
         const struct step *step = &execution->steps[i];
         bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
         has_cut_over = has_cut_over || (judged_is_of_cut_over(step->kind) && judged_is_begun(step));
-        if (step->kind == STEP_DNS && is_taken && (!step_is_latch(step) || service->armed)) {
+        if (step->kind == STEP_DNS && is_taken &&
+            (!step_is_latch(step) || (service->armed && execution->to <= LATCH_REGION))) {
             redirected += step->phase;
         }
     }
