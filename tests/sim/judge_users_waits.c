@@ -48,8 +48,12 @@ static const struct step *find_idle_step(const struct moment *m) {
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        if (judged_is_of_cut_over(step->kind) && step_kinds[step->kind].target == TARGET_NONE &&
-            step->phase == STEP_WAITING && step_can_start(execution, i) && is_free(m, step->kind)) {
+        /* Before a switch, the leader looks at the replica set once more. */
+        bool has_target =
+            step_kinds[step->kind].target != TARGET_NONE ||
+            (step->kind == STEP_SWITCH && execution_find_step(execution, STEP_WRITE) != NULL);
+        if (judged_is_of_cut_over(step->kind) && !has_target && step->phase == STEP_WAITING &&
+            step_can_start(execution, i) && is_free(m, step->kind)) {
             return step;
         }
     }

@@ -293,6 +293,10 @@ void log_write(enum log_event event, const struct log_field *fields, size_t fiel
     const struct sim_node *node = sim_current();
     char line[1024];
     size_t used = 0;
+    /* A node would go on with a log that only grows. */
+    if (node != NULL && event == LOG_SNAPSHOT_FAILED) {
+        sim_broken(node->sim, "every state fits into a snapshot (19)", "%s", fields[1].text);
+    }
     if (node == NULL || !world_tells(node->sim)) {
         return;
     }
