@@ -204,7 +204,7 @@ static const struct bind_row started_program_rows[] = {
     ROW_INDEX(struct started_program, start_index),
     ROW_NUMBER(struct started_program, step, RUN_STEP_MAX - 1),
     ROW_ANY(struct started_program, retry),
-    ROW_INDEX(struct started_program, node_id),
+    ROW_ID(struct started_program, node_id),
 };
 static const struct bind_table started_program_table =
     BIND_TABLE(struct started_program, noctua__started_program__descriptor, started_program_rows);

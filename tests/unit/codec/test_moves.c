@@ -25,6 +25,7 @@ static void test_an_approved_undo_and_its_paused_run_come_back(void **state) {
     play_failover_for_errors(group);
     play_vote(group, WEST, OPINION_UP);
     assert_int_equal(play_run_step(group, play_begin_run(group), RUN_STEP_STARTED), CORE_OK);
+    group_service(group)->program.node_id = INT64_MAX; /* real ids are hashes of 63 bits */
     play_kill(group, WEST);
     approval->choice = (struct command_choice){
         .service = "nocturnal", .to = "us-east-1", .epoch = group_service(group)->epoch + 1};
