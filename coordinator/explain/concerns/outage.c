@@ -11,6 +11,8 @@
 
 /* Nodes notice an outage one after the other, and a leader may have died with the region. */
 #define DOWN_PAGE_AFTER_MS 30000
+#define OVERDUE_AFTER_MS 55000 /* invariant 30 allows a minute */
+#define DECISION_MS 5000
 
 static const char *name_of(const struct api_facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -159,11 +161,10 @@ bool concern_blocked(const struct api_facts *facts, uint32_t service, struct con
     return true;
 }
 
-/* The window has ended, and neither a move nor a note has followed. */
-static bool is_overdue(const struct api_facts *facts, const struct outage *outage) {
-    uint64_t held_ms = document_confirming_ms(facts, outage->service);
-    return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 && held_ms != UINT64_MAX &&
-           held_ms >= steady_confirm_ms(facts->state, outage->service);
+/* The window should have ended by then, and a move or a note should have followed. */
+static uint64_t overdue_ms(const struct api_facts *facts, uint32_t service) {
+    uint64_t end_ms = facts->state->spec.services[service].policy.confirm_ms + DECISION_MS;
+    return end_ms > OVERDUE_AFTER_MS ? end_ms : OVERDUE_AFTER_MS;
 }
 
 /* After false alarms, or with slow probes, the window is longer than the spec's `confirm`. People
@@ -182,10 +183,13 @@ bool concern_down(const struct api_facts *facts, uint32_t service, struct concer
     }
     concern->told_once = outage_is_declined(facts, &outage);
     concern->hidden = !concern->told_once && outage.stage != OUTAGE_UNDECIDED;
-    if (concern->hidden && !is_overdue(facts, &outage) && !is_drawn_out(facts, &outage)) {
+    if (concern->hidden && (outage.stage != OUTAGE_CONFIRMING || outage.down_nodes == 0)) {
         return false;
     }
-    concern->page_after_ms = DOWN_PAGE_AFTER_MS;
+    /* The concern holds during a window, too, so that its stopwatch goes on while windows and the
+     * quorum come and go. */
+    bool is_usual = concern->hidden && !is_drawn_out(facts, &outage);
+    concern->page_after_ms = is_usual ? overdue_ms(facts, service) : DOWN_PAGE_AFTER_MS;
     concern_describe_outage(facts, &outage, concern);
     return true;
 }

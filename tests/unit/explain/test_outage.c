@@ -19,10 +19,15 @@ static const enum opinion_value nothing_known[REGION_MAX] = {OPINION_UNKNOWN};
 
 struct heard {
     uint64_t alarms, told_once; /* bits */
+    uint64_t down_after_ms;     /* `down` is not among the alarms while the usual window runs */
 };
 
 static void hear(void *context, const struct concern *concern) {
     struct heard *heard = context;
+    if (concern->alarm == ALARM_DOWN && concern->page_after_ms > 30000) {
+        heard->down_after_ms = concern->page_after_ms;
+        return;
+    }
     *(concern->told_once ? &heard->told_once : &heard->alarms) |= ALARM_BIT(concern->alarm);
 }
 
@@ -68,6 +73,16 @@ static void test_slow_probes_draw_the_window_out(void **state) {
     group.state->spec.services[0].checks[0].timeout_ms = 30000;
     let_east_die(12000);
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_DOWN));
+}
+
+/* Otherwise each window would restart the wait, and a quorum that comes and goes could put the page
+ * off without end. */
+static void test_the_wait_for_down_goes_on_during_a_window(void **state) {
+    struct api_facts facts;
+    (void)state;
+    let_east_die(12000);
+    scene_facts(&group, EU, &facts);
+    assert_int_equal(heard_of(&facts).down_after_ms, 55000);
 }
 
 static void test_the_window_runs(void **state) {
@@ -406,6 +421,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_all_is_well),
         SHOWN(test_the_window_runs),
+        SHOWN(test_the_wait_for_down_goes_on_during_a_window),
         SHOWN(test_slow_probes_draw_the_window_out),
         SHOWN(test_a_clock_that_is_behind_pages_no_old_move),
         SHOWN(test_a_move_after_a_half_move),
