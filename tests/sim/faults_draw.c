@@ -10,8 +10,8 @@ static const enum sim_fault of_requests[] = {SIM_REQUEST_LOST,   SIM_REQUEST_LAT
                                              SIM_TARGET_REFUSES, SIM_TARGET_FORGETS};
 
 static const enum sim_fault at_moments[] = {SIM_DIES_IN_PREPARATION, SIM_DIES_IN_CUT_OVER,
-                                                SIM_DIES_IN_REDIRECT, SIM_TARGET_DEAD_LONG,
-                                                SIM_OLD_RECORDS};
+                                            SIM_DIES_IN_REDIRECT, SIM_TARGET_DEAD_LONG,
+                                            SIM_OLD_RECORDS};
 
 static void make_rare(struct sim *sim) {
     for (size_t i = 0; i < faults_timed_count(); i++) {
@@ -70,7 +70,8 @@ static void draw_health(struct sim *sim) {
 /* Each fault about once a minute. What often finds nothing to befall is tried more often. */
 static void draw_storm(struct sim *sim) {
     static const enum sim_fault losses[] = {SIM_NODE_WIPED, SIM_LOG_LOST, SIM_PUT_BACK};
-    static const enum sim_fault picky[] = {SIM_SPEC_CHANGE, SIM_TRANSFER, SIM_OPERATOR, SIM_NODE_REMOVED, SIM_LINK_BROKEN, SIM_UPGRADE};
+    static const enum sim_fault picky[] = {SIM_SPEC_CHANGE,  SIM_TRANSFER,    SIM_OPERATOR,
+                                           SIM_NODE_REMOVED, SIM_LINK_BROKEN, SIM_UPGRADE};
     struct chance *chance = &sim->chance;
     for (size_t i = 0; i < faults_timed_count(); i++) {
         sim->every_us[faults_timed(i)] = chance_between(chance, 50, 150) * SIM_SECOND;
@@ -92,8 +93,10 @@ static void draw_storm(struct sim *sim) {
 
 /* In a storm these seldom find a group that works, or a move to befall. */
 static void draw_rarities(struct sim *sim) {
-    static const enum sim_fault losses[] = {SIM_NODE_WIPED, SIM_LOG_LOST, SIM_PUT_BACK, SIM_PUT_BACK};
-    static const enum sim_fault rare[] = {SIM_SPEC_CHANGE, SIM_TRANSFER, SIM_FILES_FAIL, SIM_DISK_FULL, SIM_LINK_BROKEN};
+    static const enum sim_fault losses[] = {SIM_NODE_WIPED, SIM_LOG_LOST, SIM_PUT_BACK,
+                                            SIM_PUT_BACK};
+    static const enum sim_fault rare[] = {SIM_SPEC_CHANGE, SIM_TRANSFER, SIM_FILES_FAIL,
+                                          SIM_DISK_FULL, SIM_LINK_BROKEN};
     struct chance *chance = &sim->chance;
     for (size_t i = 0; i < ARRAY_LENGTH(rare); i++) {
         sim->every_us[rare[i]] = chance_between(chance, 30, 90) * SIM_SECOND;
@@ -143,7 +146,7 @@ void faults_draw(struct sim *sim) {
     const struct sim_options *options = &sim->options;
     struct chance *chance = &sim->chance;
     bool is_plain = !options->of_set && options->staging == STAGING_NONE && !options->month &&
- !options->of_ready && options->story == STORY_NONE;
+                    !options->of_ready && options->story == STORY_NONE;
     sim->is_calm = chance_below(chance, 2) == 0 && is_plain && !options->wild;
     sim->has_rarities = chance_below(chance, 4) == 0 && sim->is_calm;
     sim->is_storm = chance_below(chance, 4) == 0 && is_plain && !sim->is_calm;
@@ -182,7 +185,8 @@ void faults_draw(struct sim *sim) {
     } else if (sim->has_rarities) {
         draw_rarities(sim);
     }
-    if (sim->is_calm && !sim->has_rarities && !world_with(sim, WITH_PACES) && chance_below(chance, 5) == 0) {
+    if (sim->is_calm && !sim->has_rarities && !world_with(sim, WITH_PACES) &&
+        chance_below(chance, 5) == 0) {
         draw_falling_regions(sim);
     }
 }

@@ -366,7 +366,8 @@ static void judge_opened(struct sim *sim, const struct state *state, uint32_t s)
     kept->opened_index = execution->decide_index;
     kept->opened_epoch = execution->epoch;
     kept->opened_us = sim->now_us;
-    kept->records_are_known = kept->open_index == 0 && !kept->left_open && !state->services[s].half_moved;
+    kept->records_are_known =
+        kept->open_index == 0 && !kept->left_open && !state->services[s].half_moved;
     memset(kept->phases, 0, sizeof kept->phases);
     for (uint32_t i = 0; i < JUDGED_CAPACITY_MAX * WORLD_SERVING_MAX; i++) {
         kept->copies[i / WORLD_SERVING_MAX][i % WORLD_SERVING_MAX].most_ready = 0;
@@ -397,6 +398,7 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
     }
     judge_opened(sim, state, s);
     judge_note_standings(sim, state, s);
+    judge_debts(sim, state, s);
     kept->last_epoch = service->epoch;
     judge_window(sim, service, kept);
     judge_decision(sim, state, s);

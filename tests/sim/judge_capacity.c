@@ -209,8 +209,8 @@ void judge_capacity(struct sim *sim, const struct state *state, uint32_t s) {
         } else if (prepares && judged_is_begun(step)) {
             sim_broken(sim, "a preparation moves nothing (39)", "svc%u: %s has begun", s + 1,
                        step->name);
-        } else if (wait != NULL && execution->turn != TURN_UNDO && step->kind == STEP_SWITCH && step->phase == STEP_DONE &&
-                   kept->phases[i] != STEP_DONE) {
+        } else if (wait != NULL && execution->turn != TURN_UNDO && step->kind == STEP_SWITCH &&
+                   step->phase == STEP_DONE && kept->phases[i] != STEP_DONE) {
             judge_copies(sim, state, s);
         }
     }

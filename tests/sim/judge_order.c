@@ -2,6 +2,7 @@
  * the commands since then have made of its steps. */
 #include <string.h>
 
+#include "base/text.h"
 #include "judge_private.h"
 
 void judge_plan(struct judged_service *kept, const struct execution *execution) {
@@ -71,4 +72,48 @@ void judge_order(struct sim *sim, const struct execution *execution, uint32_t s)
         }
     }
     judge_switched(sim, execution, s);
+}
+
+/* --- debts --- */
+
+static bool settles_at_zone(const struct service *service, const struct step *step) {
+    for (uint32_t i = 0; step->kind == STEP_SETTLE && i < service->debt_count; i++) {
+        if (text_equal(service->debts[i].eid, step->debt_eid)) {
+            return !service->debts[i].of_set && !service->debts[i].of_latch;
+        }
+    }
+    return false;
+}
+
+/* Of a failover, the records wait for a debt at a zone, and no other step does. */
+static void judge_who_waits(struct sim *sim, const struct execution *execution, uint32_t s,
+                            uint32_t debt) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool waits = (step->needs >> debt & 1) != 0;
+        if (waits != (step->kind == STEP_DNS && !step_is_latch(step))) {
+            sim_broken(sim, "steps in their order (15)", "svc%u: %s %s for %s", s + 1, step->name,
+                       waits ? "waits" : "doesn't wait", execution->steps[debt].name);
+        }
+    }
+}
+
+void judge_debts(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    bool *has_open_request = &sim->judged->services[s].has_open_request;
+    bool is_new = execution->decide_index == state->applied_index && execution->has_stages;
+    if (is_new && *has_open_request && service->debt_count == 0) {
+        sim_broken(sim, "an execution is never lost (16)", "svc%u: a sent step has left no debt",
+                   s + 1);
+    }
+    *has_open_request = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        *has_open_request |=
+            step->kind == STEP_DNS && step->attempts > 0 && !step_is_ended(step->phase);
+        if (is_new && execution->kind == EXECUTION_FAILOVER && settles_at_zone(service, step)) {
+            judge_who_waits(sim, execution, s, i);
+        }
+    }
 }

@@ -175,6 +175,8 @@ struct judged_service {
     bool left_open; /* by the last execution that might touch the records: they may say anything */
     struct judged_pace pace;
     uint64_t voted_down_us[WORLD_SERVING_MAX]; /* first since it was voted alive; 0: it wasn't */
+    bool stood_down[WORLD_SERVING_MAX]; /* by Noctua's own standing, after the last command */
+    bool has_open_request;              /* for records or the latch, likewise */
     bool records_are_known; /* they named the origin when the last execution was opened */
     struct active_since {
         uint64_t index;
@@ -282,12 +284,17 @@ void judge_order(struct sim *sim, const struct execution *execution, uint32_t se
 void judge_decision(struct sim *sim, const struct state *state, uint32_t service);
 void judge_begin(struct sim *sim, const struct state *state, uint32_t service);
 
+/* judge_order.c: after each command. */
+void judge_debts(struct sim *sim, const struct state *state, uint32_t service);
+
 /* judge_standings.c: after each command, before the next two. */
 void judge_note_standings(struct sim *sim, const struct state *state, uint32_t service);
 /* A step of the cut-over has begun, or an attempt at records. */
-void judge_question(struct sim *sim, const struct state *state, uint32_t service, const struct step *step);
+void judge_question(struct sim *sim, const struct state *state, uint32_t service,
+                    const struct step *step);
 /* Noctua has just done what needs a dead region. */
-void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service, uint32_t region, const char *action);
+void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service, uint32_t region,
+                   const char *action);
 
 /* judge_pace.c: at a decision; and after each command. */
 void judge_pace(struct sim *sim, const struct state *state, uint32_t service);

@@ -1,6 +1,8 @@
 /* Invariant 38 by the judge's own book of committed votes. The judge for users must allow for the
  * time that probes take; this one is exact to the entry. */
 #include "core/policy.h"
+#include "core/standing.h"
+#include "core/steady.h"
 #include "judge_private.h"
 
 #define QUESTION "the question is asked (38)"
@@ -43,6 +45,18 @@ void judge_note_standings(struct sim *sim, const struct state *state, uint32_t s
         !is_voted(state, s, execution->to, false)) {
         since_us[execution->to] = LONG_AGO;
     }
+    for (uint32_t r = 0; r < world_serving_count(sim) && r < state->spec.region_count; r++) {
+        bool *stood_down = &sim->judged->services[s].stood_down[r];
+        bool stands_down = !standing_is_alive(standing_of(state, s, r));
+        bool is_voted_so =
+            stands_down ? since_us[r] != 0 || steady_is_voted_down(state, s, r)
+                        : votes_say_alive(state, s, r) || state->spec_index == state->applied_index;
+        if (stands_down != *stood_down && !is_voted_so) {
+            sim_broken(sim, QUESTION, "svc%u: missing votes have changed the standing of %s", s + 1,
+                       world_regions[r]);
+        }
+        *stood_down = stands_down;
+    }
 }
 
 void judge_is_dead(struct sim *sim, const struct state *state, uint32_t s, uint32_t region,
@@ -50,8 +64,9 @@ void judge_is_dead(struct sim *sim, const struct state *state, uint32_t s, uint3
     uint64_t since_us = sim->judged->services[s].voted_down_us[region];
     /* The times are those of TICKs, by clocks that may have jumped, in reports that may be old. */
     uint64_t slack_us = REPORT_EXPIRE_MS * SIM_MS;
-    bool is_early = sim->counts[SIM_CLOCK_JUMP] == 0 &&
-                    sim->now_us - since_us + slack_us < state->spec.services[s].policy.confirm_ms * SIM_MS;
+    bool is_early =
+        sim->counts[SIM_CLOCK_JUMP] == 0 &&
+        sim->now_us - since_us + slack_us < state->spec.services[s].policy.confirm_ms * SIM_MS;
     if (since_us == 0 || is_early) {
         sim_broken(sim, QUESTION, "svc%u: %s, although %s %s", s + 1, action, world_regions[region],
                    since_us == 0 ? "isn't voted down" : "was voted down less than `confirm` ago");

@@ -65,9 +65,10 @@ struct users_move {
     uint64_t opened_us;
     bool is_judged; /* it was opened at feature level 4 */
     bool is_open, has_switched;
-    bool has_promoted; /* it, or an earlier move, may have: the origin can't simply go on */
-    bool has_sent;     /* a promotion of its own */
-    bool is_of_living; /* a switchover, or a failover from a region that never looked dead */
+    bool has_promoted;  /* it, or an earlier move, may have: the origin can't simply go on */
+    bool has_sent;      /* a promotion of its own */
+    bool is_of_living;  /* a switchover, or a failover from a region that never looked dead */
+    bool awaits_copies; /* its step `capacity` is open */
     uint32_t from, to;
     uint64_t begun;                 /* bits of its steps */
     uint32_t attempts[STEP_MAX];    /* of its steps */

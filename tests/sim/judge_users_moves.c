@@ -164,7 +164,9 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
         judge_direction(m, TAKEN, step, execution->from);
     }
     /* While the origin is dead, the runbook may start for a destination that still seems down. */
-    if (step->kind == STEP_BEFORE_SWITCH && (is_known_fine(m, execution->from) || judge_users_alive_us(m->sim, m->s, execution->to) > m->notice_us)) {
+    if (step->kind == STEP_BEFORE_SWITCH &&
+        (is_known_fine(m, execution->from) ||
+         judge_users_alive_us(m->sim, m->s, execution->to) > m->notice_us)) {
         judge_returned(m, TAKEN, step);
     }
 }
@@ -364,7 +366,8 @@ static void judge_opening(const struct moment *m) {
     truth_look(m->sim, m->state);
     if (execution->kind == EXECUTION_REPAIR) {
         sights[SIGHT_REPAIR]++;
-        judge_is_dead(m->sim, m->state, m->s, world_region_named(service->repairs.region), "records are repaired");
+        judge_is_dead(m->sim, m->state, m->s, world_region_named(service->repairs.region),
+                      "records are repaired");
         judge_cause(m, spec_find_region(&m->state->spec, service->repairs.region),
                     "records are repaired");
     } else if (judged_is_turn(execution)) {
@@ -403,9 +406,14 @@ static void judge_end_of_move(const struct moment *m) {
     m->sim->users.counts.sights[SIGHT_ENDED]++;
     m->sim->users.services[m->s].turned_us = m->sim->now_us;
     truth_look(m->sim, m->state);
-    if (was_ordered || judged_may_have_promoted(&m->state->services[m->s])) {
+    bool is_unchecked = (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0;
+    if (was_ordered || is_unchecked || judged_may_have_promoted(&m->state->services[m->s])) {
         sim_broken(m->sim, "only some moves are ended (10)", "svc%u: %s was ended", m->s + 1,
                    kind_of(m));
+    }
+    if (m->is_cold && !execution->automatic && m->move->awaits_copies) {
+        sim_broken(m->sim, LASTING,
+                   "svc%u: a switchover is ended while its cold standby may still start", m->s + 1);
     }
     if (m->is_cold || !execution->automatic) {
         judge_dead_destination(m, m->move, "a switchover to it is ended");
@@ -440,6 +448,7 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
         }
     }
     m.move->is_open = is_open;
+    m.move->awaits_copies = judged_is_open_step(m.execution, STEP_CAPACITY);
     m.move->has_promoted = judged_may_have_promoted(service) || m.execution->to == service->active;
     m.move->has_sent = judged_has_sent_promotion(m.execution);
     m.move->has_switched = moves && judged_has_switched(m.execution);

@@ -287,26 +287,16 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},
-        {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'},
-        {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},
-        {"salt", required_argument, NULL, 'a'},
-        {"with", required_argument, NULL, 'W'},
-        {"wild", no_argument, NULL, 'i'},
-        {"all-pairs", no_argument, NULL, 'p'},
-        {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},
-        {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},
-        {"ready", no_argument, NULL, 'R'},
-        {"story", required_argument, NULL, 'S'},
-        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
+        {"with", required_argument, NULL, 'W'},    {"wild", no_argument, NULL, 'i'},
+        {"all-pairs", no_argument, NULL, 'p'},     {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
+        {"story", required_argument, NULL, 'S'},   {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};

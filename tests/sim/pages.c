@@ -182,12 +182,14 @@ static bool may_stay_open(const struct sim *sim, const struct received *received
            (sim->oldest_level < 3 && alarm_judge(received->alarm) == ALARM_BY_LEADER);
 }
 
-/* The leader reads a service's targets again only after its move. */
-static bool waits_for_move(struct sim *sim, const struct received *received) {
+/* The leader reads a service's targets again only after its move, and only if they answer. */
+static bool waits_for_reading(struct sim *sim, const struct received *received) {
     const struct state *state = world_newest_state(sim);
     uint32_t s = state_find_service(state, received->service);
+    bool is_silent = sim->now_us < sim->target_dead_until_us ||
+                     (world_with(sim, WITH_LATCH) && !judge_is_up(sim, LATCH_REGION));
     return alarm_judge(received->alarm) == ALARM_BY_LEADER && s != NONE_INDEX &&
-           execution_is_open(&state->services[s].execution);
+           (is_silent || execution_is_open(&state->services[s].execution));
 }
 
 void pages_judge_ends(struct sim_pages *pages) {
@@ -198,7 +200,7 @@ void pages_judge_ends(struct sim_pages *pages) {
     for (uint32_t i = 0; i < pages->count; i++) {
         struct received *received = &pages->received[i];
         if (!received->is_open || !is_calm || may_stay_open(sim, received) ||
-            waits_for_move(sim, received)) {
+            waits_for_reading(sim, received)) {
             received->held_us = sim->now_us;
         } else if (sim->now_us - received->held_us > ENDS_WITHIN_US) {
             sim_broken(sim, "every alarm ends", "%s is open, and no node has held it for %llu s",

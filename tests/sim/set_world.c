@@ -34,7 +34,8 @@ void set_draw(struct sim *sim) {
     if (!sim->has_set) {
         return;
     }
-    uint64_t calm = (sim->is_calm ? UINT64_C(16) : 1) << chance_below(chance, sim->is_storm ? 2 : 4);
+    uint64_t calm = (sim->is_calm ? UINT64_C(16) : 1)
+                    << chance_below(chance, sim->is_storm ? 2 : 4);
     draw_every(sim, chance, of_members, ARRAY_LENGTH(of_members), 60 * calm);
     draw_every(sim, chance, of_people, ARRAY_LENGTH(of_people), 120 * calm);
     for (size_t i = 0; i < ARRAY_LENGTH(of_questions); i++) {
@@ -48,8 +49,9 @@ void set_draw(struct sim *sim) {
             sim->per_million[of_questions[i]] = 400000;
         }
     }
-    sim->every_us[SIM_NO_PRIMARY] =
-        chance_below(chance, 3) == 0 || sim->is_storm ? chance_between(chance, 40, 120) * SIM_SECOND : 0;
+    sim->every_us[SIM_NO_PRIMARY] = chance_below(chance, 3) == 0 || sim->is_storm
+                                        ? chance_between(chance, 40, 120) * SIM_SECOND
+                                        : 0;
     sim->set_checks_writes = chance_below(chance, 2) == 0;
     static const uint64_t lags_ms[] = {1000, 2000, 5000, 30000};
     sim->set_max_lag_ms = lags_ms[chance_below(chance, 4)];
