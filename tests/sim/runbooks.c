@@ -278,8 +278,9 @@ bool node_tell_for_run(void *context, const struct run *run, runs_told_cb callba
 
 bool runbooks_lacks_program(struct sim_runbooks *runbooks) {
     struct sim *sim = runbooks->sim;
+    uint32_t rarer = sim->is_storm || sim->has_rarities ? 1 : 4;
     bool lacks = sim->faults_on && world_has(sim, SIM_PROGRAM_MISSING) &&
-                 chance_hits(&runbooks->chance, runbooks->per_million / 4);
+                 chance_hits(&runbooks->chance, runbooks->per_million / rarer);
     sim->counts[SIM_PROGRAM_MISSING] += lacks;
     return lacks;
 }
