@@ -94,6 +94,11 @@ static struct sim_node *note_witnesses(struct sim *sim, const struct state *stat
             outage->seen_us[n] = 0;
             continue;
         }
+        uint64_t steps = digest_move(&node_state(node)->services[s].execution);
+        if (outage->seen_us[n] != 0 && outage->known_steps[n] != steps) {
+            outage->learnt_us[n] = sim->now_us;
+        }
+        outage->known_steps[n] = steps;
         if (outage->seen_us[n] == 0 || outage->seen_in_life[n] != node->life) {
             outage->seen_us[n] = sim->now_us;
             outage->seen_in_life[n] = node->life;
@@ -151,10 +156,16 @@ static void on_status(void *context) {
         return;
     }
     json_t *status = document_status(&facts);
-    const json_t *first = json_array_get(json_object_get(status, "concerns"), 0);
-    (void)snprintf(outage->status, sizeof outage->status, "%s: %s Its first concern (%s, `%s`): %s",
-                   node->name, text_of(status, "summary"), text_of(first, "level"),
-                   text_of(first, "command"), text_of(first, "text"));
+    const json_t *concerns = json_object_get(status, "concerns");
+    const json_t *first = NULL;
+    for (size_t i = json_array_size(concerns); i-- > 0;) {
+        const json_t *concern = json_array_get(concerns, i);
+        first = text_equal(text_of(concern, "service"), world_services[s]) ? concern : first;
+    }
+    (void)snprintf(outage->status, sizeof outage->status,
+                   "%s: %s The service's first concern (%s, `%s`): %s", node->name,
+                   text_of(status, "summary"), text_of(first, "level"), text_of(first, "command"),
+                   text_of(first, "text"));
     if (shows_outage(status, &facts.state->services[s], s)) {
         outage->shown_us = node->sim->now_us;
     }
@@ -182,6 +193,10 @@ static void judge_outage(struct sim *sim, const struct state *state, uint32_t s)
         due_us = outage->progress_us + NO_PROGRESS_US;
     }
     bool is_paged = was_paged(sim, state, s);
+    /* A node that has caught up times a move from when it learnt of it. Another node has paged. */
+    if (is_paged && due_us < outage->learnt_us[witness->place] + NO_PROGRESS_US) {
+        due_us = outage->learnt_us[witness->place] + NO_PROGRESS_US;
+    }
     if (is_paged || sim->now_us + SHOWN_LATELY_US >= due_us) {
         sim_at_node(witness, sim->now_us, on_status, outage, false);
     }
