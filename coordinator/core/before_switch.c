@@ -124,15 +124,19 @@ bool before_switch_awaits_program(const struct state *state, const struct run *r
 
 /* --- pauses --- */
 
-bool before_switch_is_paused(const struct state *state, const struct run *run) {
-    if (!run_is_before_switch(run) || run->phase != RUN_OPEN ||
-        run->steps[run->step].phase != RUN_STEP_WAITING) {
+bool before_switch_is_under_pause(const struct state *state, const struct run *run) {
+    if (!run_is_before_switch(run) || run->phase != RUN_OPEN) {
         return false;
     }
     const struct execution *execution =
         &state->services[state_find_service(state, run->service)].execution;
     return execution->has_stages && (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
            state_override(state, OVERRIDE_PAUSE, run->service, NULL) != NULL;
+}
+
+bool before_switch_is_paused(const struct state *state, const struct run *run) {
+    return before_switch_is_under_pause(state, run) &&
+           run->steps[run->step].phase == RUN_STEP_WAITING;
 }
 
 void before_switch_follow_pauses(struct apply *a) {

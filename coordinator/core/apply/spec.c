@@ -86,7 +86,8 @@ static void move_regions(struct service *service, const struct spec *from, const
     move_times(service->failed_start_ms, from, to);
     service->active = moved_region(from, to, service->active);
     bool has_runbook = to->services[spec_find_service(to, service->name)].before_switch[0] != '\0';
-    bool has_stray = writable != 0 && writable != UINT32_C(1) << service->active;
+    bool has_stray =
+        service->active < REGION_MAX && (writable & ~(UINT32_C(1) << service->active)) != 0;
     service->writable = has_runbook && has_stray ? writable : 0;
     service->users_behind = moved_regions(from, to, service->users_behind);
     if (service->execution.approved_by[0] != '\0') {

@@ -325,8 +325,21 @@ static void test_a_person_who_skipped_the_pause_is_not_held_by_it(void **state) 
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
+static void test_a_program_that_never_began_does_not_start_under_a_pause(void **state) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    (void)state;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    const struct run *run = play_begin_run(group);
+    assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_OK);
+    assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_IN_PROGRESS);
+    play_lift(group, OVERRIDE_PAUSE, "");
+    assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_OK);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        PLAY(test_a_program_that_never_began_does_not_start_under_a_pause),
         PLAY(test_a_move_whose_run_is_done_leaves_nothing),
         PLAY(test_the_way_back_names_the_other_region_after_a_repair),
         PLAY(test_a_switch_without_a_finished_run_remembers_the_origin),

@@ -9,7 +9,9 @@
  * writable. NONE_INDEX: there is none. */
 uint32_t before_switch_stray_region(const struct service *service);
 
-/* Whether a pause holds the run of a move between two of its steps. */
+/* Whether a pause keeps the run of a move from starting a step, or a program that never began. */
+bool before_switch_is_under_pause(const struct state *state, const struct run *run);
+/* Whether that pause holds the run between two of its steps, so that its time-out stands still. */
 bool before_switch_is_paused(const struct state *state, const struct run *run);
 
 /* The runbook's last program, if its step was given up before its node had reported its end; else
