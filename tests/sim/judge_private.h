@@ -3,6 +3,7 @@
  *   judge.c          states and decisions, as each command leaves them; the end
  *   judge_overrides.c  what people have forbidden
  *   judge_order.c    steps in their order
+ *   judge_pace.c     `cooldown` and `max_moves`
  *   judge_evidence.c decisions, from what they say they rest on
  *   judge_effects.c  what has happened at the target
  *   judge_set.c      what has happened at the replica set
@@ -26,7 +27,6 @@
 #define EFFECT_MAX 4096
 #define CHANGE_KEPT_MAX 64
 #define SET_STEP_MAX 1024
-#define LEASE_REGIONS 2
 #define JUDGED_CAPACITY_MAX 2 /* of a service */
 
 struct eids {
@@ -125,11 +125,28 @@ struct judged_copies {
     uint64_t raised_epoch[2]; /* the last whose raise has landed; and that of its autoscaler */
 };
 
+/* The book of a service's automatic moves. Times are committed time. */
+struct judged_pace {
+    uint64_t counted_ms[MOVE_END_KEPT_MAX];      /* of the moves that `max_moves` counts, a ring */
+    uint64_t false_alarms_ms[MOVE_END_KEPT_MAX]; /* a ring */
+    uint32_t count, false_alarm_count;
+    uint64_t cooled_ms; /* from which `cooldown` counts; 0: never */
+    /* At feature level 1, the end of anybody's move starts `cooldown`: */
+    uint64_t end_ms;
+    bool end_untimed;
+    bool is_suspected; /* of being down */
+    /* The last execution, as the last command left it: */
+    uint64_t index;
+    uint32_t redirected; /* rises when records or the latch take its change */
+    bool is_open, is_automatic, has_stages, is_redirection, is_counted;
+    bool may_cool;    /* it is automatic, and no undo */
+    bool only_raises; /* an older move whose cooldown starts when the next one comes */
+};
+
 /* A service's history, as the log tells it. */
 struct judged_service {
     uint64_t repairs_us[4]; /* when its last automatic repairs began, newest first; 0: fewer did */
     uint64_t suspect_index, suspect_us; /* the last suspicion, and when it was applied first */
-    uint32_t window_count;              /* that have opened so far */
     uint64_t decide_leader_term;
     uint64_t last_epoch;
     uint64_t switched_epoch; /* newest one that has switched, all debts settled before */
@@ -139,20 +156,21 @@ struct judged_service {
     uint64_t open_index;                 /* it, while it is open; else 0 */
     struct {                             /* it, as the last command left it */
         enum yielding yielding;
-        bool moves, automatic;
-        bool only_dns;  /* all else has ended, or raises capacity */
-        bool has_moved; /* by itself, and the region that it went to is active */
+        enum execution_kind kind;
+        bool automatic, has_stages;
+        bool is_to_active; /* it has switched, or goes back */
+        bool forces, skips_check;
+        bool only_dns; /* all else has ended, or raises capacity */
     } open;
-    struct judged_copies copies[JUDGED_CAPACITY_MAX][LEASE_REGIONS];
+    struct judged_copies copies[JUDGED_CAPACITY_MAX][WORLD_SERVING_MAX];
+    uint64_t approved_epoch; /* the last one that a person approved of, and its region */
+    uint32_t approved_to;
     uint64_t approved_index; /* the last suspicion that a person approved of */
     uint64_t needs[STEP_MAX];
     bool goes_on[STEP_MAX]; /* continue, whatever becomes of it */
     struct promotion promotion;
     bool left_open; /* by the last execution that might touch the records: they may say anything */
-    bool end_untimed;
-    uint64_t end_ms; /* of the last move, by committed time; 0: none */
-    uint64_t automatic_ends_ms[MOVE_END_KEPT_MAX];
-    uint32_t automatic_ends;
+    struct judged_pace pace;
     struct active_since {
         uint64_t index;
         uint32_t active;
@@ -217,7 +235,7 @@ struct judged {
     struct spoken spoken[SIM_NODE_MAX];
     struct given_routes given[SIM_NODE_MAX];
     /* until when who asks that node may think that the region holds the lease */
-    uint64_t held_until_us[WORLD_SERVICE_MAX][SIM_NODE_MAX][LEASE_REGIONS];
+    uint64_t held_until_us[WORLD_SERVICE_MAX][SIM_NODE_MAX][WORLD_SERVING_MAX];
     uint8_t clients[CLIENT_KEPT_MAX][16];
     uint32_t client_count;
     uint64_t answered_index; /* the highest that a person was told of */
@@ -241,9 +259,28 @@ void judged_add_eid(struct eids *set, const char *eid);
 /* It stands at the target, or did. */
 bool judged_has_landed(const struct judged *judged, const char *eid);
 
+static inline bool judged_is_begun(const struct step *step) {
+    return step->phase != STEP_WAITING && step->phase != STEP_REFUSED &&
+           step->phase != STEP_RELEASED;
+}
+
+/* It undoes or redirects the move before it. */
+static inline bool judged_is_turn(const struct execution *execution) {
+    return execution->turn == TURN_UNDO || execution->turn == TURN_REDIRECT;
+}
+
 /* judge_order.c: of a plan that has just been opened; and after each command. */
 void judge_plan(struct judged_service *kept, const struct execution *execution);
 void judge_order(struct sim *sim, const struct execution *execution, uint32_t service);
+
+/* judge_pace.c: at a decision; and after each command. */
+void judge_pace(struct sim *sim, const struct state *state, uint32_t service);
+void judge_note_pace(struct sim *sim, const struct state *state, uint32_t service,
+                     const struct command *command);
+bool judged_has_used_moves(const struct judged *judged, const struct state *state,
+                           uint32_t service);
+bool judged_is_of_cut_over(enum step_kind kind);
+bool judged_may_have_promoted(const struct service *service);
 
 /* judge_effects.c: after each command. */
 void judge_dns_step(struct sim *sim, const struct state *state, uint32_t s, uint32_t i);
@@ -258,6 +295,8 @@ enum yielding judged_yielding(const struct execution *execution);
 
 /* judge_runs.c: after each command that is applied for the first time; NULL: it isn't known. */
 void judge_runs(struct sim *sim, const struct state *state, const struct command *command);
+/* The open run of `before_switch` of the service's move; NULL: there is none. */
+const struct run *judged_find_run_of_move(const struct state *state, uint32_t service);
 bool judged_is_of_run(const char *id);
 /* False, and why: one goes on for longer than it may, and waits for nobody. */
 bool judge_runs_are_over(const struct sim *sim, const struct state *state, struct error *why);

@@ -169,7 +169,10 @@ void story_draw(struct sim *sim) {
     sim->has_set = false;
     sim->lease_ms = 0;
     sim->errors_percent = story.kind == STORY_THEN_DEAD ? 0 : LIMIT_PERCENT;
-    sim->options.of_capacity = story.kind == STORY_DRAWN && draw(0, 1) == 0;
+    sim->errors_window_ms = 120000;
+    if (story.kind == STORY_DRAWN && draw(0, 1) == 0) {
+        sim->features |= WITH(CAPACITY) | (draw(0, 2) == 0 ? WITH(COLD) : WITH(WARM));
+    }
     if (story.kind == STORY_DRAWN && draw(0, 1) == 0) {
         sim->cooldown_ms = 120000; /* the way back opens within the story */
         sim->max_moves = 4;
@@ -234,7 +237,7 @@ static void judge_switch(struct sim *sim, uint32_t to, uint32_t second) {
     /* Nothing vouches for a cold standby: it takes over from a dead region after `ready_within`. */
     if (!clusters_have_cold_standby(sim->clusters) && story.dead_s[to] >= NOTICED_S &&
         story.alive_s[to] < CONFIRM_S) {
-        sim_broken(sim, "users go to a steady region (24)",
+        sim_broken(sim, "users go to a steady region (38)",
                    "%s was dead for %u s, and has been alive for %u s", world_regions[to],
                    story.dead_s[to], story.alive_s[to]);
     }
