@@ -1,19 +1,6 @@
-"""The deliberate bugs of tests/sim/mutants: what is wrong, which invariants it is about (as the judges name
-them), and the edits that make it: file, old text, new text."""
+"""The deliberate bugs of tests/sim/mutants."""
 
-from typing import NamedTuple
-
-CORE = "coordinator/core/"
-
-
-class Mutant(NamedTuple):
-    what: str
-    about: list
-    edits: list
-    world: tuple = None  # seed and seconds of one that is known to show it
-    small_limits: bool = False  # tables that are soon full (core/limits.h)
-    options: tuple = ()  # worlds in which it shows more often
-
+from mutant import CORE, Mutant
 
 MUTANTS = {
     "begun-elsewhere": Mutant(
@@ -124,15 +111,14 @@ MUTANTS = {
     "cooldown-from-start": Mutant(
         "the cooldown counts from the beginning of the last move",
         ["cooldown (9)"],
-        [(CORE + "apply/end.c",
-          "            s->last_move_end_ms = timed ? time_or_one(a->state) : MOVE_END_UNTIMED_MS;\n",
-          "            s->last_move_end_ms = timed ? execution->start_ms + 1 : execution->start_ms + 1;\n")],
+        [(CORE + "verdict/recent.c", "s->last_move_end_ms = time_or_one(state);",
+          "s->last_move_end_ms = s->execution.start_ms + 1;")],
     ),
     "cooldown-of-a-switchover": Mutant(
         "what a person moved holds the next failover up",
-        ["cooldown (9)"],
-        [(CORE + "apply/end.c", "if (execution->automatic || a->state->feature_level < 2) {",
-          "if (execution->automatic || a->state->feature_level < 99) {")],
+        ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
+        [(CORE + "verdict/recent.c", "return execution->automatic && execution_kind_moves(",
+          "return execution_kind_moves(")],
     ),
     "max-moves-ignored": Mutant(
         "a service moves by itself as often as it likes",
@@ -157,8 +143,8 @@ MUTANTS = {
         "an approval that was given for an earlier move counts for this one",
         ["one approval a window"],
         [(CORE + "apply/people.c",
-          "    if (c->epoch != s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    if (!spec_may_serve",
-          "    if (c->epoch > s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    if (!spec_may_serve")],
+          "    if (c->epoch != s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =",
+          "    if (c->epoch > s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =")],
     ),
     "barrier-skipped": Mutant(
         "a leader acts before it has applied all that was committed before it",
@@ -492,7 +478,7 @@ MUTANTS = {
     ),
     "lease-after-promotion": Mutant(
         "the old region is granted a lease although a primary may be elsewhere",
-        ["no lease beside a promotion (2)"],
+        ["no lease beside a promotion (36)"],
         [(CORE + "lease.c", " && !leaves &&\n                   !s->promoted_away;", " && !leaves;")],
     ),
     "lease-not-outlasted": Mutant(
@@ -608,7 +594,7 @@ MUTANTS = {
         ["steers no more than the spec says (32)"],
         [("coordinator/driver/mongo/mongo_promote.c", "    } else if (spec_promotes(&op->target.set)) {",
           "    } else if (op->target.set.used) {")],
-        options=("--steer", "--set"),
+        options=("--set", "--with", "steer-none"),
     ),
     "step-up-alone": Mutant(
         "a member is stepped up while the old primary takes writes",
@@ -617,7 +603,7 @@ MUTANTS = {
           "bool hands_over = view->facts.member_count == 0 && has_primary &&"),
          ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER;", "true;")],
         world=(22, 150),
-        options=("--steer", "--set"),
+        options=("--set", "--with", "steer-primary,steady-writes"),
     ),
     "long-step-down": Mutant(
         "a handover keeps members out of elections for a minute",
@@ -698,7 +684,7 @@ MUTANTS = {
     ),
     "terms-mixed": Mutant(
         "who comes back has writes of a term that the set has had without it",
-        ["no vote before it has caught up", "nothing is lost that was acknowledged (2)"],
+        ["no vote before it has caught up", "nothing is lost that was acknowledged (37)"],
         [("coordinator/driver/mongo/mongo_force.c", "    } else if (has_data && member->oplog_term >= term) {",
           "    } else if (has_data && member->oplog_term > primary->answer.status.term) {")],
         options=("--staged", "term-shared"),
@@ -785,59 +771,59 @@ MUTANTS = {
         [(CORE + "plan.c", "before | lease | capacity;", "before | lease;"),
          (CORE + "plan.c", "    return !must || needs_all(needs, facts->steps[STEP_CAPACITY]);",
           "    return true || !must || needs_all(needs, facts->steps[STEP_CAPACITY]);")],
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "lease-while-preparing": Mutant(
         "a switchover that waits for capacity stops leases",
-        ["a preparation holds up nothing (24)"],
-        [(CORE + "lease.c", " && !execution_is_preparing(execution);", ";")],
-        options=("--capacity",),
+        ["a preparation holds up nothing (39)", "a move between living regions costs its stated time (39)"],
+        [(CORE + "lease.c", "    return execution_is_preparing(execution) || (", "    return execution->of_errors && (")],
+        options=("--with", "capacity,lease"),
     ),
     "begins-suspected": Mutant(
         "a switchover that waited for capacity begins although its region is suspected meanwhile",
-        ["a preparation holds up nothing (24)"],
+        ["a preparation holds up nothing (39)"],
         [(CORE + "capacity.c", "    if (s->suspect.open) {", "    if (false) {")],
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "cold-unprobed": Mutant(
         "a move to a cold standby doesn't wait for its checks",
         ["a cold standby passes its checks first (24)"],
         [(CORE + "capacity.c", "    return region != NONE_INDEX && (skip", "    return false && region != NONE_INDEX && (skip")],
-        options=("--capacity",),
+        options=("--with", "cold"),
     ),
     "preparation-stays": Mutant(
         "a switchover that waits for capacity holds up the failover",
         ["a failure is followed by a move (22)"],
         [(CORE + "execution.c", "    return others && execution_is_open(execution) && !execution_is_preparing(execution);",
           "    return others && execution_is_open(execution);")],
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "dead-cluster-awaited": Mutant(
         "a failover waits for a cluster that is silent or refuses",
         ["a failure is followed by a move (22)"],
         [("coordinator/executor/capacity_steps.c", "    return !prepares && (silent || refused) ?",
           "    return !prepares && silent && refused && heard_ms == 0 ?")],
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "cancel-awaits-copies": Mutant(
         "a cancelled move goes on waiting for its copies",
         ["a cancel waits for no copies (24)"],
         [(CORE + "apply/end.c", "    return execution->phase == EXECUTION_CANCELLING;\n}", "    return false;\n}")],
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "standby-where-active": Mutant(
         "capacity is lowered where the service is active",
         ["capacity is lowered at rest, and elsewhere (23)"],
         [(CORE + "execution.c", "    case TO_STANDBY:\n        return to != active;",
           "    case TO_STANDBY:\n        return true;")],
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "raise-lowers": Mutant(
         "a move sets the number of copies, also where there are more",
         ["moves lower no capacity (23)"],
         [("coordinator/driver/kubernetes/want.c", "DRIVER_RAISED && replicas < number",
           "DRIVER_RAISED && replicas != number")],
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "late-lowering": Mutant(
         "a lowering that comes late isn't refused",
@@ -846,40 +832,40 @@ MUTANTS = {
           "    if (want->aim == DRIVER_LOWERED) {\n    } else if (driver_fence_is_valid(mark)) {\n"),
          ("coordinator/driver/kubernetes/want.c", "    if (now != NULL) {\n", "    if (false) {\n")],
         world=(142, 150),
-        options=("--capacity",),
+        options=("--with", "capacity"),
     ),
     "latch-behind-records": Mutant(
         "the latch waits for the records, which can't be changed while Route 53's control plane is dead",
         ["a failure is followed by a move (22)"],
         [(CORE + "plan.c", "add_latch(spec, STEP_DNS, needs, kind, plan);",
           "add_latch(spec, STEP_DNS, needs | bit_of(plan->count - 1), kind, plan);")],
-        options=("--latch",),
+        options=("--with", "latch"),
     ),
     "program-again": Mutant(
         "a node that has restarted starts the program that its earlier process was to start",
         ["a program starts where the log says (26)", "a program starts once (26)"],
         [("coordinator/main/programs.c", " && step->boot == status.boot && !step->has_begun &&", " &&")],
-        options=("--runbooks",),
+        options=("--with", "runbooks"),
     ),
     "program-anywhere": Mutant(
         "a program runs on any node, whatever `on` says",
         ["a program starts where the spec says (26)"],
         [(CORE + "run_nodes.c", "    return named != NONE_INDEX ? named == node :", "    return named != NONE_INDEX ? true :")],
-        options=("--runbooks",),
+        options=("--with", "runbooks"),
     ),
     "run-in-move": Mutant(
         "a run goes on while its service moves",
         ["no step starts while the service moves (27)"],
         [(CORE + "pending.c", "    return holds && execution_is_moving(execution);", "    return holds && run_moves && execution_is_moving(execution);")],
-        options=("--runbooks",),
+        options=("--with", "runbooks"),
     ),
     "run-holds-move": Mutant(
         "a service isn't moved while one of its runbooks runs",
         ["a failure is followed by a move (22)"],
-        [(CORE + "apply/decide.c", "    if (execution_is_moving(&service->execution)) {\n        return CORE_IN_PROGRESS;\n    }\n    if (!service->suspect.open",
+        [(CORE + "apply/decide.c", "    if (!service->suspect.open ||",
           "    for (uint32_t i = 0; i < state->run_count; i++) {\n        if (state->runs[i].phase == RUN_OPEN) {\n"
-          "            return CORE_IN_PROGRESS;\n        }\n    }\n    if (!service->suspect.open")],
-        options=("--runbooks",),
+          "            return CORE_IN_PROGRESS;\n        }\n    }\n    if (!service->suspect.open ||")],
+        options=("--with", "runbooks"),
     ),
     "undecided-unpaged": Mutant(
         "an outage that the group can't confirm pages nobody",
@@ -891,15 +877,15 @@ MUTANTS = {
         ["each slot begins one run (29)"],
         [(CORE + "run_slots.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
          (CORE + "schedule.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
-        options=("--runbooks",),
+        options=("--with", "runbooks"),
     ),
     "runbook-before-lease": Mutant(
         "`before_switch` begins while the old region holds its lease",
-        ["before_switch has its place (15)", "no lease beside a promotion (2)"],
+        ["before_switch has its place (15)", "no lease beside a promotion (36)"],
         [(CORE + "plan.c", "add_before_switch(kind, before | lease, ret)", "add_before_switch(kind, before, ret)"),
          (CORE + "plan.c", "if (stage == STAGE_DATA && !needs_all(",
           "if (stage == STAGE_DATA && plan->steps[i].kind != STEP_BEFORE_SWITCH && !needs_all(")],
-        options=("--runbooks",),
+        options=("--with", "before-switch,lease"),
     ),
     "errors-ignored": Mutant(
         "a region over its `errors` is never left",
@@ -928,8 +914,8 @@ MUTANTS = {
     ),
     "blink-gets-users": Mutant(
         "a standby that answers for a moment gets the users",
-        ["users go to a steady region (24)"],
-        [(CORE + "verdict/steady.c", "        *back_ms = STEADY_DOWN;", "        *back_ms = 0;")],
+        ["users go to a steady region (38)", "users are sent by the true health (38)"],
+        [(CORE + "verdict/standing.c", "s->back_ms[region] = STEADY_UNDATED;", "s->back_ms[region] = 0;")],
         options=("--story", "standby-blinks"),
     ),
     "repair-fights": Mutant(
