@@ -1,8 +1,9 @@
 """The deliberate bugs of tests/sim/mutants."""
 
 from mutant import CORE, Mutant
+from mutant_moves import MOVE_MUTANTS
 
-MUTANTS = {
+MUTANTS = MOVE_MUTANTS | {
     "begun-elsewhere": Mutant(
         "a move that one leader decided is begun by another",
         ["begun where it was decided (5)"],

@@ -1,0 +1,441 @@
+"""One deliberate bug for each rule of a move (docs/protocol.md). Each removes its rule, and nothing else."""
+
+from mutant import CORE, Mutant
+
+MOVE = CORE + "move.c"
+STANDING = CORE + "verdict/standing.c"
+RECENT = CORE + "verdict/recent.c"
+RUNBOOK = CORE + "before_switch.c"
+CONCERNS = "coordinator/explain/concerns/"
+
+SENT = "users are sent by the true health (38)"
+TAKEN = "service is taken by the true health (38)"
+COSTS = "a move between living regions costs its stated time (39)"
+HELPED = "users are served, or people are asked for help (30)"
+LASTING = "Noctua acts on a lasting failure (10)"
+ENDED = "only some moves are ended (10)"
+TURNED = "only some moves are turned (10)"
+STORE = "a wrong store is paged (41)"
+TIMED = "before_switch has its time, and no more (40)"
+# Noctua waits although it could help.
+IDLE = ["users are brought to a region that can serve them (22)", "a failure is followed by a move (22)"]
+
+
+def turn_ignores(gate):
+    """The edits with which neither apply nor the leader asks this gate before an undo or a redirection."""
+    return [(MOVE, "        if (gates[i].fails) {", f"        if (gates[i].fails && gates[i].gate != {gate}) {{"),
+            (CORE + "verdict/gates.c", "    failing &= ~GATE_BIT(GATE_IN_PROGRESS);",
+             f"    gates[{gate}] = gates[GATE_IN_PROGRESS];\n"
+             f"    failing &= ~GATE_BIT(GATE_IN_PROGRESS) & ~GATE_BIT({gate});")]
+
+
+STAGES = {
+    "errors-cut-over-early": Mutant(
+        "a failover because of errors begins its cut-over before the copies are ready",
+        [COSTS],
+        [(MOVE, "if (is_preparing(execution) && origin != STANDING_DEAD) {", "if (false) {")],
+    ),
+    "errors-take-the-lease": Mutant(
+        "a failover because of errors takes the lease while it prepares",
+        [COSTS],
+        [(CORE + "lease.c", " || execution->of_errors;", ";")],
+    ),
+    "switchover-cuts-over-early": Mutant(
+        "a switchover begins its cut-over before the copies are ready",
+        [COSTS, "a preparation moves nothing (39)"],
+        [(CORE + "plan.c", "kind == EXECUTION_SWITCHOVER ? capacity : 0;", "0;"),
+         (CORE + "plan.c", " || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);", ";")],
+    ),
+    "stages-in-a-row": Mutant(
+        "a failover from a dead region waits for the copies before it begins its cut-over",
+        IDLE,
+        [(MOVE, "return execution->of_errors && capacity", "return execution->kind == EXECUTION_FAILOVER && capacity"),
+         (MOVE, "is_preparing(execution) && origin != STANDING_DEAD", "is_preparing(execution)")],
+    ),
+}
+
+STANDINGS = {
+    "sick-is-well": Mutant(
+        "a region with errors stands as well",
+        [SENT, TAKEN, "users are served"],
+        [(STANDING, "errors_are_seen(state, service, region) ? STANDING_SICK : STANDING_WELL;", "STANDING_WELL;")],
+    ),
+    "returned-is-well": Mutant(
+        "a region that has just come back stands as well",
+        [SENT, TAKEN],
+        [(STANDING, "if (!steady_region_is(state, service, region)) {", "if (false) {")],
+    ),
+    "cold-is-returned": Mutant(
+        "a cold standby that has started must be alive for `confirm`",
+        IDLE + [COSTS, LASTING],
+        [(STANDING, "if (!steady_region_is(state, service, region)) {", "if (s->back_ms[region] != 0) {")],
+    ),
+    "failing-is-dead": Mutant(
+        "a region is dead as soon as it is voted down",
+        [LASTING],
+        [(STANDING, "s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting", "!standing_is_starting")],
+    ),
+    "starting-is-dead": Mutant(
+        "a cold standby is dead before `ready_within` is over",
+        IDLE + [LASTING],
+        [(STANDING, " && !standing_is_starting(state, service, region);", ";")],
+    ),
+    "never-dead": Mutant(
+        "a region that stays down is failing for ever",
+        IDLE,
+        [(STANDING, "return is_dead ? STANDING_DEAD : STANDING_FAILING;", "return STANDING_FAILING;")],
+    ),
+    "silence-fails": Mutant(
+        "a region for which votes are missing is down",
+        IDLE + [LASTING, COSTS],
+        [(STANDING, "    if (steady_is_voted_down(state, service, region)) {",
+          "    if (!votes_say_alive(state, service, region)) {")],
+    ),
+    "silence-revives": Mutant(
+        "a region that was down is back when votes are missing",
+        [SENT, TAKEN, LASTING],
+        [(STANDING, "== STEADY_DOWN && votes_say_alive(state, service, region)) {", "== STEADY_DOWN) {")],
+    ),
+}
+
+QUESTION = {
+    "well-waits": Mutant(
+        "a failover to a well region waits when its origin has recovered",
+        IDLE,
+        [(MOVE, "    case STANDING_WELL:\n        return HOLD_NONE;",
+          "    case STANDING_WELL:\n        return execution->automatic && !execution->of_errors &&\n"
+          "            standing_is_alive(origin) ? HOLD_SICK : HOLD_NONE;")],
+    ),
+    "sick-gets-users": Mutant(
+        "an automatic move goes to a sick region although its origin is no sicker",
+        [SENT, TAKEN, "users are served"],
+        [(MOVE, "? HOLD_SICK", "? HOLD_NONE")],
+    ),
+    "sick-holds-people": Mutant(
+        "a person's move to a sick region waits",
+        IDLE + [COSTS],
+        [(MOVE, "return execution->automatic && standing_is_alive(origin) &&", "return standing_is_alive(origin) &&")],
+    ),
+    "sick-holds-rescue": Mutant(
+        "a move to a sick region waits although its origin is down",
+        IDLE + ["users are served"],
+        [(MOVE, " && standing_is_alive(origin) && !leaves_traces(s)", " && !leaves_traces(s)")],
+    ),
+    "returned-gets-switch": Mutant(
+        "an automatic move switches to a region that has just come back",
+        [SENT],
+        [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_BEFORE_SWITCH")],
+    ),
+    "returned-gets-runbook": Mutant(
+        "an automatic move runs `before_switch` for a region that has just come back",
+        [TAKEN],
+        [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_SWITCH")],
+    ),
+    "returned-holds-people": Mutant(
+        "a person's move waits for a region that has just come back",
+        IDLE + [COSTS],
+        [(MOVE, "return execution->automatic && (kind == STEP_BEFORE_SWITCH", "return (kind == STEP_BEFORE_SWITCH")],
+    ),
+    "down-gets-cut-over": Mutant(
+        "the steps before `switch` go from a living region to one that is down",
+        [TAKEN],
+        [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return true || (is_failover")],
+    ),
+    "down-gets-switch": Mutant(
+        "a move switches from a living region to one that is down",
+        [SENT],
+        [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
+          "    return standing_is_alive(origin) || execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
+    ),
+    "down-gets-records": Mutant(
+        "the records go from a living region to one that is down",
+        [SENT],
+        [(MOVE, "return execution->users_in != execution->to &&", "return true ||")],
+    ),
+    "both-down-switch": Mutant(
+        "a move switches from a dead region to a warm standby that is down",
+        [SENT],
+        [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
+          "    return origin == STANDING_DEAD && !capacity_is_cold(state, service, execution->to) ||\n"
+          "           execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
+    ),
+    "both-down-hold-steps": Mutant(
+        "the steps before `switch` wait for the destination although the origin is dead",
+        IDLE,
+        [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return (is_failover")],
+    ),
+    "both-down-hold-records": Mutant(
+        "the records of a move that has switched wait although the users' region is dead",
+        IDLE,
+        [(MOVE, "return execution->users_in != execution->to &&", "return false &&")],
+    ),
+    "asked-within-runbook": Mutant(
+        "the question is asked between the steps of `before_switch`",
+        IDLE + [TIMED, COSTS],
+        [(CORE + "pending.c", "? before_switch_is_paused(state, run)",
+          "? before_switch_is_paused(state, run) ||\n"
+          "move_hold_of(state, state_find_service(state, run->service), STEP_BEFORE_SWITCH) != HOLD_NONE")],
+    ),
+    "asked-within-promotion": Mutant(
+        "the question is asked again after a promotion has begun",
+        IDLE + ["a step-down costs one election at most (35)"],
+        [(CORE + "pending.c", "return move_stage_of(step->kind) == MOVE_REDIRECTS &&",
+          "return (move_stage_of(step->kind) == MOVE_REDIRECTS || step->kind == STEP_PROMOTE) &&")],
+    ),
+    "skip-ignored": Mutant(
+        "a move is held, ended or undone although a person has skipped `target_healthy`",
+        IDLE + [TURNED, ENDED],
+        [(MOVE, "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")],
+    ),
+    "cold-never-switched": Mutant(
+        "a failover from a dead region waits for a cold standby beyond `ready_within`",
+        IDLE,
+        [(MOVE, "!is_redirected_now(state, service);", "false;")],
+    ),
+    "cold-after-a-blip": Mutant(
+        "a failover switches to a cold standby that hasn't started, from a region that is only failing",
+        [SENT],
+        [(MOVE, "EXECUTION_FAILOVER && origin == STANDING_DEAD &&", "EXECUTION_FAILOVER && !standing_is_alive(origin) &&")],
+    ),
+    "repair-held": Mutant(
+        "`adopt` and a person's `repair` wait for a region that is down",
+        IDLE,
+        [(MOVE, "    if (!execution->has_stages) {\n        return old_move_hold_of",
+          "    if (!execution_kind_moves(execution->kind) && !execution->automatic &&\n"
+          "        move_stage_of(kind) != MOVE_PREPARES && !standing_is_alive(standing_of(state, service, execution->to))) {\n"
+          "        return HOLD_DOWN;\n    }\n    if (!execution->has_stages) {\n        return old_move_hold_of")],
+    ),
+    "stall-unpaged": Mutant(
+        "a cut-over that makes no progress for a minute pages nobody",
+        [HELPED, "no silent outage (30)"],
+        [(CONCERNS + "turns.c", "stalled_ms < COURSE_STALLED_MS ||", "true ||")],
+    ),
+}
+
+DEAD_DESTINATION = {
+    "never-ended": Mutant(
+        "a move to a dead region stays open although its origin could serve",
+        IDLE + [COSTS],
+        [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_UNDO : WAY_NONE;"),
+         (MOVE, "!leaves_traces(s) ? WAY_END : WAY_NONE;", "hold != HOLD_DOWN && !leaves_traces(s) ? WAY_END : WAY_NONE;")],
+    ),
+    "ended-after-promotion": Mutant(
+        "a move that may have promoted something is ended, and not undone",
+        [ENDED],
+        [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_END : WAY_END;")],
+    ),
+    "never-undone": Mutant(
+        "a move that has promoted a dead region is not undone",
+        IDLE,
+        [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_NONE : WAY_END;")],
+    ),
+    "undo-asks-nobody": Mutant(
+        "an undo goes on when its `before_switch` fails",
+        IDLE + [STORE, "a failover asks nobody (40)"],
+        [(CORE + "runs.c", "(!run->of_failover || run->of_undo);", "!run->of_failover;")],
+    ),
+    "never-redirected": Mutant(
+        "a move between two dead regions is not redirected to a third one",
+        IDLE,
+        [(MOVE, "origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;", "WAY_NONE;")],
+    ),
+    "redirected-after-a-blip": Mutant(
+        "a move is redirected although its origin isn't dead",
+        [LASTING],
+        [(MOVE, "origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;", "WAY_REDIRECT;")],
+    ),
+    "never-gives-way": Mutant(
+        "a move whose records wait for a dead region holds up the next failover",
+        IDLE,
+        [(MOVE, "return execution->has_stages && (execution->phase == EXECUTION_RUNNING",
+          "return false && (execution->phase == EXECUTION_RUNNING")],
+    ),
+    "gives-way-without-debts": Mutant(
+        "a move that gives way leaves no debt for what it has sent",
+        ["nothing of an older epoch (13, 16)", "an execution is never lost (16)", "chain of fences (13)"],
+        [(CORE + "debts.c", " || execution->has_stages;", ";")],
+    ),
+    "debts-hold-cut-over": Mutant(
+        "the cut-over of a failover waits for debts at zones",
+        IDLE + [COSTS],
+        [(CORE + "plan.c", "(state->feature_level >= 4 || old_move_passes", "(old_move_passes")],
+    ),
+    "records-pass-debts": Mutant(
+        "the records of a failover don't wait for debts at zones",
+        ["steps in their order (15)", "nothing of an older epoch (13, 16)"],
+        [(CORE + "plan.c", "    zones_wait_for(ret, debts.zones);\n", ""),
+         (CORE + "plan.c", "passes_zones && !writes_records ?", "passes_zones ?")],
+    ),
+    "cooldown-from-switch": Mutant(
+        "`cooldown` holds the next failover although no user has been moved",
+        IDLE,
+        [(RECENT, " && move_has_redirected(s)) {", ") {")],
+    ),
+    "no-cooldown-while-open": Mutant(
+        "a move that has moved users and is still open starts no `cooldown`",
+        ["cooldown (9)"],
+        [(RECENT, " && move_has_redirected(s)) {", " && false) {")],
+    ),
+}
+
+TURNS = {
+    "turn-ignores-lag": Mutant(
+        "an undo or a redirection doesn't pass the gates of the replica set",
+        ["no promotion beyond the lag limit (6)"],
+        [(CORE + "verdict/gates.c", "    failing &= ~GATE_BIT(GATE_IN_PROGRESS);",
+          "    gates[GATE_REPLICATION_LAG] = gates[GATE_IN_PROGRESS];\n"
+          "    failing &= ~GATE_BIT(GATE_IN_PROGRESS) & ~GATE_BIT(GATE_REPLICATION_LAG);"),
+         (CORE + "apply/turn.c", " || !leaders_gates_pass(state, c)) {", ") {")],
+    ),
+    "turn-awaits-cooldown": Mutant(
+        "`cooldown` holds an undo or a redirection",
+        IDLE,
+        [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
+          "        {GATE_AUTOMATION, state->halted},\n"
+          "        {GATE_COOLDOWN, state->time_ms < policy_cooldown_end_ms(state, service)},\n")],
+    ),
+    "turn-unless-half-moved": Mutant(
+        "a half-moved service gets no undo and no redirection",
+        IDLE,
+        [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
+          "        {GATE_AUTOMATION, state->halted},\n        {GATE_IN_PROGRESS, s->half_moved},\n")],
+    ),
+    "turn-unapproved": Mutant(
+        "a move is undone or redirected in mode `advise` without an approval",
+        ["one approval a turn (7)"],
+        [(MOVE, "spec->mode != MODE_AUTO && !is_approved", "false")],
+    ),
+    "turn-under-veto": Mutant(
+        "a move is undone or redirected under a veto",
+        ["no DECIDE under an override (8)"],
+        turn_ignores("GATE_VETOED"),
+    ),
+    "turn-under-pause": Mutant(
+        "a move is undone or redirected under a pause",
+        ["no DECIDE under an override (8)"],
+        turn_ignores("GATE_PAUSED"),
+    ),
+    "turn-under-maintenance": Mutant(
+        "a move is undone or redirected to a region in maintenance",
+        ["no DECIDE under an override (8)"],
+        turn_ignores("GATE_TARGET_MAINTENANCE"),
+    ),
+    "turn-after-force": Mutant(
+        "a move that forces a config is ended or undone",
+        [TURNED, ENDED],
+        [(MOVE, "execution_find_step(execution, STEP_FORCE) == NULL && execution->to", "execution->to")],
+    ),
+    "ordered-failover-given-up": Mutant(
+        "a person's failover is ended or undone",
+        [TURNED, ENDED],
+        [(MOVE, "return is_judged(execution) && !is_failover_by_person(execution) &&", "return is_judged(execution) &&")],
+    ),
+    "ordered-failover-gives-way": Mutant(
+        "a person's failover gives way to an automatic one",
+        [TURNED, "an execution is never lost (16)"],
+        [(MOVE, " && !(automatic && is_failover_by_person(execution)) &&", " &&")],
+    ),
+    "switchover-redirected": Mutant(
+        "a switchover is redirected",
+        [TURNED],
+        [(MOVE, "    if (!execution->automatic) {\n        return leaves_traces",
+          "    if (!execution->automatic && !leaves_traces(s)) {\n        return leaves_traces")],
+    ),
+    "turn-unpaged": Mutant(
+        "a move that is ended, undone or redirected pages nobody",
+        [HELPED],
+        [(CONCERNS + "turns.c", "if (ending.kind == ENDING_NONE || !service_is_managed(s)) {", "if (true) {")],
+    ),
+    "counted-at-switch": Mutant(
+        "`max_moves` doesn't count a move that is given up during its cut-over",
+        ["moves a window (9)"],
+        [(RECENT, "        move_has_cut_over(execution)) {",
+          "        execution_find_step(execution, STEP_SWITCH)->start_index != 0 && execution->turn != TURN_UNDO) {")],
+    ),
+    "turn-counted-again": Mutant(
+        "`max_moves` counts a move and its undo or redirection as two",
+        IDLE,
+        [(CORE + "apply/turn.c", "execution->is_counted = is_counted;", "execution->is_counted = false;")],
+    ),
+    "people-counted": Mutant(
+        "`max_moves` counts people's moves",
+        IDLE,
+        [(RECENT, "execution->has_stages && execution->automatic && !execution->is_counted",
+          "execution->has_stages && !execution->is_counted")],
+    ),
+    "redirections-loop": Mutant(
+        "`max_moves` doesn't hold a second redirection",
+        ["moves a window (9)"],
+        [(MOVE, "bool redirects_again = execution->turn == TURN_REDIRECT &&", "bool redirects_again = false &&")],
+    ),
+    "failed-start-forgotten": Mutant(
+        "errors send a service again to a cold standby that has just failed to start",
+        [LASTING],
+        [(CORE + "verdict/errors.c", "if (is_cold && state->time_ms < errors_retry_ms(state, service, region)) {",
+          "if (false) {")],
+    ),
+}
+
+MEMORY = {
+    "from-the-last-move": Mutant(
+        "NOCTUA_FROM comes from the last move, and not from the regions that may be writable",
+        [STORE, "before_switch is told the other region (41)"],
+        [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
+         (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
+    ),
+    "writable-forgotten": Mutant(
+        "a region is forgotten although the runbook hasn't succeeded",
+        [STORE, "before_switch is told the other region (41)"],
+        [(RUNBOOK, "remembers ? writable_regions(s) | bit_of(execution->to) : 0", "0")],
+    ),
+    "writable-for-ever": Mutant(
+        "a person's successful run of the runbook makes Noctua forget no region",
+        [STORE, "liveness (16, 22)", "every alarm ends"],
+        [(RUNBOOK, "(run_is_before_switch(run) || to == bit_of(s->active))", "run_is_before_switch(run)")],
+    ),
+    "writable-unpaged": Mutant(
+        "a store that may be writable in another region pages nobody",
+        [STORE],
+        [(CONCERNS + "turns.c", "if (stray == NONE_INDEX || !service_is_managed(s) ||", "if (true ||")],
+    ),
+    "stopped-program-ignored": Mutant(
+        "`before_switch` runs while a stopped program of its last run is still at work",
+        ["before_switch runs once at a time (42)"],
+        [(RUNBOOK, "    return may_run;", "    return false;")],
+    ),
+    "silent-program-awaited": Mutant(
+        "`before_switch` waits for a stopped program on a node that is silent",
+        IDLE + [TIMED],
+        [(RUNBOOK, "node == NONE_INDEX || state->nodes[node].expired", "node == NONE_INDEX")],
+    ),
+    "runbook-ignores-pause": Mutant(
+        "a pause doesn't hold a move between the steps of its runbook",
+        ["a pause holds every step (43)"],
+        [(RUNBOOK, "return execution->has_stages && (execution->skipped_gates", "return false && (execution->skipped_gates")],
+    ),
+    "pause-uses-time-out": Mutant(
+        "the time-out of `before_switch` runs during a pause",
+        [TIMED],
+        [(RUNBOOK, "            run->timed_wall_ms = now_ms > used_ms ? now_ms - used_ms : 0;\n", "")],
+    ),
+}
+
+CAUSES = {
+    "repair-after-a-blip": Mutant(
+        "records are repaired although the region that they name is only failing",
+        [LASTING],
+        [(CORE + "apply/repair.c", "standing_of(state, service, region) != STANDING_DEAD) {", "false) {")],
+    ),
+    "unsteered-set-votes": Mutant(
+        "with `steer: none`, a replica set without a primary votes the active region down",
+        [LASTING],
+        [("coordinator/main/probing.c", "state->feature_level >= 4 && !spec_promotes(mongo);", "false;")],
+    ),
+    "unsteered-set-unpaged": Mutant(
+        "with `steer: none`, a replica set without a primary pages nobody",
+        [HELPED],
+        [(CONCERNS + "concerns.c", "SOON, NO_PRIMARY, ", "SOON, NONE, ")],
+    ),
+}
+
+MOVE_MUTANTS = STAGES | STANDINGS | QUESTION | DEAD_DESTINATION | TURNS | MEMORY | CAUSES
