@@ -344,7 +344,7 @@ TURNS = {
     "turn-unpaged": Mutant(
         "a move that is ended, undone or redirected pages nobody",
         [HELPED],
-        [(CONCERNS + "turns.c", "if (ending.kind == ENDING_NONE || !service_is_managed(s)) {", "if (true) {")],
+        [(CONCERNS + "turns.c", "if (ending.kind != kind || !service_is_managed(s)) {", "if (true) {")],
     ),
     "counted-at-switch": Mutant(
         "`max_moves` doesn't count a move that is given up during its cut-over",

@@ -117,6 +117,23 @@ static void test_only_an_armed_latch_starts_the_cooldown(void **state) {
     }
 }
 
+/* The latch sends users home or to the west, so it has moved none of them to the north. */
+static void test_the_latch_moves_no_users_to_a_third_region(void **state) {
+    struct group *group = play_open(WITH_LATCH | WITH_MORE_REGIONS);
+    (void)state;
+    play_kill(group, WEST);
+    play_failover(group);
+    assert_int_equal(group_execution(group)->to, NORTH);
+    play_until_sent(group, STEP_DNS);
+    struct command_step latch = send_latch(group);
+    group_service(group)->armed = true;
+    assert_int_equal(group_step(group, COMMAND_ACCEPTED, &latch), CORE_OK);
+    assert_int_equal(move_users_region(group_service(group)), EAST);
+    play_vote(group, EAST, OPINION_UP);
+    play_kill(group, NORTH);
+    assert_takes_over(group, EAST); /* `cooldown` hasn't begun */
+}
+
 static void test_max_moves_holds_the_way_back_until_its_window_has_passed(void **state) {
     struct group *group = open_switched(0);
     struct spec_policy *policy = &group->state->spec.services[0].policy;
@@ -304,6 +321,21 @@ static void test_a_cold_region_is_probed_while_the_records_name_it(void **state)
     assert_int_equal(capacity_probed_regions(group->state, 0), BIT(EAST) | BIT(NORTH));
 }
 
+/* After the switch the east is a cold standby, but one that is probed and known to be down. */
+static void test_no_failover_goes_back_to_a_cold_origin_that_is_down(void **state) {
+    struct group *group = play_open(WITH_COLD);
+    (void)state;
+    play_failover(group);
+    play_vote(group, WEST, OPINION_UP);
+    play_until_sent(group, STEP_DNS);
+    play_kill(group, WEST);
+    assert_false(play_lead(group, 3 * CONFIRM_S));
+    assert_true(has_suspect(group));
+    assert_int_equal(group_move(group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_GATE);
+    play_vote(group, EAST, OPINION_UP);
+    assert_takes_over(group, EAST);
+}
+
 static void test_the_records_of_a_cancelled_move_stay_in_the_living_region(void **state) {
     struct group *group = play_open(0);
     (void)state;
@@ -324,6 +356,7 @@ int main(void) {
         PLAY(test_cooldown_holds_the_way_back_once_the_records_are_accepted),
         PLAY(test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region),
         PLAY(test_only_an_armed_latch_starts_the_cooldown),
+        PLAY(test_the_latch_moves_no_users_to_a_third_region),
         PLAY(test_max_moves_holds_the_way_back_until_its_window_has_passed),
         PLAY(test_a_failover_by_a_person_gives_way_only_to_a_person),
         PLAY(test_a_move_home_that_cannot_begin_gives_way_to_a_person),
@@ -338,6 +371,7 @@ int main(void) {
         PLAY(test_errors_do_not_hold_a_takeover),
         PLAY(test_records_leave_only_a_dead_region_for_one_that_is_down),
         PLAY(test_a_cold_region_is_probed_while_the_records_name_it),
+        PLAY(test_no_failover_goes_back_to_a_cold_origin_that_is_down),
         PLAY(test_the_records_of_a_cancelled_move_stay_in_the_living_region),
     };
     return cmocka_run_group_tests_name("giving way", tests, NULL, NULL);

@@ -6,7 +6,25 @@ static struct {
     struct group *group;
     uv_loop_t loop;
     struct runs *runs;
+    driver_send_cb on_sent; /* of the request that the cluster has yet to answer */
+    void *sent_context;
 } leader;
+
+static void act_silently(struct driver *driver, const struct driver_target *target,
+                         enum driver_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                         driver_send_cb on_sent, void *context) {
+    (void)driver, (void)target, (void)aim, (void)eid, (void)deadline_boottime_ms;
+    leader.on_sent = on_sent;
+    leader.sent_context = context;
+}
+
+static void answer_request(void) {
+    driver_send_cb on_sent = leader.on_sent;
+    leader.on_sent = NULL;
+    if (on_sent != NULL) {
+        on_sent(leader.sent_context, &(struct driver_sent){.reply = DRIVER_REPLY_ACCEPTED});
+    }
+}
 
 static uint64_t stopwatch_ms(void *context) {
     (void)context;
@@ -43,8 +61,11 @@ static void on_closed(void *context) {
 
 static int setup_leader(void **state) {
     static const struct clock clock = {.boottime_ms = stopwatch_ms, .wall_ms = wall_ms};
+    static const struct driver_ops ops = {.act = act_silently};
+    static struct driver cluster = {.ops = &ops};
     const struct runs_options options = {.loop = &leader.loop,
                                          .clock = &clock,
+                                         .drivers = {[KIND_KUBERNETES] = &cluster},
                                          .report = report_of,
                                          .proposer = {.propose = commit, .state = state_now}};
     struct error error;
@@ -55,6 +76,7 @@ static int setup_leader(void **state) {
 }
 
 static int teardown_leader(void **state) {
+    answer_request();
     runs_close(leader.runs, on_closed, NULL);
     assert_int_equal(uv_run(&leader.loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(uv_loop_close(&leader.loop), 0);
@@ -104,6 +126,26 @@ static void test_the_time_out_stands_still_under_a_pause(void **state) {
     assert_int_equal(run->phase, RUN_STOPPED);
 }
 
+static void test_the_time_out_does_not_wait_for_a_request_that_hangs(void **state) {
+    struct group *group = leader.group = play_open(WITH_RUNBOOK | WITH_COPIES);
+    (void)state;
+    group->state->spec.services[0].runbooks[0].steps[0] = (struct spec_run_step){
+        .kind = RUN_SCALE, .text = "app", .copies = 2, .timeout_ms = 2 * RUNBOOK_TIMEOUT_MS};
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    const struct run *run = play_begin_run(group);
+    look_after(0);
+    look_after(0);
+    assert_non_null(leader.on_sent);
+    look_after(RUNBOOK_TIMEOUT_MS - 1);
+    assert_int_equal(run->phase, RUN_OPEN);
+    look_after(1);
+    assert_int_equal(run->phase, RUN_STOPPED);
+    answer_request(); /* the late answer changes nothing */
+    look_after(0);
+    assert_int_equal(run->phase, RUN_STOPPED);
+    play_until(group, STEP_SWITCH);
+}
+
 /* Returns the run of the move back, whose first step waits for the stopped program. */
 static const struct run *go_back_while_the_program_runs(struct group *group) {
     play_order(group, EXECUTION_SWITCHOVER, WEST);
@@ -141,6 +183,7 @@ static void test_a_step_does_not_wait_for_a_program_on_a_silent_node(void **stat
 int main(void) {
     const struct CMUnitTest tests[] = {
         LEADING(test_the_time_out_stands_still_under_a_pause),
+        LEADING(test_the_time_out_does_not_wait_for_a_request_that_hangs),
         LEADING(test_a_step_waits_until_a_stopped_program_has_ended),
         LEADING(test_a_step_does_not_wait_for_a_program_on_a_silent_node),
     };
