@@ -33,7 +33,7 @@ STAGES = {
     "errors-cut-over-early": Mutant(
         "a failover because of errors begins its cut-over before the copies are ready",
         [COSTS],
-        [(MOVE, "if (is_preparing(execution) && origin != STANDING_DEAD) {", "if (false) {")],
+        [(MOVE, "if (errors_failover_prepares(execution) && origin != STANDING_DEAD) {", "if (false) {")],
     ),
     "errors-take-the-lease": Mutant(
         "a failover because of errors takes the lease while it prepares",
@@ -50,7 +50,7 @@ STAGES = {
         "a failover from a dead region waits for the copies before it begins its cut-over",
         IDLE,
         [(MOVE, "return execution->of_errors && capacity", "return execution->kind == EXECUTION_FAILOVER && capacity"),
-         (MOVE, "is_preparing(execution) && origin != STANDING_DEAD", "is_preparing(execution)")],
+         (MOVE, "prepares(execution) && origin != STANDING_DEAD", "prepares(execution)")],
     ),
 }
 
@@ -145,12 +145,13 @@ QUESTION = {
         "a move switches from a living region to one that is down",
         [SENT],
         [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
-          "    return standing_is_alive(origin) || execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
+          "    return standing_is_alive(origin) ||\n"
+          "           execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
     ),
     "down-gets-records": Mutant(
         "the records go from a living region to one that is down",
         [SENT],
-        [(MOVE, "return execution->users_in != execution->to &&", "return true ||")],
+        [(MOVE, "return users != execution->to &&", "return true ||")],
     ),
     "both-down-switch": Mutant(
         "a move switches from a dead region to a warm standby that is down",
@@ -167,7 +168,7 @@ QUESTION = {
     "both-down-hold-records": Mutant(
         "the records of a move that has switched wait although the users' region is dead",
         IDLE,
-        [(MOVE, "return execution->users_in != execution->to &&", "return false &&")],
+        [(MOVE, "return users != execution->to &&", "return false &&")],
     ),
     "asked-within-runbook": Mutant(
         "the question is asked between the steps of `before_switch`",
@@ -190,19 +191,21 @@ QUESTION = {
     "cold-never-switched": Mutant(
         "a failover from a dead region waits for a cold standby beyond `ready_within`",
         IDLE,
-        [(MOVE, "!is_redirected_now(state, service);", "false;")],
+        [(MOVE, "!may_be_redirected(state, service);", "false;")],
     ),
     "cold-after-a-blip": Mutant(
         "a failover switches to a cold standby that hasn't started, from a region that is only failing",
         [SENT],
-        [(MOVE, "EXECUTION_FAILOVER && origin == STANDING_DEAD &&", "EXECUTION_FAILOVER && !standing_is_alive(origin) &&")],
+        [(MOVE, "EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
+          "EXECUTION_FAILOVER && !standing_is_alive(origin) &&")],
     ),
     "repair-held": Mutant(
         "`adopt` and a person's `repair` wait for a region that is down",
         IDLE,
         [(MOVE, "    if (!execution->has_stages) {\n        return old_move_hold_of",
           "    if (!execution_kind_moves(execution->kind) && !execution->automatic &&\n"
-          "        move_stage_of(kind) != MOVE_PREPARES && !standing_is_alive(standing_of(state, service, execution->to))) {\n"
+          "        move_stage_of(kind) != MOVE_PREPARES &&\n"
+          "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
           "        return HOLD_DOWN;\n    }\n    if (!execution->has_stages) {\n        return old_move_hold_of")],
     ),
     "stall-unpaged": Mutant(
@@ -216,8 +219,7 @@ DEAD_DESTINATION = {
     "never-ended": Mutant(
         "a move to a dead region stays open although its origin could serve",
         IDLE + [COSTS],
-        [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_UNDO : WAY_NONE;"),
-         (MOVE, "!leaves_traces(s) ? WAY_END : WAY_NONE;", "hold != HOLD_DOWN && !leaves_traces(s) ? WAY_END : WAY_NONE;")],
+        [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_UNDO : WAY_NONE;")],
     ),
     "ended-after-promotion": Mutant(
         "a move that may have promoted something is ended, and not undone",
@@ -247,8 +249,7 @@ DEAD_DESTINATION = {
     "never-gives-way": Mutant(
         "a move whose records wait for a dead region holds up the next failover",
         IDLE,
-        [(MOVE, "return execution->has_stages && (execution->phase == EXECUTION_RUNNING",
-          "return false && (execution->phase == EXECUTION_RUNNING")],
+        [(MOVE, "return execution->phase == EXECUTION_RUNNING && is_judged", "return false && is_judged")],
     ),
     "gives-way-without-debts": Mutant(
         "a move that gives way leaves no debt for what it has sent",
@@ -269,12 +270,15 @@ DEAD_DESTINATION = {
     "cooldown-from-switch": Mutant(
         "`cooldown` holds the next failover although no user has been moved",
         IDLE,
-        [(RECENT, " && move_has_redirected(s)) {", ") {")],
+        [(RECENT, "    if (!move_has_redirected(s)) {\n",
+          "    if (!move_has_redirected(s)) {\n"
+          "        if (s->execution.has_stages && may_start_cooldown(&s->execution)) {\n"
+          "            s->last_move_end_ms = time_or_one(state);\n        }\n")],
     ),
     "no-cooldown-while-open": Mutant(
         "a move that has moved users and is still open starts no `cooldown`",
         ["cooldown (9)"],
-        [(RECENT, " && move_has_redirected(s)) {", " && false) {")],
+        [(RECENT, " && may_start_cooldown(&s->execution)) {", " && false) {")],
     ),
 }
 
@@ -328,12 +332,12 @@ TURNS = {
     "ordered-failover-given-up": Mutant(
         "a person's failover is ended or undone",
         [TURNED, ENDED],
-        [(MOVE, "return is_judged(execution) && !is_failover_by_person(execution) &&", "return is_judged(execution) &&")],
+        [(MOVE, ": execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;", ": !service->half_moved;")],
     ),
     "ordered-failover-gives-way": Mutant(
         "a person's failover gives way to an automatic one",
         [TURNED, "an execution is never lost (16)"],
-        [(MOVE, " && !(automatic && is_failover_by_person(execution)) &&", " &&")],
+        [(MOVE, "               !is_failover_by_person(execution);", "true;")],
     ),
     "switchover-redirected": Mutant(
         "a switchover is redirected",
@@ -411,7 +415,7 @@ MEMORY = {
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",
         ["a pause holds every step (43)"],
-        [(RUNBOOK, "return execution->has_stages && (execution->skipped_gates", "return false && (execution->skipped_gates")],
+        [(RUNBOOK, "return execution->has_stages && (", "return false && (")],
     ),
     "pause-uses-time-out": Mutant(
         "the time-out of `before_switch` runs during a pause",
