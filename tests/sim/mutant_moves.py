@@ -18,7 +18,8 @@ TURNED = "only some moves are turned (10)"
 STORE = "a wrong store is paged (41)"
 TIMED = "before_switch has its time, and no more (40)"
 # Noctua waits although it could help.
-IDLE = ["users are brought to a region that can serve them (22)", "a failure is followed by a move (22)"]
+IDLE = ["users are brought to a region that can serve them (22)", "a failure is followed by a move (22)",
+        "no step waits without a reason (39)"]
 
 
 def turn_ignores(gate):
@@ -77,7 +78,7 @@ STANDINGS = {
     ),
     "starting-is-dead": Mutant(
         "a cold standby is dead before `ready_within` is over",
-        IDLE + [LASTING],
+        [LASTING, "a cold standby passes its checks first (24)"],
         [(STANDING, " && !standing_is_starting(state, service, region);", ";")],
     ),
     "never-dead": Mutant(
@@ -201,7 +202,7 @@ QUESTION = {
     ),
     "repair-held": Mutant(
         "`adopt` and a person's `repair` wait for a region that is down",
-        IDLE,
+        IDLE + ["liveness (16, 22)"],
         [(MOVE, "    if (!execution->has_stages) {\n        return old_move_hold_of",
           "    if (!execution_kind_moves(execution->kind) && !execution->automatic &&\n"
           "        move_stage_of(kind) != MOVE_PREPARES &&\n"
@@ -233,7 +234,7 @@ DEAD_DESTINATION = {
     ),
     "undo-asks-nobody": Mutant(
         "an undo goes on when its `before_switch` fails",
-        IDLE + [STORE, "a failover asks nobody (40)"],
+        ["an undo whose runbook fails asks a person (40)"],
         [(CORE + "runs.c", "(!run->of_failover || run->of_undo);", "!run->of_failover;")],
     ),
     "never-redirected": Mutant(
@@ -347,7 +348,7 @@ TURNS = {
     ),
     "turn-unpaged": Mutant(
         "a move that is ended, undone or redirected pages nobody",
-        [HELPED],
+        ["a move that Noctua gives up is paged (30)"],
         [(CONCERNS + "turns.c", "if (ending.kind != kind || !service_is_managed(s)) {", "if (true) {")],
     ),
     "counted-at-switch": Mutant(
