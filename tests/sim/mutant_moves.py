@@ -395,7 +395,7 @@ MEMORY = {
     ),
     "writable-for-ever": Mutant(
         "a person's successful run of the runbook makes Noctua forget no region",
-        [STORE, "liveness (16, 22)", "every alarm ends"],
+        ["the store follows (41)"],
         [(RUNBOOK, "(run_is_before_switch(run) || to == bit_of(s->active))", "run_is_before_switch(run)")],
     ),
     "writable-unpaged": Mutant(
