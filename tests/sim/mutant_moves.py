@@ -10,6 +10,7 @@ CONCERNS = "coordinator/explain/concerns/"
 
 SENT = "users are sent by the true health (38)"
 TAKEN = "service is taken by the true health (38)"
+ASKED = "the question is asked (38)"
 COSTS = "a move between living regions costs its stated time (39)"
 HELPED = "users are served, or people are asked for help (30)"
 LASTING = "Noctua acts on a lasting failure (10)"
@@ -73,7 +74,7 @@ STANDINGS = {
     ),
     "failing-is-dead": Mutant(
         "a region is dead as soon as it is voted down",
-        [LASTING],
+        [LASTING, ASKED],
         [(STANDING, "s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting", "!standing_is_starting")],
     ),
     "starting-is-dead": Mutant(
@@ -88,13 +89,13 @@ STANDINGS = {
     ),
     "silence-fails": Mutant(
         "a region for which votes are missing is down",
-        IDLE + [LASTING, COSTS],
+        [ASKED],
         [(STANDING, "    if (steady_is_voted_down(state, service, region)) {",
           "    if (!votes_say_alive(state, service, region)) {")],
     ),
     "silence-revives": Mutant(
         "a region that was down is back when votes are missing",
-        [SENT, TAKEN, LASTING],
+        [SENT, TAKEN, ASKED],
         [(STANDING, "== STEADY_DOWN && votes_say_alive(state, service, region)) {", "== STEADY_DOWN) {")],
     ),
 }
@@ -139,24 +140,24 @@ QUESTION = {
     ),
     "down-gets-cut-over": Mutant(
         "the steps before `switch` go from a living region to one that is down",
-        [TAKEN],
+        [TAKEN, ASKED],
         [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return true || (is_failover")],
     ),
     "down-gets-switch": Mutant(
         "a move switches from a living region to one that is down",
-        [SENT],
+        [SENT, ASKED],
         [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "    return standing_is_alive(origin) ||\n"
           "           execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
     ),
     "down-gets-records": Mutant(
         "the records go from a living region to one that is down",
-        [SENT],
+        [SENT, ASKED],
         [(MOVE, "return users != execution->to &&", "return true ||")],
     ),
     "both-down-switch": Mutant(
         "a move switches from a dead region to a warm standby that is down",
-        [SENT],
+        [SENT, ASKED],
         [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "    return origin == STANDING_DEAD && !capacity_is_cold(state, service, execution->to) ||\n"
           "           execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
@@ -196,7 +197,7 @@ QUESTION = {
     ),
     "cold-after-a-blip": Mutant(
         "a failover switches to a cold standby that hasn't started, from a region that is only failing",
-        [SENT],
+        [SENT, ASKED],
         [(MOVE, "EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "EXECUTION_FAILOVER && !standing_is_alive(origin) &&")],
     ),
@@ -244,7 +245,7 @@ DEAD_DESTINATION = {
     ),
     "redirected-after-a-blip": Mutant(
         "a move is redirected although its origin isn't dead",
-        [LASTING],
+        [LASTING, ASKED],
         [(MOVE, "origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;", "WAY_REDIRECT;")],
     ),
     "never-gives-way": Mutant(
@@ -254,12 +255,12 @@ DEAD_DESTINATION = {
     ),
     "gives-way-without-debts": Mutant(
         "a move that gives way leaves no debt for what it has sent",
-        ["nothing of an older epoch (13, 16)", "an execution is never lost (16)", "chain of fences (13)"],
+        ["nothing of an older epoch (13, 16)", "an execution is never lost (16)"],
         [(CORE + "debts.c", " || execution->has_stages;", ";")],
     ),
     "debts-hold-cut-over": Mutant(
         "the cut-over of a failover waits for debts at zones",
-        IDLE + [COSTS],
+        IDLE + ["steps in their order (15)"],
         [(CORE + "plan.c", "(state->feature_level >= 4 || old_move_passes", "(old_move_passes")],
     ),
     "records-pass-debts": Mutant(
@@ -428,7 +429,7 @@ MEMORY = {
 CAUSES = {
     "repair-after-a-blip": Mutant(
         "records are repaired although the region that they name is only failing",
-        [LASTING],
+        [LASTING, ASKED],
         [(CORE + "apply/repair.c", "standing_of(state, service, region) != STANDING_DEAD) {", "false) {")],
     ),
     "unsteered-set-votes": Mutant(
