@@ -36,6 +36,8 @@ STAGES = {
         "a failover because of errors begins its cut-over before the copies are ready",
         [COSTS],
         [(MOVE, "if (errors_failover_prepares(execution) && origin != STANDING_DEAD) {", "if (false) {")],
+        world=(27, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "errors-take-the-lease": Mutant(
         "a failover because of errors takes the lease while it prepares",
@@ -47,12 +49,16 @@ STAGES = {
         [COSTS, "a preparation moves nothing (39)"],
         [(CORE + "plan.c", "kind == EXECUTION_SWITCHOVER ? capacity : 0;", "0;"),
          (CORE + "plan.c", " || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);", ";")],
+        world=(2, 60),
+        options=("--with", "warm,errors,lease,before-switch"),
     ),
     "stages-in-a-row": Mutant(
         "a failover from a dead region waits for the copies before it begins its cut-over",
         IDLE,
         [(MOVE, "return execution->of_errors && capacity", "return execution->kind == EXECUTION_FAILOVER && capacity"),
          (MOVE, "prepares(execution) && origin != STANDING_DEAD", "prepares(execution)")],
+        world=(31, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
 }
 
@@ -66,32 +72,44 @@ STANDINGS = {
         "a region that has just come back stands as well",
         [SENT, TAKEN],
         [(STANDING, "if (!steady_region_is(state, service, region)) {", "if (false) {")],
+        world=(11, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "cold-is-returned": Mutant(
         "a cold standby that has started must be alive for `confirm`",
         IDLE + [COSTS, LASTING],
         [(STANDING, "if (!steady_region_is(state, service, region)) {", "if (s->back_ms[region] != 0) {")],
+        world=(165, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "failing-is-dead": Mutant(
         "a region is dead as soon as it is voted down",
         [LASTING, ASKED],
         [(STANDING, "s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting", "!standing_is_starting")],
+        world=(8, 60),
+        options=("--with", "warm,errors,lease,before-switch"),
     ),
     "starting-is-dead": Mutant(
         "a cold standby is dead before `ready_within` is over",
         [LASTING, "a cold standby passes its checks first (24)"],
         [(STANDING, " && !standing_is_starting(state, service, region);", ";")],
+        world=(31, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "never-dead": Mutant(
         "a region that stays down is failing for ever",
         IDLE,
         [(STANDING, "return is_dead ? STANDING_DEAD : STANDING_FAILING;", "return STANDING_FAILING;")],
+        world=(6, 60),
+        options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "silence-fails": Mutant(
         "a region for which votes are missing is down",
         [ASKED],
         [(STANDING, "    if (steady_is_voted_down(state, service, region)) {",
           "    if (!votes_say_alive(state, service, region)) {")],
+        world=(1, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "silence-revives": Mutant(
         "a region that was down is back when votes are missing",
@@ -107,6 +125,8 @@ QUESTION = {
         [(MOVE, "    case STANDING_WELL:\n        return HOLD_NONE;",
           "    case STANDING_WELL:\n        return execution->automatic && !execution->of_errors &&\n"
           "            standing_is_alive(origin) ? HOLD_SICK : HOLD_NONE;")],
+        world=(11, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "sick-gets-users": Mutant(
         "an automatic move goes to a sick region although its origin is no sicker",
@@ -117,6 +137,8 @@ QUESTION = {
         "a person's move to a sick region waits",
         IDLE + [COSTS],
         [(MOVE, "return execution->automatic && standing_is_alive(origin) &&", "return standing_is_alive(origin) &&")],
+        world=(59, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "sick-holds-rescue": Mutant(
         "a move to a sick region waits although its origin is down",
@@ -127,6 +149,8 @@ QUESTION = {
         "an automatic move switches to a region that has just come back",
         [SENT],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_BEFORE_SWITCH")],
+        world=(11, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "returned-gets-runbook": Mutant(
         "an automatic move runs `before_switch` for a region that has just come back",
@@ -137,11 +161,15 @@ QUESTION = {
         "a person's move waits for a region that has just come back",
         IDLE + [COSTS],
         [(MOVE, "return execution->automatic && (kind == STEP_BEFORE_SWITCH", "return (kind == STEP_BEFORE_SWITCH")],
+        world=(89, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "down-gets-cut-over": Mutant(
         "the steps before `switch` go from a living region to one that is down",
         [TAKEN, ASKED],
         [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return true || (is_failover")],
+        world=(10, 60),
+        options=("--with", "set,before-switch,lease,third-region,advise"),
     ),
     "down-gets-switch": Mutant(
         "a move switches from a living region to one that is down",
@@ -149,6 +177,8 @@ QUESTION = {
         [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "    return standing_is_alive(origin) ||\n"
           "           execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
+        world=(9, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "down-gets-records": Mutant(
         "the records go from a living region to one that is down",
@@ -161,16 +191,22 @@ QUESTION = {
         [(MOVE, "    return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "    return origin == STANDING_DEAD && !capacity_is_cold(state, service, execution->to) ||\n"
           "           execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&")],
+        world=(11, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "both-down-hold-steps": Mutant(
         "the steps before `switch` wait for the destination although the origin is dead",
         IDLE,
         [(MOVE, "return origin == STANDING_DEAD || (is_failover", "return (is_failover")],
+        world=(63, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "both-down-hold-records": Mutant(
         "the records of a move that has switched wait although the users' region is dead",
         IDLE,
         [(MOVE, "return users != execution->to &&", "return false &&")],
+        world=(147, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "asked-within-runbook": Mutant(
         "the question is asked between the steps of `before_switch`",
@@ -194,6 +230,8 @@ QUESTION = {
         "a failover from a dead region waits for a cold standby beyond `ready_within`",
         IDLE,
         [(MOVE, "!may_be_redirected(state, service);", "false;")],
+        world=(63, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "cold-after-a-blip": Mutant(
         "a failover switches to a cold standby that hasn't started, from a region that is only failing",
@@ -214,6 +252,8 @@ QUESTION = {
         "a cut-over that makes no progress for a minute pages nobody",
         [HELPED, "no silent outage (30)"],
         [(CONCERNS + "turns.c", "stalled_ms < COURSE_STALLED_MS ||", "true ||")],
+        world=(31, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
 }
 
@@ -222,16 +262,22 @@ DEAD_DESTINATION = {
         "a move to a dead region stays open although its origin could serve",
         IDLE + [COSTS],
         [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_UNDO : WAY_NONE;")],
+        world=(131, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "ended-after-promotion": Mutant(
         "a move that may have promoted something is ended, and not undone",
         [ENDED],
         [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_END : WAY_END;")],
+        world=(19, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "never-undone": Mutant(
         "a move that has promoted a dead region is not undone",
         IDLE,
         [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_NONE : WAY_END;")],
+        world=(19, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "undo-asks-nobody": Mutant(
         "an undo goes on when its `before_switch` fails",
@@ -252,6 +298,8 @@ DEAD_DESTINATION = {
         "a move whose records wait for a dead region holds up the next failover",
         IDLE,
         [(MOVE, "return execution->phase == EXECUTION_RUNNING && is_judged", "return false && is_judged")],
+        world=(121, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "gives-way-without-debts": Mutant(
         "a move that gives way leaves no debt for what it has sent",
@@ -262,12 +310,16 @@ DEAD_DESTINATION = {
         "the cut-over of a failover waits for debts at zones",
         IDLE + ["steps in their order (15)"],
         [(CORE + "plan.c", "(state->feature_level >= 4 || old_move_passes", "(old_move_passes")],
+        world=(101, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "records-pass-debts": Mutant(
         "the records of a failover don't wait for debts at zones",
         ["steps in their order (15)", "nothing of an older epoch (13, 16)"],
         [(CORE + "plan.c", "    zones_wait_for(ret, debts.zones);\n", ""),
          (CORE + "plan.c", "passes_zones && !writes_records ?", "passes_zones ?")],
+        world=(101, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "cooldown-from-switch": Mutant(
         "`cooldown` holds the next failover although no user has been moved",
@@ -281,6 +333,8 @@ DEAD_DESTINATION = {
         "a move that has moved users and is still open starts no `cooldown`",
         ["cooldown (9)"],
         [(RECENT, " && may_start_cooldown(&s->execution)) {", " && false) {")],
+        world=(30, 60),
+        options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
 }
 
@@ -310,6 +364,8 @@ TURNS = {
         "a move is undone or redirected in mode `advise` without an approval",
         ["one approval a turn (7)"],
         [(MOVE, "spec->mode != MODE_AUTO && !is_approved", "false")],
+        world=(20, 60),
+        options=("--with", "warm,errors,lease,before-switch"),
     ),
     "turn-under-veto": Mutant(
         "a move is undone or redirected under a veto",
@@ -335,28 +391,38 @@ TURNS = {
         "a person's failover is ended or undone",
         [TURNED, ENDED],
         [(MOVE, ": execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;", ": !service->half_moved;")],
+        world=(9, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "ordered-failover-gives-way": Mutant(
         "a person's failover gives way to an automatic one",
         [TURNED, "an execution is never lost (16)"],
         [(MOVE, "               !is_failover_by_person(execution);", "true;")],
+        world=(9, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
     "switchover-redirected": Mutant(
         "a switchover is redirected",
         [TURNED],
         [(MOVE, "    if (!execution->automatic) {\n        return leaves_traces",
           "    if (!execution->automatic && !leaves_traces(s)) {\n        return leaves_traces")],
+        world=(19, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "turn-unpaged": Mutant(
         "a move that is ended, undone or redirected pages nobody",
         ["a move that Noctua gives up is paged (30)"],
         [(CONCERNS + "turns.c", "if (ending.kind != kind || !service_is_managed(s)) {", "if (true) {")],
+        world=(19, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "counted-at-switch": Mutant(
         "`max_moves` doesn't count a move that is given up during its cut-over",
         ["moves a window (9)"],
         [(RECENT, "        move_has_cut_over(execution)) {",
           "        execution_find_step(execution, STEP_SWITCH)->start_index != 0 && execution->turn != TURN_UNDO) {")],
+        world=(68, 60),
+        options=("--with", "warm,errors,lease,before-switch"),
     ),
     "turn-counted-again": Mutant(
         "`max_moves` counts a move and its undo or redirection as two",
@@ -379,6 +445,8 @@ TURNS = {
         [LASTING],
         [(CORE + "verdict/errors.c", "if (is_cold && state->time_ms < errors_retry_ms(state, service, region)) {",
           "if (false) {")],
+        world=(147, 60),
+        options=("--with", "cold,errors,lease,repair"),
     ),
 }
 
@@ -393,21 +461,29 @@ MEMORY = {
         "a region is forgotten although the runbook hasn't succeeded",
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "remembers ? writable_regions(s) | bit_of(execution->to) : 0", "0")],
+        world=(4, 60),
+        options=("--with", "set,before-switch,lease,third-region,advise"),
     ),
     "writable-for-ever": Mutant(
         "a person's successful run of the runbook makes Noctua forget no region",
         ["the store follows (41)"],
         [(RUNBOOK, "(run_is_before_switch(run) || to == bit_of(s->active))", "run_is_before_switch(run)")],
+        world=(4, 60),
+        options=("--with", "set,before-switch,lease,third-region,advise"),
     ),
     "writable-unpaged": Mutant(
         "a store that may be writable in another region pages nobody",
         [STORE],
         [(CONCERNS + "turns.c", "if (stray == NONE_INDEX || !service_is_managed(s) ||", "if (true ||")],
+        world=(4, 60),
+        options=("--with", "set,before-switch,lease,third-region,advise"),
     ),
     "stopped-program-ignored": Mutant(
         "`before_switch` runs while a stopped program of its last run is still at work",
         ["before_switch runs once at a time (42)"],
         [(RUNBOOK, "    return may_run;", "    return false;")],
+        world=(24, 60),
+        options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "silent-program-awaited": Mutant(
         "`before_switch` waits for a stopped program on a node that is silent",
@@ -418,6 +494,8 @@ MEMORY = {
         "a pause doesn't hold a move between the steps of its runbook",
         ["a pause holds every step (43)"],
         [(RUNBOOK, "return execution->has_stages && (", "return false && (")],
+        world=(24, 60),
+        options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "pause-uses-time-out": Mutant(
         "the time-out of `before_switch` runs during a pause",

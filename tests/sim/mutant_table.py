@@ -146,6 +146,8 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "apply/people.c",
           "    if (c->epoch != s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =",
           "    if (c->epoch > s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =")],
+        world=(5, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "barrier-skipped": Mutant(
         "a leader acts before it has applied all that was committed before it",
@@ -866,7 +868,8 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "apply/decide.c", "    if (!service->suspect.open ||",
           "    for (uint32_t i = 0; i < state->run_count; i++) {\n        if (state->runs[i].phase == RUN_OPEN) {\n"
           "            return CORE_IN_PROGRESS;\n        }\n    }\n    if (!service->suspect.open ||")],
-        options=("--with", "runbooks"),
+        world=(1, 60),
+        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "undecided-unpaged": Mutant(
         "an outage that the group can't confirm pages nobody",
