@@ -43,6 +43,8 @@ STAGES = {
         "a failover because of errors takes the lease while it prepares",
         [COSTS],
         [(CORE + "lease.c", " || execution->of_errors;", ";")],
+        world=(605, 60),
+        options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "switchover-cuts-over-early": Mutant(
         "a switchover begins its cut-over before the copies are ready",
@@ -109,12 +111,14 @@ STANDINGS = {
         [(STANDING, "    if (steady_is_voted_down(state, service, region)) {",
           "    if (!votes_say_alive(state, service, region)) {")],
         world=(1, 60),
-        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
+        options=("--wild",),
     ),
     "silence-revives": Mutant(
         "a region that was down is back when votes are missing",
         [SENT, TAKEN, ASKED],
         [(STANDING, "== STEADY_DOWN && votes_say_alive(state, service, region)) {", "== STEADY_DOWN) {")],
+        world=(1, 60),
+        options=("--wild",),
     ),
 }
 
@@ -144,6 +148,8 @@ QUESTION = {
         "a move to a sick region waits although its origin is down",
         IDLE + ["users are served"],
         [(MOVE, " && standing_is_alive(origin) && !leaves_traces(s)", " && !leaves_traces(s)")],
+        world=(1, 60),
+        options=("--story", "sick-standby"),
     ),
     "returned-gets-switch": Mutant(
         "an automatic move switches to a region that has just come back",
@@ -184,6 +190,8 @@ QUESTION = {
         "the records go from a living region to one that is down",
         [SENT, ASKED],
         [(MOVE, "return users != execution->to &&", "return true ||")],
+        world=(342, 60),
+        options=("--with", "warm,errors,lease,before-switch,third-region"),
     ),
     "both-down-switch": Mutant(
         "a move switches from a dead region to a warm standby that is down",
@@ -225,6 +233,8 @@ QUESTION = {
         "a move is held, ended or undone although a person has skipped `target_healthy`",
         IDLE + [TURNED, ENDED],
         [(MOVE, "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")],
+        world=(32, 60),
+        options=("--with", "warm,errors,lease,before-switch"),
     ),
     "cold-never-switched": Mutant(
         "a failover from a dead region waits for a cold standby beyond `ready_within`",
@@ -238,6 +248,8 @@ QUESTION = {
         [SENT, ASKED],
         [(MOVE, "EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "EXECUTION_FAILOVER && !standing_is_alive(origin) &&")],
+        world=(575, 60),
+        options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "repair-held": Mutant(
         "`adopt` and a person's `repair` wait for a region that is down",
@@ -288,11 +300,15 @@ DEAD_DESTINATION = {
         "a move between two dead regions is not redirected to a third one",
         IDLE,
         [(MOVE, "origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;", "WAY_NONE;")],
+        world=(504, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "redirected-after-a-blip": Mutant(
         "a move is redirected although its origin isn't dead",
         [LASTING, ASKED],
         [(MOVE, "origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;", "WAY_REDIRECT;")],
+        world=(575, 60),
+        options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "never-gives-way": Mutant(
         "a move whose records wait for a dead region holds up the next failover",
@@ -305,6 +321,8 @@ DEAD_DESTINATION = {
         "a move that gives way leaves no debt for what it has sent",
         ["nothing of an older epoch (13, 16)", "an execution is never lost (16)"],
         [(CORE + "debts.c", " || execution->has_stages;", ";")],
+        world=(324, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "debts-hold-cut-over": Mutant(
         "the cut-over of a failover waits for debts at zones",
@@ -434,6 +452,8 @@ TURNS = {
         IDLE,
         [(RECENT, "execution->has_stages && execution->automatic && !execution->is_counted",
           "execution->has_stages && !execution->is_counted")],
+        world=(353, 60),
+        options=("--with", "before-switch,lease,repair,two-services"),
     ),
     "redirections-loop": Mutant(
         "`max_moves` doesn't hold a second redirection",
@@ -456,6 +476,8 @@ MEMORY = {
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
          (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
+        world=(398, 60),
+        options=("--with", "before-switch,lease,repair,two-services"),
     ),
     "writable-forgotten": Mutant(
         "a region is forgotten although the runbook hasn't succeeded",
@@ -489,6 +511,8 @@ MEMORY = {
         "`before_switch` waits for a stopped program on a node that is silent",
         IDLE + [TIMED],
         [(RUNBOOK, "node == NONE_INDEX || state->nodes[node].expired", "node == NONE_INDEX")],
+        world=(624, 60),
+        options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",
@@ -514,6 +538,8 @@ CAUSES = {
         "with `steer: none`, a replica set without a primary votes the active region down",
         [LASTING],
         [("coordinator/main/probing.c", "state->feature_level >= 4 && !spec_promotes(mongo);", "false;")],
+        world=(13, 60),
+        options=("--with", "steer-none"),
     ),
     "unsteered-set-unpaged": Mutant(
         "with `steer: none`, a replica set without a primary pages nobody",

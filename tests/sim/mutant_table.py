@@ -780,6 +780,7 @@ MUTANTS = MOVE_MUTANTS | {
         "a switchover that waits for capacity stops leases",
         ["a preparation holds up nothing (39)", "a move between living regions costs its stated time (39)"],
         [(CORE + "lease.c", "    return execution_is_preparing(execution) || (", "    return execution->of_errors && (")],
+        world=(2, 60),
         options=("--with", "capacity,lease"),
     ),
     "begins-suspected": Mutant(
@@ -920,6 +921,7 @@ MUTANTS = MOVE_MUTANTS | {
         "a standby that answers for a moment gets the users",
         ["users go to a steady region (38)", "users are sent by the true health (38)"],
         [(CORE + "verdict/standing.c", "s->back_ms[region] = STEADY_UNDATED;", "s->back_ms[region] = 0;")],
+        world=(1, 60),
         options=("--story", "standby-blinks"),
     ),
     "repair-fights": Mutant(
