@@ -69,6 +69,7 @@ STANDINGS = {
         "a region with errors stands as well",
         [SENT, TAKEN, "users are served"],
         [(STANDING, "errors_are_seen(state, service, region) ? STANDING_SICK : STANDING_WELL;", "STANDING_WELL;")],
+        options=("--with", "warm,errors"),
     ),
     "returned-is-well": Mutant(
         "a region that has just come back stands as well",
@@ -136,6 +137,7 @@ QUESTION = {
         "an automatic move goes to a sick region although its origin is no sicker",
         [SENT, TAKEN, "users are served"],
         [(MOVE, "? HOLD_SICK", "? HOLD_NONE")],
+        options=("--with", "warm,errors"),
     ),
     "sick-holds-people": Mutant(
         "a person's move to a sick region waits",
@@ -162,6 +164,7 @@ QUESTION = {
         "an automatic move runs `before_switch` for a region that has just come back",
         [TAKEN],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_SWITCH")],
+        options=("--with", "before-switch,long-programs,lease"),
     ),
     "returned-holds-people": Mutant(
         "a person's move waits for a region that has just come back",
@@ -222,12 +225,14 @@ QUESTION = {
         [(CORE + "pending.c", "? before_switch_is_paused(state, run)",
           "? before_switch_is_paused(state, run) ||\n"
           "move_hold_of(state, state_find_service(state, run->service), STEP_BEFORE_SWITCH) != HOLD_NONE")],
+        options=("--with", "before-switch,long-programs,lease"),
     ),
     "asked-within-promotion": Mutant(
         "the question is asked again after a promotion has begun",
         IDLE + ["a step-down costs one election at most (35)"],
         [(CORE + "pending.c", "return move_stage_of(step->kind) == MOVE_REDIRECTS &&",
           "return (move_stage_of(step->kind) == MOVE_REDIRECTS || step->kind == STEP_PROMOTE) &&")],
+        options=("--with", "set,lease"),
     ),
     "skip-ignored": Mutant(
         "a move is held, ended or undone although a person has skipped `target_healthy`",
@@ -295,6 +300,7 @@ DEAD_DESTINATION = {
         "an undo goes on when its `before_switch` fails",
         ["an undo whose runbook fails asks a person (40)"],
         [(CORE + "runs.c", "(!run->of_failover || run->of_undo);", "!run->of_failover;")],
+        options=("--with", "before-switch,long-programs,lease"),
     ),
     "never-redirected": Mutant(
         "a move between two dead regions is not redirected to a third one",
@@ -346,6 +352,7 @@ DEAD_DESTINATION = {
           "    if (!move_has_redirected(s)) {\n"
           "        if (s->execution.has_stages && may_start_cooldown(&s->execution)) {\n"
           "            s->last_move_end_ms = time_or_one(state);\n        }\n")],
+        options=("--with", "before-switch,lease,third-region"),
     ),
     "no-cooldown-while-open": Mutant(
         "a move that has moved users and is still open starts no `cooldown`",
@@ -364,6 +371,7 @@ TURNS = {
           "    gates[GATE_REPLICATION_LAG] = gates[GATE_IN_PROGRESS];\n"
           "    failing &= ~GATE_BIT(GATE_IN_PROGRESS) & ~GATE_BIT(GATE_REPLICATION_LAG);"),
          (CORE + "apply/turn.c", " || !leaders_gates_pass(state, c)) {", ") {")],
+        options=("--with", "set,lease"),
     ),
     "turn-awaits-cooldown": Mutant(
         "`cooldown` holds an undo or a redirection",
@@ -371,12 +379,14 @@ TURNS = {
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n"
           "        {GATE_COOLDOWN, state->time_ms < policy_cooldown_end_ms(state, service)},\n")],
+        options=("--with", "before-switch,lease,third-region"),
     ),
     "turn-unless-half-moved": Mutant(
         "a half-moved service gets no undo and no redirection",
         IDLE,
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n        {GATE_IN_PROGRESS, s->half_moved},\n")],
+        options=("--with", "before-switch,lease,third-region"),
     ),
     "turn-unapproved": Mutant(
         "a move is undone or redirected in mode `advise` without an approval",
@@ -389,21 +399,25 @@ TURNS = {
         "a move is undone or redirected under a veto",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_VETOED"),
+        options=("--with", "before-switch,long-programs,lease"),
     ),
     "turn-under-pause": Mutant(
         "a move is undone or redirected under a pause",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_PAUSED"),
+        options=("--with", "before-switch,long-programs,lease"),
     ),
     "turn-under-maintenance": Mutant(
         "a move is undone or redirected to a region in maintenance",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_TARGET_MAINTENANCE"),
+        options=("--with", "before-switch,long-programs,lease"),
     ),
     "turn-after-force": Mutant(
         "a move that forces a config is ended or undone",
         [TURNED, ENDED],
         [(MOVE, "execution_find_step(execution, STEP_FORCE) == NULL && execution->to", "execution->to")],
+        options=("--with", "set,lease"),
     ),
     "ordered-failover-given-up": Mutant(
         "a person's failover is ended or undone",
@@ -446,6 +460,7 @@ TURNS = {
         "`max_moves` counts a move and its undo or redirection as two",
         IDLE,
         [(CORE + "apply/turn.c", "execution->is_counted = is_counted;", "execution->is_counted = false;")],
+        options=("--with", "before-switch,lease,third-region"),
     ),
     "people-counted": Mutant(
         "`max_moves` counts people's moves",
@@ -459,6 +474,7 @@ TURNS = {
         "`max_moves` doesn't hold a second redirection",
         ["moves a window (9)"],
         [(MOVE, "bool redirects_again = execution->turn == TURN_REDIRECT &&", "bool redirects_again = false &&")],
+        options=("--with", "before-switch,lease,third-region"),
     ),
     "failed-start-forgotten": Mutant(
         "errors send a service again to a cold standby that has just failed to start",
@@ -525,6 +541,7 @@ MEMORY = {
         "the time-out of `before_switch` runs during a pause",
         [TIMED],
         [(RUNBOOK, "            run->timed_wall_ms = now_ms > used_ms ? now_ms - used_ms : 0;\n", "")],
+        options=("--with", "before-switch,long-programs,lease"),
     ),
 }
 
@@ -533,6 +550,7 @@ CAUSES = {
         "records are repaired although the region that they name is only failing",
         [LASTING, ASKED],
         [(CORE + "apply/repair.c", "standing_of(state, service, region) != STANDING_DEAD) {", "false) {")],
+        options=("--with", "repair"),
     ),
     "unsteered-set-votes": Mutant(
         "with `steer: none`, a replica set without a primary votes the active region down",
