@@ -186,142 +186,7 @@ void judge_restored(struct sim_node *node) {
     }
 }
 
-/* --- decisions --- */
-
-static bool saw_it_down(const struct sim_node *node, const struct state *state,
-                        const struct seen *seen, uint64_t suspect_us) {
-    const struct sim *sim = node->sim;
-    bool errors_go_on = false;
-    bool is_fresh = false;
-    for (uint32_t c = 0; c < WORLD_CHECK_MAX; c++) {
-        const struct seen_failure *last = &seen->last_bad[c];
-        bool stands = state->feature_level >= 4 &&
-                      last->start_us >= sim->judged->rejoined_us[node->place] &&
-                      last->start_us >= sim->control_lost_until_us[node->place] &&
-                      last->until_us >= sim->judged->evidence_since_us;
-        is_fresh = is_fresh || stands || last->start_us >= sim->judged->evidence_since_us;
-        errors_go_on = errors_go_on || (sim->errors_percent != 0 &&
-                                        last->start_us >= suspect_us + sim->confirm_ms * 995);
-    }
-    return (seen->down_us >= suspect_us || errors_go_on) && is_fresh;
-}
-
-/* Invariant 5, by the truth: nodes in enough other regions have had `fall` bad probes in a row that
- * all began after the suspicion, the last one after LEADER and the last TICK. From feature level 4
- * on, the last one may have begun before the TICK if the next result wasn't overdue at the TICK.
- * With `errors`, a bad probe after `confirm` takes the place of the row. */
-static uint32_t regions_that_saw_it_down(struct sim *sim, const struct state *state,
-                                         uint32_t service, uint32_t region, uint64_t suspect_us) {
-    uint32_t regions = 0;
-    for (uint32_t r = 0; r < WORLD_REGION_MAX; r++) {
-        uint32_t nodes = 0;
-        uint32_t down = 0;
-        for (uint32_t n = 0; n < state->node_count; n++) {
-            const struct sim_node *node = world_find_node(sim, state->nodes[n].id);
-            if (text_equal(node->region, world_regions[r])) {
-                nodes++;
-                down +=
-                    saw_it_down(node, state, &sim->seen[node->place][service][region],
-                                suspect_us) ||
-                    (service == 0 &&
-                     saw_it_down(node, state, &sim->seen_of_set[node->place][region], suspect_us));
-            }
-        }
-        regions += r != region && down * 2 > nodes;
-    }
-    return regions;
-}
-
-/* Invariant 9, by the judge's own book of committed time. A group of the first release counts also
- * what people moved. */
-bool judged_is_cooling(const struct judged *judged, const struct state *state, uint32_t s) {
-    const struct judged_service *kept = &judged->services[s];
-    uint32_t last = (kept->automatic_ends + MOVE_END_KEPT_MAX - 1) % MOVE_END_KEPT_MAX;
-    uint64_t end_ms = state->feature_level < 2 ? kept->end_ms : kept->automatic_ends_ms[last];
-    bool untimed = state->feature_level < 2 && kept->end_untimed;
-    bool ends_now = kept->open.has_moved && kept->open.yielding == YIELDS_TO_ALL;
-    end_ms = ends_now ? state->time_ms : end_ms;
-    return untimed ||
-           (end_ms != 0 && state->time_ms < end_ms + state->spec.services[s].policy.cooldown_ms);
-}
-
-static void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
-    const struct judged_service *kept = &sim->judged->services[s];
-    const struct spec_policy *policy = &state->spec.services[s].policy;
-    if (judged_is_cooling(sim->judged, state, s)) {
-        sim_broken(sim, "cooldown (9)", "svc%u was decided too soon after the end of its last move",
-                   s + 1);
-    }
-    uint32_t recent = 0;
-    for (uint32_t i = 0; i < kept->automatic_ends && i < MOVE_END_KEPT_MAX; i++) {
-        recent += kept->automatic_ends_ms[i] + policy->max_moves_window_ms > state->time_ms;
-    }
-    if (recent >= policy->max_moves) {
-        sim_broken(sim, "moves a window (9)", "svc%u has made %u already", s + 1, recent);
-    }
-}
-
-static bool is_automatic_move(const struct execution *execution) {
-    return execution->automatic && execution->kind != EXECUTION_REPAIR;
-}
-
-static void judge_decision(struct sim *sim, const struct state *state, uint32_t s) {
-    struct judged_service *kept = &sim->judged->services[s];
-    const struct service *service = &state->services[s];
-    const struct execution *execution = &service->execution;
-    if (!is_automatic_move(execution) || execution->decide_index != state->applied_index) {
-        return;
-    }
-    kept->decide_leader_term = state->leader_term;
-    sim->judged->decisions++;
-    faults_at_moment(sim, 3);
-    people_hear_of_decision(sim, s);
-    uint64_t suspect_us = kept->suspect_us;
-    if (kept->suspect_index != execution->suspect_index) {
-        sim_broken(sim, "evidence (5)", "%s decided for a suspicion that was never seen",
-                   service->name);
-    }
-    if (judged_is_forbidden(sim->judged, state, service)) {
-        sim_broken(sim, "no DECIDE under an override (8)", "%s epoch %llu", service->name,
-                   (unsigned long long)execution->epoch);
-    }
-    if (sim->now_us - suspect_us < sim->confirm_ms * 995) { /* clocks drift by 0.45 % */
-        sim_broken(sim, "confirmed (5)", "%s was decided %.3f s after the suspicion", service->name,
-                   (double)(sim->now_us - suspect_us) / 1e6);
-    }
-    uint32_t saw = regions_that_saw_it_down(sim, state, s, execution->from, suspect_us);
-    if (saw < 2) {
-        sim_broken(sim, "verdict (5)", "%s left %s, which only %u other regions saw down",
-                   service->name, world_regions[execution->from], saw);
-    }
-    enum service_mode mode = state->spec.services[s].mode;
-    bool asked = mode == MODE_ADVISE && kept->approved_index == execution->suspect_index;
-    if (mode != MODE_AUTO && !asked) {
-        sim_broken(sim, "one approval a window (7)", "%s moved by itself in mode %s", service->name,
-                   mode_text(mode));
-    }
-    judge_pace(sim, state, s);
-    judge_set_decision(sim, state, s);
-}
-
-/* Between DECIDE and the first intent: the same term, and nobody has said no. */
-static void judge_begin(struct sim *sim, const struct state *state, uint32_t s) {
-    struct judged_service *kept = &sim->judged->services[s];
-    const struct service *service = &state->services[s];
-    const struct execution *execution = &service->execution;
-    if (!is_automatic_move(execution) || execution->begun_index != state->applied_index) {
-        return;
-    }
-    if (judged_is_forbidden(sim->judged, state, service)) {
-        sim_broken(sim, "no first intent under an override (8)", "%s epoch %llu", service->name,
-                   (unsigned long long)execution->epoch);
-    }
-    if (state->leader_term != kept->decide_leader_term) {
-        sim_broken(sim, "begun where it was decided (5)", "%s: decided in term %llu, begun in %llu",
-                   service->name, (unsigned long long)kept->decide_leader_term,
-                   (unsigned long long)state->leader_term);
-    }
-}
+/* --- executions --- */
 
 static bool has_only_dns_left(const struct execution *execution) {
     bool others = false;
@@ -342,36 +207,29 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     bool yields =
         kept->open.yielding == YIELDS_TO_ALL ||
         (kept->open.yielding == YIELDS_TO_FAILOVER && execution->kind == EXECUTION_FAILOVER);
-    if (replaced && !yields) {
+    /* A move to the active region gives way to a failover; an ordered failover only to another. */
+    bool was_ordered = kept->open.kind == EXECUTION_FAILOVER && !kept->open.automatic;
+    bool gives_way = kept->open.has_stages && kept->open.is_to_active &&
+                     execution->kind == EXECUTION_FAILOVER &&
+                     !(was_ordered && execution->automatic);
+    if (replaced && !yields && !gives_way && !judged_is_turn(execution)) {
         sim_broken(sim, "an execution is never lost (16)",
                    "svc%u: that of %llu was open when epoch %llu came", s + 1,
                    (unsigned long long)kept->open_index, (unsigned long long)execution->epoch);
     }
-    if (replaced && kept->open.moves && kept->open.automatic) {
-        kept->end_ms = state->time_ms;
-        kept->automatic_ends_ms[kept->automatic_ends++ % MOVE_END_KEPT_MAX] = state->time_ms;
+    if (kept->open_index != 0 && !open && !replaced && execution_kind_moves(execution->kind) &&
+        execution->result == RESULT_DONE) {
+        regions_at_end_of_move(sim, s, execution->from);
     }
-    bool ended = kept->open_index != 0 && !open && !replaced;
     kept->open_index = open ? execution->decide_index : 0;
     kept->open.yielding = judged_yielding(execution);
-    kept->open.only_dns = has_only_dns_left(execution);
-    kept->open.moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
+    kept->open.kind = execution->kind;
     kept->open.automatic = execution->automatic;
-    kept->open.has_moved =
-        open && is_automatic_move(execution) && state->services[s].active == execution->to;
-    if (ended && execution_kind_moves(execution->kind) && execution->begun_index != 0 &&
-        !execution->withdrawn) {
-        /* By the clocks at DECIDE or since; a person's move may end long after the last TICK. */
-        bool timed = execution->automatic || state->tick_index > execution->decide_index;
-        kept->end_untimed = !timed;
-        kept->end_ms = state->time_ms;
-        if (execution->automatic) {
-            kept->automatic_ends_ms[kept->automatic_ends++ % MOVE_END_KEPT_MAX] = state->time_ms;
-        }
-    } else if (kept->end_untimed && state->tick_index == state->applied_index) {
-        kept->end_untimed = false;
-        kept->end_ms = state->time_ms;
-    }
+    kept->open.has_stages = execution->has_stages;
+    kept->open.is_to_active = execution->to == state->services[s].active;
+    kept->open.forces = execution_find_step(execution, STEP_FORCE) != NULL;
+    kept->open.skips_check = (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0;
+    kept->open.only_dns = has_only_dns_left(execution);
 }
 
 /* All debts were settled before the switch, and none was waived. */
@@ -429,6 +287,10 @@ static void judge_steps(struct sim *sim, const struct state *state, uint32_t s) 
         const struct step *step = &execution->steps[i];
         char eid[EID_SIZE];
         if (judged->services[s].phases[i] != step->phase) {
+            if (judged->services[s].phases[i] == STEP_WAITING && step->phase <= STEP_DONE &&
+                execution_kind_moves(execution->kind)) {
+                regions_at_step(sim, step->kind, execution->to);
+            }
             judged->services[s].phases[i] = step->phase;
             if (step->kind == STEP_SWITCH && step->phase == STEP_DONE) {
                 judge_set_switch(sim, state, s);
@@ -476,7 +338,6 @@ static void judge_window(struct sim *sim, const struct service *service,
     if (kept->suspect_index != suspect->index) {
         kept->suspect_index = suspect->index;
         kept->suspect_us = sim->now_us;
-        kept->window_count++;
         if (suspect->approved) {
             sim_broken(sim, "one approval a window (7)", "%s is suspect and approved at once",
                        service->name);
@@ -505,9 +366,11 @@ static void judge_opened(struct sim *sim, const struct state *state, uint32_t s)
     kept->opened_index = execution->decide_index;
     kept->opened_epoch = execution->epoch;
     kept->opened_us = sim->now_us;
+    kept->records_are_known =
+        kept->open_index == 0 && !kept->left_open && !state->services[s].half_moved;
     memset(kept->phases, 0, sizeof kept->phases);
-    for (uint32_t i = 0; i < JUDGED_CAPACITY_MAX * LEASE_REGIONS; i++) {
-        kept->copies[i / LEASE_REGIONS][i % LEASE_REGIONS].most_ready = 0;
+    for (uint32_t i = 0; i < JUDGED_CAPACITY_MAX * WORLD_SERVING_MAX; i++) {
+        kept->copies[i / WORLD_SERVING_MAX][i % WORLD_SERVING_MAX].most_ready = 0;
     }
     judge_plan(kept, execution);
     judge_set_opened(sim, state, s);
@@ -525,7 +388,8 @@ static void keep_left(struct judged_service *kept, const struct execution *execu
     }
 }
 
-static void judge_service(struct sim *sim, const struct state *state, uint32_t s) {
+static void judge_service(struct sim *sim, const struct state *state, uint32_t s,
+                          const struct command *command) {
     struct judged_service *kept = &sim->judged->services[s];
     const struct service *service = &state->services[s];
     if (service->epoch < kept->last_epoch) {
@@ -533,12 +397,17 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
                    (unsigned long long)service->epoch, (unsigned long long)kept->last_epoch);
     }
     judge_opened(sim, state, s);
+    judge_note_standings(sim, state, s);
+    judge_debts(sim, state, s);
     kept->last_epoch = service->epoch;
     judge_window(sim, service, kept);
     judge_decision(sim, state, s);
     judge_repair(sim, state, s);
     judge_begin(sim, state, s);
     judge_open(sim, state, s);
+    judge_note_pace(sim, state, s, command);
+    judge_users_applied(sim, state, s);
+    store_follow(sim, state, s);
     judge_steps(sim, state, s);
     judge_promotion(sim, state, s);
     keep_left(kept, &service->execution);
@@ -609,7 +478,7 @@ void judge_applied(struct sim_node *node) {
         }
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        judge_service(sim, state, s);
+        judge_service(sim, state, s, command);
     }
 }
 
@@ -644,7 +513,15 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
                         service->name, left, (unsigned long long)service->epoch);
         return false;
     }
-    const char *wanted = service->active == 0 ? "192.0.2.1" : "192.0.2.2";
+    if (sim->stores[s].exists &&
+        (sim->stores[s].writable != UINT32_C(1) << service->active || service->writable != 0)) {
+        (void)error_set(why, ERROR_UNAVAILABLE,
+                        "the store follows (41): people have done what the pages say, and the "
+                        "store of %s is still wrong, or still in doubt",
+                        service->name);
+        return false;
+    }
+    const char *wanted = world_addresses[service->active];
     for (uint32_t z = 0; z < sim->zone_count && leaves_records(service); z++) {
         char address[64];
         target_address(sim->target, z, service->name, address);
@@ -722,8 +599,4 @@ void judge_end(struct sim *sim) {
             (unsigned long long)sim->judged->decisions,
             (unsigned long long)sim->judged->effect_count,
             (unsigned long long)node_state(people_leader(sim))->applied_index);
-}
-
-uint32_t judged_window_count(const struct judged *judged, uint32_t s) {
-    return judged->services[s].window_count;
 }

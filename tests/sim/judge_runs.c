@@ -65,6 +65,17 @@ static const struct run *find_run(const struct state *state, const char *id) {
     return NULL;
 }
 
+const struct run *judged_find_run_of_move(const struct state *state, uint32_t service) {
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        if (run->epoch != 0 && run_is_open(run) &&
+            text_equal(run->service, state->services[service].name)) {
+            return run;
+        }
+    }
+    return NULL;
+}
+
 static void judge_place_and_input(struct sim_node *node, const struct run *run,
                                   const char *command) {
     const struct spec_run_step *step = &run->steps[run->step].what;
@@ -126,9 +137,10 @@ static const char *region_of(const struct state *state, const struct run *run) {
 }
 
 /* An unknown step counts as failed in a run that waits for nobody: one that began by itself, unless
- * it stands before the switch of a switchover. */
+ * it stands before the switch of a switchover or an undo. */
 static bool is_behind(const struct run *run, const struct run_step *step) {
-    bool waits_for_nobody = run->scheduled && (run->epoch == 0 || run->of_failover);
+    bool waits_for_nobody =
+        run->scheduled && (run->epoch == 0 || (run->of_failover && !run->of_undo));
     bool has_failed =
         step->phase == RUN_STEP_FAILED || (step->phase == RUN_STEP_UNKNOWN && waits_for_nobody);
     return step->phase == RUN_STEP_DONE || step->phase == RUN_STEP_SKIPPED ||
@@ -161,6 +173,7 @@ static void judge_start(struct sim *sim, const struct state *state, const struct
         sim_broken(sim, "no step starts while the service moves (27)", "%s in epoch %llu", id,
                    (unsigned long long)kept->opened_epoch);
     }
+    judge_users_run_step(sim, state, run);
     if (!text_equal(step->region, region_of(state, run))) {
         sim_broken(sim, "a run works where the service is (27)", "%s in %s", id, step->region);
     }
@@ -256,8 +269,8 @@ static void judge_before_switch(struct sim *sim, const struct state *state, cons
         sim_broken(sim, "before_switch ends with its move (27)", "run %llu",
                    (unsigned long long)run->number);
     }
-    if (is_failover && run_waits_for_person(run)) {
-        sim_broken(sim, "a failover asks nobody (24)", "run %llu", (unsigned long long)run->number);
+    if (is_failover && execution->turn != TURN_UNDO && run_waits_for_person(run)) {
+        sim_broken(sim, "a failover asks nobody (40)", "run %llu", (unsigned long long)run->number);
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
@@ -297,6 +310,10 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
     if (by_leader && kept->phase == RUN_STEP_STARTED && kept->step == command->run_step.step) {
         judge_result(sim, state, run, kept, kept->id);
     }
+    if (by_leader && run->epoch != 0 && !kept->ended &&
+        command->run_step.phase == RUN_STEP_LAPSED) {
+        judge_users_run_lapsed(sim, state, run);
+    }
     run_step_eid(run, state->incarnation, id);
     if (command != NULL && command->kind == COMMAND_RUN_CHOICE &&
         command->run_choice.number == run->number &&
@@ -317,6 +334,9 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
         if (by_leader) {
             judge_start(sim, state, run, id);
             faults_at_moment(sim, 4);
+        }
+        if (by_leader && run->epoch != 0 && run->step > 0) {
+            people_hear_of_run(sim, state_find_service(state, run->service));
         }
         judged_add_eid(&sim->judged->run_steps, id);
         kept->started_us = by_leader ? sim->now_us : 0;

@@ -62,10 +62,7 @@ void paces_draw(struct sim *sim) {
     const struct sim_options *options = &sim->options;
     chance_seed(&chance, options->seed ^ (uint64_t)options->salt << 48 ^ SALT);
     bool is_story = options->story == STORY_PACES;
-    bool is_scripted = options->month || options->of_ready || options->story != STORY_NONE ||
-                       options->staging != STAGING_NONE || sim->falls_often;
-    bool is_drawn = is_story || (!is_scripted && sim->oldest_level >= SLOW_LEVEL &&
-                                 chance_below(&chance, 3) == 0);
+    bool is_drawn = is_story || world_with(sim, WITH_PACES);
     if (is_story) {
         draw_story(sim);
     }
@@ -104,9 +101,18 @@ static uint64_t round_ms(const struct world_pace *pace) {
     return pace->interval_ms > pace->timeout_ms ? pace->interval_ms : pace->timeout_ms;
 }
 
-uint64_t paces_notice_ms(const struct sim *sim, uint32_t service) {
-    const struct world_pace *pace = &sim->paces[service][0];
-    return pace->fall * round_ms(pace) + pace->timeout_ms;
+struct world_pace paces_in_force(struct sim *sim, uint32_t service) {
+    const struct state *state = world_newest_state(sim);
+    if (state == NULL || service >= state->spec.service_count) {
+        return sim->paces[service][0];
+    }
+    const struct spec_check *check = &state->spec.services[service].checks[0];
+    return (struct world_pace){check->interval_ms, check->timeout_ms, check->fall};
+}
+
+uint64_t paces_notice_ms(struct sim *sim, uint32_t service) {
+    struct world_pace pace = paces_in_force(sim, service);
+    return pace.fall * round_ms(&pace) + pace.timeout_ms;
 }
 
 /* --- the story --- */
