@@ -114,8 +114,12 @@ static void judge_silence(const struct look *look) {
         since(look, larger(kept->progress_us, kept->help_us)) < patience_us) {
         return;
     }
-    if (look->region != look->service->active && !execution_is_open(&look->service->execution) &&
-        since(look, sim->truth.provider_failed_us) < PATIENCE_US) {
+    /* The leader reads the zones only between moves. */
+    bool is_open = execution_is_open(&look->service->execution);
+    uint64_t read_until_us = is_open ? kept->move.opened_us : sim->now_us;
+    if (look->region != look->service->active && !(is_open && kept->move.has_switched) &&
+        sim->truth.provider_failed_us != 0 &&
+        sim->truth.provider_failed_us + PATIENCE_US > read_until_us) {
         judge_users_excuse(sim, look->s, EXCUSE_ZONE_UNREAD);
         kept->help_us = sim->now_us;
         return;
