@@ -132,6 +132,9 @@ enum core_error apply_nodes(struct apply *a) {
     move_opinions(state, old, old_count);
     event_add(a, EVENT_NODES)->value = c->count;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        for (uint32_t r = 0; state->feature_level >= 4 && r < state->spec.region_count; r++) {
+            standing_note_votes(state, s, r); /* the same opinions may make another majority now */
+        }
         unsuspect(a, s, WORDS_NODES);
         /* What a person asked for doesn't rest on who observes. */
         if (state->services[s].execution.automatic) {

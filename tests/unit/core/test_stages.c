@@ -521,8 +521,33 @@ static void test_an_old_failover_leaves_no_living_region_for_a_silent_cold_stand
     assert_int_equal(play_start(group, STEP_SWITCH), CORE_GATE);
 }
 
+/* One vote for up is a majority only once the nodes without an opinion have left. */
+static void test_a_change_of_the_nodes_counts_the_votes_again(void **state) {
+    struct group *group = play_open(0);
+    struct command *command = group_new(COMMAND_NODES);
+    struct command_nodes *c = &command->nodes;
+    (void)state;
+    play_kill(group, WEST);
+    assert_int_equal(group_opinion(group, 0, WEST, OPINION_UNKNOWN), CORE_OK);
+    assert_int_equal(group_opinion(group, 2, WEST, OPINION_UNKNOWN), CORE_OK);
+    assert_int_equal(group_opinion(group, 1, WEST, OPINION_UP), CORE_OK);
+    assert_int_equal(standing(group, WEST), STANDING_DEAD);
+    *c = (struct command_nodes){.incarnation = group->state->incarnation,
+                                .nodes_index = group->state->nodes_index,
+                                .count = 1};
+    const struct node *kept = &group->state->nodes[1];
+    memcpy(c->cluster, group->state->cluster, sizeof c->cluster);
+    c->nodes[0].id = kept->id;
+    memcpy(c->nodes[0].name, kept->name, sizeof kept->name);
+    memcpy(c->nodes[0].region, kept->region, sizeof kept->region);
+    memcpy(c->nodes[0].storage, kept->storage, sizeof kept->storage);
+    assert_int_equal(group_do(group, command), CORE_OK);
+    assert_int_equal(standing(group, WEST), STANDING_RETURNED);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        PLAY(test_a_change_of_the_nodes_counts_the_votes_again),
         PLAY(test_a_region_dies_and_recovers_after_confirm_each),
         PLAY(test_two_short_outages_do_not_add_up),
         PLAY(test_it_takes_a_majority_and_the_own_vote_counts),
