@@ -119,7 +119,9 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
         uint32_t users = move_users_region(&state->services[service]);
-        return users != execution->to && standing_of(state, service, users) == STANDING_DEAD;
+        /* Once one zone has moved its users, the other zones still name the origin. */
+        return (users == execution->to ? origin : standing_of(state, service, users)) ==
+               STANDING_DEAD;
     }
     if (kind != STEP_SWITCH) {
         return origin == STANDING_DEAD || (is_failover_by_person(execution) &&

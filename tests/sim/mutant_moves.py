@@ -192,7 +192,8 @@ QUESTION = {
     "down-gets-records": Mutant(
         "the records go from a living region to one that is down",
         [SENT, ASKED],
-        [(MOVE, "return users != execution->to &&", "return true ||")],
+        [(MOVE, "return (users == execution->to ? origin : standing_of(state, service, users)) ==",
+          "return true || standing_of(state, service, users) ==")],
         world=(342, 60),
         options=("--with", "warm,errors,lease,before-switch,third-region"),
     ),
@@ -215,15 +216,16 @@ QUESTION = {
     "both-down-hold-records": Mutant(
         "the records of a move that has switched wait although the users' region is dead",
         IDLE,
-        [(MOVE, "return users != execution->to &&", "return false &&")],
+        [(MOVE, "return (users == execution->to ? origin : standing_of(state, service, users)) ==",
+          "return false && standing_of(state, service, users) ==")],
         world=(147, 60),
         options=("--with", "cold,errors,lease,repair"),
     ),
     "asked-within-runbook": Mutant(
         "the question is asked between the steps of `before_switch`",
         IDLE + [TIMED, COSTS],
-        [(CORE + "pending.c", "? before_switch_is_paused(state, run)",
-          "? before_switch_is_paused(state, run) ||\n"
+        [(CORE + "pending.c", "? before_switch_is_under_pause(state, run)",
+          "? before_switch_is_under_pause(state, run) ||\n"
           "move_hold_of(state, state_find_service(state, run->service), STEP_BEFORE_SWITCH) != HOLD_NONE")],
         options=("--with", "before-switch,long-programs,lease"),
     ),

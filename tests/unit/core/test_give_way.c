@@ -377,8 +377,25 @@ static void test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held(
     play_assert_turns(group, TURN_UNDO, WEST);
 }
 
+static void test_the_second_zone_follows_the_first_out_of_a_dead_region(void **state) {
+    struct group *group = play_open(0);
+    struct spec_service *spec = &group->state->spec.services[0];
+    (void)state;
+    spec->zones[spec->zone_count++] = spec->zones[0];
+    play_failover(group);
+    play_wait(group, CONFIRM_S);
+    play_until_sent(group, STEP_DNS);
+    play_next(group);
+    assert_int_equal(move_users_region(group_service(group)), WEST);
+    play_vote(group, WEST, OPINION_DOWN);
+    assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_NONE);
+    play_vote(group, EAST, OPINION_UP);
+    assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        PLAY(test_the_second_zone_follows_the_first_out_of_a_dead_region),
         PLAY(test_a_cancel_does_not_hide_where_the_users_are),
         PLAY(test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held),
         PLAY(test_only_the_records_of_the_next_failover_wait_for_the_debt),
