@@ -77,6 +77,7 @@ static enum promise promise_despite(const struct sim *sim, const json_t *warning
         {"flapping", "", PROMISE_NOTHING},
         {"mongo_majority", "", PROMISE_NOTHING},
         {"mongo_data", "", PROMISE_NOTHING},
+        {"mongo lag", "", PROMISE_NOTHING},
         {"disk", "", PROMISE_NOTHING},
         {"peak", "", PROMISE_ALL_BUT_COPIES},
         {"capacity", "", PROMISE_ALL_BUT_COPIES},
@@ -129,6 +130,11 @@ static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s
             (void)snprintf(ret->doubt, sizeof ret->doubt, "%s: %s", field(row, "what"),
                            field(row, "value"));
         }
+    }
+    /* A limit (docs/mongodb.md): `ready` sees the lag of one moment, and may miss such a member. */
+    if (s == 0 && sim->set != NULL && set_is_too_slow_for_handover(sim->set, preview.to)) {
+        sim_say(sim, "ready", "svc1: excused: its standby's members are too slow for a handover");
+        ret->promise = PROMISE_NOTHING;
     }
     json_decref(document);
 }

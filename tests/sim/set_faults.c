@@ -492,6 +492,7 @@ void set_plant(struct sim_set *set, enum sim_fault fault, uint64_t until_us) {
         sim_say(set->sim, member->host, "lags by %llu ms", (unsigned long long)delay_ms);
         mongo_set_apply_delay(set->core, place, delay_ms);
         member->lag_until_us = until_us;
+        member->planted_delay_ms = delay_ms;
     } else {
         uint64_t other =
             (place + chance_between(&set->chance, 1, set->member_count - 1)) % set->member_count;

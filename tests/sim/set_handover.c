@@ -69,6 +69,17 @@ static uint64_t election_timeout_us(const struct set_member *member) {
     return timeout_us > HOLD_LEAST_US ? timeout_us : HOLD_LEAST_US;
 }
 
+bool set_is_too_slow_for_handover(const struct sim_set *set, uint32_t region) {
+    bool is = set->handover.is_busy;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        const struct set_member *member = &set->members[i];
+        bool is_slow = member->lag_until_us > set_now_us(set) &&
+                       member->planted_delay_ms * SIM_MS > election_timeout_us(member);
+        is = is && (member->region != region || is_slow);
+    }
+    return is;
+}
+
 /* A member adds up to 15 % to its timeout. */
 static uint64_t one_election_us(const struct set_member *member) {
     return election_timeout_us(member) * 115 / 100 + ELECTION_SLACK_US;

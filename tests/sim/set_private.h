@@ -56,6 +56,7 @@ struct set_member {
     bool cut_away;    /* fenced so that nobody reaches it */
     uint64_t died_us; /* last */
     uint64_t killed_until_us, hung_until_us, cut_off_until_us, lag_until_us; /* 0: it isn't */
+    uint64_t planted_delay_ms; /* set_plant: it applies writes so late, until lag_until_us */
     bool expected_down;
     uint64_t cut_until_us[SET_MEMBER_MAX]; /* its packets to others */
     /* as it was last seen */

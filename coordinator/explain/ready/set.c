@@ -8,6 +8,8 @@
 #include "explain/document_mongo.h"
 #include "ready.h"
 
+#define HANDOVER_LAG_MS 10000 /* the longest hold of a promotion: driver/mongo/mongo_elect.c */
+
 static bool has_electable(const struct mongo_facts *facts, uint32_t region) {
     for (uint32_t i = 0; i < facts->member_count; i++) {
         const struct mongo_member *member = &facts->members[i];
@@ -161,6 +163,23 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
 }
 
 /* Of the regions that would not keep the primary, the move's destination, else the first. */
+/* The gate replication_lag may allow more than a handover can wait for. */
+static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
+                    const struct mongo_view *view) {
+    struct mongo_verdict verdict;
+    char lag[DURATION_TEXT_SIZE];
+    mongo_judge(mongo, view, ready->rehearsal->to, &verdict);
+    if (verdict.member != NONE_INDEX && verdict.lag_ms != UINT64_MAX &&
+        verdict.lag_ms > HANDOVER_LAG_MS) {
+        ready_add(ready, "mongo lag",
+                  document_format("%s lags by %s, so a primary that takes writes doesn't step down "
+                                  "for it, and the move would wait",
+                                  view->facts.members[verdict.member].host,
+                                  document_duration(verdict.lag_ms, lag)),
+                  "10s", READY_WARNING);
+    }
+}
+
 static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     json_t *warning = NULL;
@@ -246,6 +265,7 @@ void ready_add_set(struct ready *ready) {
         add_priorities(ready, &view.facts);
     }
     if (spec_promotes(mongo)) {
+        add_lag(ready, mongo, &view);
         add_neighbour(ready);
     } else {
         add_own_checks(ready);

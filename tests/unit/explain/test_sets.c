@@ -112,6 +112,15 @@ static void test_ready_warns_of_priorities(void **state) {
     assert_null(ready_row("mongo priorities", "warning"));
 }
 
+static void test_ready_warns_of_a_lag_that_prevents_the_step_down(void **state) {
+    (void)state;
+    assert_null(ready_row("mongo lag", "warning"));
+    spec_of_set()->max_lag_ms = 30000;
+    set.members[W1].optime = set.members[W2].optime = (struct mongo_optime){7, 986, 1, 986000};
+    tell();
+    assert_non_null(strstr(ready_row("mongo lag", "warning"), "doesn't step down"));
+}
+
 static void test_ready_needs_no_member_with_steer_none(void **state) {
     (void)state;
     set.members[W1].priority_milli = set.members[W2].priority_milli = 0;
@@ -319,6 +328,7 @@ int main(void) {
         SHOWN_WITH_SET(test_service_without_a_config),
         SHOWN(test_ready_with_a_set),
         SHOWN_WITH_SET(test_ready_warns_of_priorities),
+        SHOWN_WITH_SET(test_ready_warns_of_a_lag_that_prevents_the_step_down),
         SHOWN_WITH_SET(test_ready_needs_no_member_with_steer_none),
         SHOWN_WITH_SET(test_ready_wants_a_check_of_its_own_with_steer_none),
         SHOWN_WITH_SET(test_ready_names_a_second_service_that_steers),
