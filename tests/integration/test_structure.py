@@ -107,8 +107,9 @@ def test_a_kind_of_capacity_stays_in_its_folder():
         assert 0 < len(outside) <= 4, (kind, outside)
 
 
-def test_every_mutant_applies():
+def test_every_mutant_applies(monkeypatch):
     """`make mutants` is run by hand: code that changes takes its deliberate bugs along."""
+    monkeypatch.syspath_prepend(noctua.ROOT / "tests" / "sim")
     mutants = runpy.run_path(str(noctua.ROOT / "tests" / "sim" / "mutant_table.py"))["MUTANTS"]
     assert len(mutants) > 80
     gone = [(name, path, old) for name, mutant in mutants.items() for path, old, _ in mutant.edits
