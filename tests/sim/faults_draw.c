@@ -55,6 +55,9 @@ static void draw_health(struct sim *sim) {
         sim->per_million[at_moments[i]] =
             wanted ? (uint32_t)chance_between(chance, 300000, 900000) : 0;
     }
+    if (world_with(sim, WITH_REPAIR)) {
+        sim->per_million[SIM_OLD_RECORDS] = 600000;
+    }
     bool is_sick = chance_below(chance, 4) < (world_with(sim, WITH_ERRORS) ? 3 : 1);
     bool is_broken = chance_below(chance, 4) < (world_with(sim, WITH_COLD) ? 2 : 1);
     bool flaps = chance_below(chance, 3) == 0;
@@ -142,6 +145,22 @@ static void draw_settings(struct sim *sim) {
     sim->max_moves = chance_below(chance, 3) == 0 ? (uint32_t)chance_between(chance, 1, 2) : 16;
 }
 
+static void draw_kind(struct sim *sim) {
+    if (sim->is_calm) {
+        draw_calm(sim);
+    }
+    draw_health(sim);
+    if (sim->is_storm) {
+        draw_storm(sim);
+    } else if (sim->has_rarities) {
+        draw_rarities(sim);
+    }
+    if (sim->is_calm && !sim->has_rarities && !world_with(sim, WITH_PACES) &&
+        chance_below(&sim->chance, 5) == 0) {
+        draw_falling_regions(sim);
+    }
+}
+
 void faults_draw(struct sim *sim) {
     const struct sim_options *options = &sim->options;
     struct chance *chance = &sim->chance;
@@ -174,19 +193,10 @@ void faults_draw(struct sim *sim) {
     }
     if (options->of_set) {
         make_rare(sim);
-        return;
+    } else {
+        draw_kind(sim);
     }
-    if (sim->is_calm) {
-        draw_calm(sim);
-    }
-    draw_health(sim);
-    if (sim->is_storm) {
-        draw_storm(sim);
-    } else if (sim->has_rarities) {
-        draw_rarities(sim);
-    }
-    if (sim->is_calm && !sim->has_rarities && !world_with(sim, WITH_PACES) &&
-        chance_below(chance, 5) == 0) {
-        draw_falling_regions(sim);
+    if (world_with(sim, WITH_SETBACKS)) {
+        setbacks_draw(sim);
     }
 }

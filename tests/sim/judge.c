@@ -289,7 +289,7 @@ static void judge_steps(struct sim *sim, const struct state *state, uint32_t s) 
         if (judged->services[s].phases[i] != step->phase) {
             if (judged->services[s].phases[i] == STEP_WAITING && step->phase <= STEP_DONE &&
                 execution_kind_moves(execution->kind)) {
-                regions_at_step(sim, step->kind, execution->to);
+                regions_at_step(sim, s, step->kind, execution->to);
             }
             judged->services[s].phases[i] = step->phase;
             if (step->kind == STEP_SWITCH && step->phase == STEP_DONE) {
@@ -458,6 +458,9 @@ void judge_applied(struct sim_node *node) {
     const struct command *command = judged_applied_command(judged, node, state);
     judge_runs(sim, state, command);
     judge_slots(sim, state, command);
+    if (command != NULL && command->kind == COMMAND_ATTEMPT) {
+        judge_attempt(sim, state, command);
+    }
     judged->last_index = state->applied_index;
     if (state->time_ms < judged->last_time_ms) {
         sim_broken(sim, "committed time (18)", "it went back");

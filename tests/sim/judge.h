@@ -46,6 +46,9 @@ void judge_forgotten(struct sim *sim, uint32_t zone, const char *was, const char
 /* A change of that comment (an eid, where it is ours) was forgotten: if it deleted the fence, it
  * may do so again. */
 void judge_deletion_forgotten(struct sim *sim, uint32_t zone, const char *comment);
+/* Somebody else sets the service's record in the zone. */
+void judge_users_note_edit(struct sim *sim, uint32_t zone, const char *service,
+                           const char *address);
 /* A person has deleted the fence of that service: what an adoption wrote can't be told from what it
  * hasn't written (docs/limits.md), and the chain begins anew. */
 void judge_edited(struct sim *sim, uint32_t zone, const char *service);

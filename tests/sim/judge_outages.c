@@ -19,11 +19,6 @@
 #define NO_PROGRESS_US (63 * SIM_SECOND) /* a minute, and the next look at the alarms */
 #define SHOWN_LATELY_US (6 * SIM_SECOND)
 
-/* The manual says of `suspect` and `moving` that nobody has to act. */
-#define CALLS_FOR_HELP                                                                             \
-    (ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_APPROVAL_WANTED) |         \
-     ALARM_BIT(ALARM_MOVE_STOPPED))
-
 uint64_t judge_outage_within_us(struct sim *sim, uint32_t service) {
     uint64_t window_ms = sim->confirm_ms + DECISION_MS;
     return (paces_notice_ms(sim, service) + (window_ms > PATIENCE_MS ? window_ms : PATIENCE_MS)) *

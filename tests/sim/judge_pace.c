@@ -1,7 +1,8 @@
 /* Invariant 9, by the judge's own book of automatic moves and committed time. */
+#include "core/policy.h"
 #include "judge_private.h"
 
-#define FALSE_ALARMS 5 /* within the next time make a window longer */
+#define FALSE_ALARMS 5 /* so many within FALSE_ALARMS_MS make a window longer */
 #define FALSE_ALARMS_MS UINT64_C(1800000)
 #define LONGER 4
 
@@ -26,7 +27,7 @@ bool judged_may_have_promoted(const struct service *service) {
            judged_has_sent_promotion(&service->execution);
 }
 
-/* A group of the first release counts also what people moved. */
+/* At feature level 1, people's moves start `cooldown` too. */
 bool judged_is_cooling(const struct judged *judged, const struct state *state, uint32_t s) {
     const struct judged_pace *pace = &judged->services[s].pace;
     uint64_t end_ms = state->feature_level < 2 ? pace->end_ms : pace->cooled_ms;
@@ -109,18 +110,21 @@ static void note_old_move(struct judged_pace *pace, const struct state *state,
     }
 }
 
-/* An armed latch moves users only between home and its own region. */
+/* An armed latch moves users only between home and its own region. Once users have been moved, each
+ * further change of records or latch starts `cooldown` anew. */
 static void note_move(struct judged_pace *pace, const struct state *state,
                       const struct service *service, bool has_ended) {
     const struct execution *execution = &service->execution;
     bool has_cut_over = false;
+    bool has_moved_users = false;
     uint32_t redirected = 0;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
         has_cut_over = has_cut_over || (judged_is_of_cut_over(step->kind) && judged_is_begun(step));
-        if (step->kind == STEP_DNS && is_taken &&
-            (!step_is_latch(step) || (service->armed && execution->to <= LATCH_REGION))) {
+        if (step->kind == STEP_DNS && is_taken) {
+            has_moved_users |=
+                !step_is_latch(step) || (service->armed && execution->to <= LATCH_REGION);
             redirected += step->phase;
         }
     }
@@ -128,7 +132,8 @@ static void note_move(struct judged_pace *pace, const struct state *state,
         pace->is_counted = true;
         count_move(pace, state);
     }
-    if (pace->may_cool && (redirected > pace->redirected || (has_ended && !execution->withdrawn))) {
+    bool redirects = has_moved_users && redirected > pace->redirected;
+    if (pace->may_cool && (redirects || (has_ended && !execution->withdrawn))) {
         pace->cooled_ms = state->time_ms;
     }
     pace->redirected = redirected;
@@ -153,6 +158,23 @@ static void note_next(struct judged_pace *pace, const struct state *state,
     pace->is_open = false;
 }
 
+/* The gates must not hold more than the book says either. For moves below feature level 4, the book
+ * has only the least that they count. */
+static void judge_gates(struct sim *sim, const struct state *state, uint32_t s) {
+    if (sim->oldest_level < USERS_LEVEL) {
+        return;
+    }
+    if (state->time_ms < policy_cooldown_end_ms(state, s) &&
+        !judged_is_cooling(sim->judged, state, s)) {
+        sim_broken(sim, "cooldown (9)", "svc%u is held, although no move has started it", s + 1);
+    }
+    if (state->time_ms < policy_flapping_end_ms(state, s) &&
+        !judged_has_used_moves(sim->judged, state, s)) {
+        sim_broken(sim, "moves a window (9)", "svc%u is held before it has used `max_moves`",
+                   s + 1);
+    }
+}
+
 void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
                      const struct command *command) {
     struct judged_pace *pace = &sim->judged->services[s].pace;
@@ -174,4 +196,5 @@ void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
     }
     pace->only_raises = pace->may_cool && !pace->has_stages && service->active == execution->to &&
                         judged_yielding(execution) == YIELDS_TO_ALL;
+    judge_gates(sim, state, s);
 }

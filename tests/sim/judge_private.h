@@ -14,6 +14,7 @@
  *   judge_repairs.c  automatic repairs
  *   judge_runs.c, judge_slots.c  runs of runbooks, and their schedules
  *   judge_group.c    the log, leaders, answers to people
+ *   judge_words.c    what people are told of a move that is held
  *   judge_votes.c    what nodes answer who are asked for their vote
  *   judge_endpoints.c, judge_lease.c  what those who poll were told */
 #ifndef SIM_JUDGE_PRIVATE_H
@@ -30,6 +31,7 @@
 #define EFFECT_MAX 4096
 #define CHANGE_KEPT_MAX 64
 #define SET_STEP_MAX 1024
+#define NEVER_ANSWERED 1      /* the time at which a cold standby counts as voted down */
 #define JUDGED_CAPACITY_MAX 2 /* of a service */
 
 struct eids {
@@ -292,6 +294,11 @@ void judge_note_standings(struct sim *sim, const struct state *state, uint32_t s
 /* A step of the cut-over has begun, or an attempt at records. */
 void judge_question(struct sim *sim, const struct state *state, uint32_t service,
                     const struct step *step);
+/* The same step of the cut-over, if the destination is alive. */
+void judge_living_destination(struct sim *sim, const struct state *state, uint32_t service,
+                              const struct step *step, bool has_promoted);
+/* An ATTEMPT has been applied. */
+void judge_attempt(struct sim *sim, const struct state *state, const struct command *command);
 /* Noctua has just done what needs a dead region. */
 void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service, uint32_t region,
                    const char *action);

@@ -314,6 +314,9 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
         command->run_step.phase == RUN_STEP_LAPSED) {
         judge_users_run_lapsed(sim, state, run);
     }
+    if (by_leader && run->epoch != 0 && !kept->ended && !kept->may_give_way) {
+        judge_users_run_went_on(sim, state, run);
+    }
     run_step_eid(run, state->incarnation, id);
     if (command != NULL && command->kind == COMMAND_RUN_CHOICE &&
         command->run_choice.number == run->number &&
@@ -335,8 +338,8 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
             judge_start(sim, state, run, id);
             faults_at_moment(sim, 4);
         }
-        if (by_leader && run->epoch != 0 && run->step > 0) {
-            people_hear_of_run(sim, state_find_service(state, run->service));
+        if (by_leader && run->epoch != 0) {
+            people_hear_of_run(sim, state_find_service(state, run->service), run->step);
         }
         judged_add_eid(&sim->judged->run_steps, id);
         kept->started_us = by_leader ? sim->now_us : 0;

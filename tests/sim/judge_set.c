@@ -99,6 +99,10 @@ void judge_set_decision(struct sim *sim, const struct state *state, uint32_t s) 
         sim_broken(sim, "no promotion beyond the lag limit (6)", "%s lagged by %.1f s", host,
                    (double)lag_us / 1e6);
     }
+    if (verdict.lag_ms > spec->max_lag_ms) {
+        sim_broken(sim, "no promotion beyond the lag limit (6)",
+                   "by the decision's own facts, the lag of %s is too long or unknown", host);
+    }
 }
 
 static bool is_named(const struct set_step *step, const char *host) {

@@ -19,13 +19,6 @@
 #define BROUGHT "users are brought to a region that can serve them (22)"
 #define STORE_TOLD "a wrong store is paged (41)"
 
-/* These ask nobody to act, or tell of something else than the users' outage. */
-#define NO_CALL_FOR_HELP                                                                           \
-    (ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_MOVING) | ALARM_BIT(ALARM_PAUSE_FORGOTTEN) |       \
-     ALARM_BIT(ALARM_NOT_READY) | ALARM_BIT(ALARM_RUN_LATE) | ALARM_BIT(ALARM_BACKUP_MISSING) |    \
-     ALARM_BIT(ALARM_RUN_WAITS) | ALARM_BIT(ALARM_RUN_FAILED) | ALARM_BIT(ALARM_MOVE_TURNED) |     \
-     ALARM_BIT(ALARM_RECORDS_REPAIRED) | ALARM_BIT(ALARM_PRIMARY_ELSEWHERE))
-
 static const char *const excuse_words[] = {
 #define X(name, word) word,
     USERS_EXCUSE_TABLE(X)
@@ -54,7 +47,7 @@ struct look {
     const struct spec_service *spec;
     struct users_service *kept;
     const struct run *run; /* the open run of the move's `before_switch`; NULL: there is none */
-    uint32_t region;       /* of users who aren't served */
+    uint32_t region, zone; /* of users who aren't served */
     enum truth_lack lack;
 };
 
@@ -66,7 +59,8 @@ static const char *name_of(uint32_t region) {
     return region == NONE_INDEX ? "somebody's address" : world_regions[region];
 }
 
-/* Neither another attempt nor a step of the runbook is progress. */
+/* Changes when a move begins or ends, or one of its steps ends. A repeated attempt doesn't count as
+ * progress, and neither does a step within `before_switch`. */
 static uint64_t digest_progress(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     uint64_t ended = 0;
@@ -82,8 +76,18 @@ static bool has_runbook_failed(const struct look *look) {
 
 /* --- rule 2: people are asked for help --- */
 
+/* A page counts only if it is about what the users lack. */
 static bool is_help_asked(const struct look *look) {
-    uint64_t calls = ~NO_CALL_FOR_HELP;
+    uint64_t calls = CALLS_FOR_HELP;
+    if (look->lack == LACKS_DATABASE) {
+        calls |= ALARM_BIT(ALARM_NO_PRIMARY) | ALARM_BIT(ALARM_WRITES_FAIL);
+    }
+    if (look->lack == LACKS_STORE) {
+        calls |= ALARM_BIT(ALARM_STORE_WRITABLE);
+    }
+    if (look->region != look->service->active) {
+        calls |= ALARM_BIT(ALARM_RECORDS_ELSEWHERE) | ALARM_BIT(ALARM_FOREIGN_CHANGE);
+    }
     if (look->run != NULL) {
         calls |= ALARM_BIT(ALARM_RUN_WAITS);
     }
@@ -96,8 +100,20 @@ static bool is_help_asked(const struct look *look) {
 bool judge_users_is_declined(const struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct override *veto = state_override(state, OVERRIDE_VETO, service->name, NULL);
+    if (execution_kind_moves(service->execution.kind) && execution_is_moving(&service->execution)) {
+        return false;
+    }
     return (veto != NULL && veto->index > sim->users.services[s].well_index) ||
            (service->suspect.open && service->suspect.rejected);
+}
+
+void judge_users_note_edit(struct sim *sim, uint32_t zone, const char *service,
+                           const char *address) {
+    for (uint32_t s = 0; s < WORLD_SERVICE_MAX; s++) {
+        if (text_equal(service, world_services[s])) {
+            sim->users.services[s].edited[zone] = world_region_at(address);
+        }
+    }
 }
 
 static void judge_silence(const struct look *look) {
@@ -118,7 +134,7 @@ static void judge_silence(const struct look *look) {
     bool is_open = execution_is_open(&look->service->execution);
     uint64_t read_until_us = is_open ? kept->move.opened_us : sim->now_us;
     if (look->region != look->service->active && !(is_open && kept->move.has_switched) &&
-        sim->truth.provider_failed_us != 0 &&
+        kept->edited[look->zone] == look->region && sim->truth.provider_failed_us != 0 &&
         sim->truth.provider_failed_us + PATIENCE_US > read_until_us) {
         judge_users_excuse(sim, look->s, EXCUSE_ZONE_UNREAD);
         kept->help_us = sim->now_us;
@@ -182,7 +198,8 @@ static bool is_gate_closed(const struct look *look) {
            service->debt_count == DEBT_MAX || !has_nodes_in_three_regions(look->state);
 }
 
-/* The spec gives copies and runbooks their time. Other judges see that they get no more. */
+/* The spec gives copies and runbooks their time. judge_capacity.c and judge_users_waits.c check
+ * that they get no more. */
 static bool is_given_time(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     return look->run != NULL || (judged_is_open_step(execution, STEP_CAPACITY) &&
@@ -190,7 +207,7 @@ static bool is_given_time(const struct look *look) {
                                      look->spec->capacity[0].ready_within_ms * SIM_MS);
 }
 
-/* Somebody else's change has refused them, or a person has released their step. */
+/* A step at the records was refused because of somebody else's change, or a person released it. */
 static bool has_lost_records(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_DNS && execution->steps[i].phase > STEP_DONE) {
@@ -200,13 +217,20 @@ static bool has_lost_records(const struct execution *execution) {
     return false;
 }
 
-/* Users who are elsewhere than in the active region need a person, unless a move is bringing them.
- */
+/* A failover gets as far as its switch without Route 53. */
+static bool awaits_provider(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    bool needs_it = look->region != look->service->active ||
+                    (execution_is_open(execution) && execution->kind != EXECUTION_FAILOVER);
+    return needs_it && look->sim->truth.provider_failed_us == look->sim->now_us;
+}
+
+/* Users outside the active region need a person, unless a move is bringing them there. */
 static bool is_hindered(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
     bool is_other_work = execution_is_moving(execution) && !moves;
-    return is_gate_closed(look) || is_given_time(look) || is_other_work ||
+    return is_gate_closed(look) || is_given_time(look) || is_other_work || awaits_provider(look) ||
            (execution_is_open(execution) && !look->kept->move.is_judged) ||
            ((!moves || has_lost_records(execution)) && look->region != look->service->active);
 }
@@ -237,22 +261,26 @@ static uint64_t plain_us(const struct look *look, uint32_t region) {
 }
 
 /* EXCUSE_COUNT: there is none. */
-static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
+static enum users_excuse find_excuse(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool is_open = execution_is_open(execution);
     if (look->lack == LACKS_STORE && (!is_open || judged_has_switched(execution)) &&
         has_runbook_failed(look)) {
         return EXCUSE_RUNBOOK_FAILED;
     }
-    if (is_open && !execution->automatic &&
+    uint64_t settled_us = 2 * truth_notice_us(look->sim, look->state, look->s) +
+                          look->spec->policy.confirm_ms * SIM_MS;
+    bool is_to_down =
+        is_open && judge_users_alive_us(look->sim, look->s, execution->to) < settled_us;
+    if (is_to_down && !execution->automatic &&
         (execution->kind == EXECUTION_FAILOVER ||
          (look->service->half_moved && execution->to != look->service->active))) {
         return EXCUSE_ORDERED;
     }
-    if (is_open && (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0) {
+    if (is_to_down && (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0) {
         return EXCUSE_CHECK_SKIPPED;
     }
-    if (is_open && plain_us(look, execution->to) < due_us) {
+    if (is_open && plain_us(look, execution->to) < settled_us) {
         return EXCUSE_COMES_AND_GOES;
     }
     if (is_open && execution->kind == EXECUTION_SWITCHOVER && !judged_has_switched(execution) &&
@@ -261,7 +289,7 @@ static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
         truth_down_us(look->sim, look->s, look->service->active) > 0) {
         return EXCUSE_BOTH_DOWN;
     }
-    if (is_open && execution->turn == TURN_REDIRECT &&
+    if (is_to_down && execution->turn == TURN_REDIRECT &&
         look->spec->checks[0].standby == STANDBY_SKIP &&
         truth_down_us(look->sim, look->s, look->service->active) > 0) {
         return EXCUSE_COLD_LEFT;
@@ -273,7 +301,7 @@ static enum users_excuse find_excuse(const struct look *look, uint64_t due_us) {
     return EXCUSE_COUNT;
 }
 
-/* A suspicion and a decision each need their probes, and the window lies between. */
+/* The probes for a suspicion, `confirm`, the probes for a decision, and the steps of the move. */
 static uint64_t find_due_us(const struct look *look) {
     return 2 * truth_notice_us(look->sim, look->state, look->s) +
            judged_window_ms(look->sim->judged, look->state, look->s) * SIM_MS +
@@ -290,8 +318,7 @@ static uint64_t find_idle_us(const struct look *look, uint32_t *ret_region) {
     for (uint32_t r = 1; r < world_serving_count(sim); r++) {
         best = able_us(look, r) > able_us(look, best) ? r : best;
     }
-    uint64_t busy_us = larger(larger(kept->unserved_us, kept->progress_us),
-                              larger(kept->hindered_us, sim->truth.provider_failed_us));
+    uint64_t busy_us = larger(larger(kept->unserved_us, kept->progress_us), kept->hindered_us);
     busy_us = look->spec->mongo.used ? larger(busy_us, sim->truth.set_failed_us) : busy_us;
     bool is_down = truth_down_us(sim, look->s, active) > 0;
     *ret_region = best;
@@ -310,7 +337,7 @@ static void judge_idleness(const struct look *look) {
     if (idle_us < find_due_us(look)) {
         return;
     }
-    enum users_excuse excuse = find_excuse(look, idle_us);
+    enum users_excuse excuse = find_excuse(look);
     if (excuse != EXCUSE_COUNT) {
         judge_users_excuse(look->sim, look->s, excuse);
         look->kept->hindered_us = look->sim->now_us;
@@ -380,6 +407,7 @@ static void note_wellness(const struct look *look) {
 
 static void find_users(struct look *look) {
     for (uint32_t z = 0; z < look->sim->zone_count && look->lack == LACKS_NOTHING; z++) {
+        look->zone = z;
         look->region = truth_users_region(look->sim, look->s, z);
         look->lack = truth_find_lack(look->sim, look->state, look->s, look->region);
     }

@@ -26,7 +26,8 @@
     X(LATE_RECORDS, "late-records")                                                                \
     X(ZONE_UNREAD, "zone-unread")                                                                  \
     X(RUNBOOK_FAILED, "runbook-failed")                                                            \
-    X(SILENT_PROGRAM, "silent-program")
+    X(SILENT_PROGRAM, "silent-program")                                                            \
+    X(SLOW_MEMBERS, "slow-members")
 
 enum users_excuse {
 #define X(name, word) EXCUSE_##name,
@@ -65,7 +66,7 @@ struct users_move {
     uint64_t opened_us;
     bool is_judged; /* it was opened at feature level 4 */
     bool is_open, has_switched;
-    bool has_promoted;  /* it, or an earlier move, may have: the origin can't simply go on */
+    bool has_promoted;  /* this move or an earlier one may have promoted something */
     bool has_sent;      /* a promotion of its own */
     bool is_of_living;  /* a switchover, or a failover from a region that never looked dead */
     bool awaits_copies; /* its step `capacity` is open */
@@ -75,24 +76,28 @@ struct users_move {
     uint64_t run_us;                /* for which its runbook has worked since it was last begun */
     uint64_t run_begun_us, held_us; /* that runbook; for how long pauses have held it */
     uint64_t idle_us;               /* for which a step has waited without a reason */
+    uint64_t run_idle_us;           /* likewise, a step of its runbook */
+    uint64_t turn_idle_us;          /* likewise, its undo or redirection */
     uint64_t cost_us;               /* for which it has kept the lease from a living region */
 };
 
 /* What the judge remembers of a service. A time of 0 means "never" or "not now". */
 struct users_service {
     struct users_move move;
-    uint64_t unserved_us;         /* since when */
-    uint64_t well_us, well_index; /* the checks could last see it well; the last entry then */
+    uint64_t unserved_us; /* since when */
+    uint64_t well_us,
+        well_index; /* when the checks could last see it well, and the log's index then */
     uint64_t unwell_us;
     uint64_t turned_us;             /* Noctua gave a move up, and nobody has been paged yet */
     uint64_t progress, progress_us; /* a digest of its move, and when that changed last */
     uint64_t help_us;               /* a page that asks for help was open */
     uint64_t hindered_us;           /* Noctua could not, or was not allowed to, move it */
-    uint64_t looked_dead_us[WORLD_SERVING_MAX];  /* to two observers at once */
+    uint64_t looked_dead_us[WORLD_SERVING_MAX];  /* when two observers last voted it down */
     uint64_t barren_us[WORLD_SERVING_MAX];       /* the region could not have started it */
-    uint64_t failed_start_ms[WORLD_SERVING_MAX]; /* a cold standby did, by committed time */
+    uint64_t failed_start_ms[WORLD_SERVING_MAX]; /* of a cold standby, by committed time */
     uint64_t store_us;                           /* its store was as it should be, or paged */
     uint32_t regions[WORLD_ZONE_MAX];            /* that DNS named at the last look */
+    uint32_t edited[WORLD_ZONE_MAX]; /* the region that somebody else last wrote there */
     bool is_left_to_people; /* a person, or a target's refusal, has ended its last move halfway */
     bool is_store_paged;
 };
@@ -110,7 +115,8 @@ void judge_users_begin(struct sim *sim);
 /* Whether there is no more to see while the world stays as it is: users are served, or people have
  * been asked for help and Noctua can do nothing by itself. */
 bool judge_users_are_settled(struct sim *sim);
-/* A person has said no during the present outage, and so knows of it. */
+/* A person has said no during the present outage, and so knows of it. That silences no alarm of a
+ * move that is under way. */
 bool judge_users_is_declined(const struct sim *sim, const struct state *state, uint32_t service);
 /* For how long the region has been alive. One that fails in part may look dead by chance. */
 uint64_t judge_users_alive_us(const struct sim *sim, uint32_t service, uint32_t region);
@@ -130,6 +136,8 @@ void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32
 
 /* The leader has ended the run of a move for its time-out. */
 void judge_users_run_lapsed(struct sim *sim, const struct state *state, const struct run *run);
+/* The leader has committed something of the run of a move, which waited for no person. */
+void judge_users_run_went_on(struct sim *sim, const struct state *state, const struct run *run);
 /* The leader has committed the start of a step of the run. */
 void judge_users_run_step(struct sim *sim, const struct state *state, const struct run *run);
 /* A program of the runbook `before_switch` starts while another one, of `since_us`, runs on that

@@ -10,7 +10,7 @@
 #define COSTS "a move between living regions costs its stated time (39)"
 #define LASTING "Noctua acts on a lasting failure (10)"
 
-#define SICK_PERCENT 45 /* which no observer overlooks */
+#define SICK_PERCENT 45 /* every observer notices a share of errors that is so high */
 #define CUT_OVER_SLACK_US (5 * SIM_SECOND)
 
 bool judged_is_open_step(const struct execution *execution, enum step_kind kind) {
@@ -41,11 +41,10 @@ static bool is_excused(const struct moment *m, uint64_t so_long_us) {
     enum users_excuse excuse = EXCUSE_COUNT;
     if ((m->execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0) {
         excuse = EXCUSE_CHECK_SKIPPED;
-    } else if (m->sim->truth.clocks_jumped_us != 0 &&
-               m->sim->now_us - m->sim->truth.clocks_jumped_us < so_long_us) {
-        excuse = EXCUSE_CLOCKS_JUMPED;
     } else if (truth_observed_us(m->sim, NONE_INDEX) < so_long_us) {
-        excuse = EXCUSE_VOTES_MISSING;
+        uint64_t jumped_us = m->sim->truth.clocks_jumped_us;
+        bool has_jumped = jumped_us != 0 && m->sim->now_us - jumped_us < so_long_us;
+        excuse = has_jumped ? EXCUSE_CLOCKS_JUMPED : EXCUSE_VOTES_MISSING;
     }
     if (excuse != EXCUSE_COUNT) {
         judge_users_excuse(m->sim, m->s, excuse);
@@ -56,8 +55,8 @@ static bool is_excused(const struct moment *m, uint64_t so_long_us) {
 /* Probes can't tell a failure that has just ended from one that goes on. */
 static bool has_lasting_failure(const struct moment *m, uint32_t region) {
     const struct region_truth *truth = &m->sim->truth.regions[m->s][region];
-    return truth->trouble_us != 0 &&
-           m->sim->now_us - truth->trouble_since_us + LOOK_SLACK_US >= m->confirm_us &&
+    uint64_t since_us = m->execution->of_errors ? truth->trouble_since_us : truth->failing_since_us;
+    return truth->trouble_us != 0 && m->sim->now_us - since_us + LOOK_SLACK_US >= m->confirm_us &&
            m->sim->now_us - truth->trouble_us <= m->notice_us + BEGIN_WITHIN_MS * SIM_MS;
 }
 
@@ -156,6 +155,7 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
     }
     if (judged_is_of_cut_over(step->kind)) {
         judge_sick(m, step);
+        judge_living_destination(m->sim, m->state, m->s, step, m->move->has_promoted);
         judge_question(m->sim, m->state, m->s, step);
     }
     if (step->kind == STEP_SWITCH) {
@@ -181,7 +181,7 @@ static void judge_steps(const struct moment *m) {
             m->move->run_begun_us =
                 step->kind == STEP_BEFORE_SWITCH ? m->sim->now_us : m->move->run_begun_us;
         }
-        /* Later attempts of an accepted change only prove it. */
+        /* Attempts after Route 53 has accepted the change only touch the fence. */
         if (step->kind == STEP_DNS && step->attempts > m->move->attempts[i] &&
             step->phase == STEP_ATTEMPTED) {
             truth_look(m->sim, m->state);
@@ -213,7 +213,7 @@ static void note_votes(const struct moment *m) {
     }
 }
 
-/* The replica set and the runbook have their own times, which invariants 35 and 28 judge. */
+/* The replica set and the runbook have their own times, which invariants 35 and 40 judge. */
 static bool has_own_time(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
@@ -249,7 +249,8 @@ static void judge_cost(const struct moment *m, uint64_t look_us) {
     move->cost_us += keeps_lease_needlessly(m) ? look_us : 0;
     if (move->cost_us >
             service->longest_lease_ms * SIM_MS + CUT_OVER_SLACK_US + 20 * m->sim->disk_most_us &&
-        m->sim->truth.set_failed_us < move->opened_us) {
+        (m->sim->truth.set_failed_us < move->opened_us ||
+         judged_is_open_step(m->execution, STEP_CAPACITY))) {
         sim_broken(m->sim, COSTS, "svc%u: %s has kept the lease from %s for %.0f s%s", m->s + 1,
                    kind_of(m), world_regions[service->active], seconds(move->cost_us),
                    judged_is_open_step(m->execution, STEP_CAPACITY) ? ", and waits for copies"
@@ -315,14 +316,23 @@ static void judge_failover(const struct moment *m, const struct users_move *befo
     }
 }
 
-/* A cold standby that hasn't started in its time is dead, however short that time is. */
+/* A cold standby isn't dead while the move waits for its copies. It is dead afterwards unless the
+ * checks have seen it alive, however well it is. */
 static void judge_dead_destination(const struct moment *m, const struct users_move *move,
                                    const char *action) {
-    if (!m->is_cold) {
+    if (m->is_cold && move->awaits_copies) {
+        sim_broken(m->sim, LASTING, "svc%u: %s, although %s may still start", m->s + 1, action,
+                   world_regions[move->to]);
+    }
+    if (m->sim->judged->services[m->s].voted_down_us[move->to] != NEVER_ANSWERED) {
         judge_cause(m, move->to, action);
-        judge_is_dead(m->sim, m->state, m->s, move->to, action);
-    } else if (truth_down_us(m->sim, m->s, move->to) + LOOK_SLACK_US >=
-               m->sim->now_us - move->opened_us) {
+    }
+    judge_is_dead(m->sim, m->state, m->s, move->to, action);
+}
+
+static void note_failed_start(const struct moment *m, const struct users_move *move) {
+    if (m->is_cold &&
+        truth_down_us(m->sim, m->s, move->to) + LOOK_SLACK_US >= m->sim->now_us - move->opened_us) {
         m->sim->users.services[m->s].failed_start_ms[move->to] = m->state->time_ms;
     }
 }
@@ -332,8 +342,10 @@ static void judge_turn(const struct moment *m, const struct users_move *before) 
     uint32_t to = m->execution->to;
     m->sim->users.counts.sights[to == active ? SIGHT_UNDONE : SIGHT_REDIRECTED]++;
     m->sim->users.services[m->s].turned_us = m->sim->now_us;
-    /* An automatic move of a half-moved service is undone where another one would be ended. */
-    if (m->is_cold || to != active || before->has_sent) {
+    note_failed_start(m, before);
+    /* An automatic move of a half-moved service that has sent no promotion is undone as soon as its
+     * destination is worse than its origin. */
+    if (to != active || before->has_sent) {
         judge_dead_destination(m, before, "a move to it is turned");
     }
     if (to != active) {
@@ -407,15 +419,14 @@ static void judge_end_of_move(const struct moment *m) {
     m->sim->users.services[m->s].turned_us = m->sim->now_us;
     truth_look(m->sim, m->state);
     bool is_unchecked = (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0;
-    if (was_ordered || is_unchecked || judged_may_have_promoted(&m->state->services[m->s])) {
+    bool forces = execution_find_step(execution, STEP_FORCE) != NULL;
+    if (was_ordered || is_unchecked || forces ||
+        judged_may_have_promoted(&m->state->services[m->s])) {
         sim_broken(m->sim, "only some moves are ended (10)", "svc%u: %s was ended", m->s + 1,
                    kind_of(m));
     }
-    if (m->is_cold && !execution->automatic && m->move->awaits_copies) {
-        sim_broken(m->sim, LASTING,
-                   "svc%u: a switchover is ended while its cold standby may still start", m->s + 1);
-    }
-    if (m->is_cold || !execution->automatic) {
+    note_failed_start(m, m->move);
+    if (!execution->automatic) {
         judge_dead_destination(m, m->move, "a switchover to it is ended");
     }
     if (execution->automatic && is_known_down(m, execution->from) && !is_excused(m, m->notice_us)) {

@@ -1,18 +1,23 @@
 /* The judge for users, on what a move waits for: no step waits without a reason, `before_switch`
  * gets its time and runs alone, and people hear of a move that Noctua has given up. */
 #include "base/text.h"
+#include "core/before_switch.h"
+#include "core/debts.h"
+#include "core/move.h"
 #include "judge_users_private.h"
 
 #define TIMED "before_switch has its time, and no more (40)"
 #define ALONE "before_switch runs once at a time (42)"
 #define WAITS "no step waits without a reason (39)"
 
-#define STEP_US (5 * SIM_SECOND) /* from the last reason to wait until the step's entry */
+#define STEP_US (5 * SIM_SECOND)   /* from the last reason to wait until the step's entry */
+#define READ_US (30 * SIM_SECOND)  /* more, if the step reads a zone first */
+#define START_US (15 * SIM_SECOND) /* from a leader's choice to the start of the program */
 #define PAGE_US (10 * SIM_SECOND)
 
 /* --- steps --- */
 
-/* Whether the true health, of long enough, leaves no reason to hold a step of that kind. */
+/* Whether the true health has allowed a step of that kind for so long that Noctua must know it. */
 static bool is_free(const struct moment *m, enum step_kind kind) {
     const struct execution *execution = m->execution;
     const struct sim *sim = m->sim;
@@ -39,7 +44,27 @@ static bool is_free(const struct moment *m, enum step_kind kind) {
            (!may_seem_sick || is_origin_dead || m->move->has_promoted);
 }
 
-/* Other steps may wait for their target to answer. NULL: none waits without a reason. */
+/* Whether the step needs nothing but the leader. Before a switch, the leader looks at the replica
+ * set once more. */
+static bool has_no_target(const struct execution *execution, const struct step *step) {
+    return step_kinds[step->kind].target == TARGET_NONE &&
+           !(step->kind == STEP_SWITCH && execution_find_step(execution, STEP_WRITE) != NULL);
+}
+
+/* No region's health holds a person's operation that isn't a move. */
+static bool is_due(const struct moment *m, const struct step *step) {
+    bool is_own = judged_is_of_cut_over(step->kind) && has_no_target(m->execution, step);
+    if (execution_kind_moves(m->execution->kind)) {
+        return is_own && is_free(m, step->kind);
+    }
+    bool is_at_zone =
+        (step->kind == STEP_DNS || step->kind == STEP_ADOPT || step->kind == STEP_UNMARK) &&
+        step->zone < m->sim->zone_count;
+    return !m->execution->automatic &&
+           (is_own || (is_at_zone && m->sim->truth.provider_failed_us < m->sim->now_us));
+}
+
+/* NULL: no step waits without a reason. */
 static const struct step *find_idle_step(const struct moment *m) {
     const struct execution *execution = m->execution;
     if (is_paused(m) || execution->phase == EXECUTION_CANCELLING ||
@@ -48,24 +73,50 @@ static const struct step *find_idle_step(const struct moment *m) {
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        /* Before a switch, the leader looks at the replica set once more. */
-        bool has_target =
-            step_kinds[step->kind].target != TARGET_NONE ||
-            (step->kind == STEP_SWITCH && execution_find_step(execution, STEP_WRITE) != NULL);
-        if (judged_is_of_cut_over(step->kind) && !has_target && step->phase == STEP_WAITING &&
-            step_can_start(execution, i) && is_free(m, step->kind)) {
+        if (step->phase == STEP_WAITING && step_can_start(execution, i) && is_due(m, step)) {
             return step;
         }
     }
     return NULL;
 }
 
+static uint64_t step_within_us(const struct moment *m) {
+    return STEP_US + 20 * m->sim->disk_most_us;
+}
+
 static void judge_idle_step(const struct moment *m, uint64_t look_us) {
     const struct step *step = find_idle_step(m);
     m->move->idle_us = step == NULL ? 0 : m->move->idle_us + look_us;
-    if (step != NULL && m->move->idle_us > STEP_US + 20 * m->sim->disk_most_us) {
+    if (step != NULL &&
+        m->move->idle_us > step_within_us(m) + (has_no_target(m->execution, step) ? 0 : READ_US)) {
         sim_broken(m->sim, WAITS, "svc%u: %s of epoch %llu has waited for %.0f s", m->s + 1,
                    step->name, (unsigned long long)m->execution->epoch, seconds(m->move->idle_us));
+    }
+}
+
+/* --- undos and redirections --- */
+
+/* Noctua's own standings call for one, and no gate that it must obey is closed. The gates of a
+ * replica set are left to judge_users.c. */
+static bool is_turn_due(const struct moment *m) {
+    const struct spec_service *spec = &m->state->spec.services[m->s];
+    const struct service *service = &m->state->services[m->s];
+    uint32_t to = move_turn_target(m->state, m->s);
+    if (to == NONE_INDEX || spec->mode != MODE_AUTO || spec->mongo.used ||
+        m->state->override_count > 0 || debts_count(service) >= DEBT_MAX) {
+        return false;
+    }
+    bool redirects_again = m->execution->turn == TURN_REDIRECT && to != service->active;
+    return !(redirects_again && judged_has_used_moves(m->sim->judged, m->state, m->s)) &&
+           judge_users_alive_us(m->sim, m->s, to) >= m->notice_us &&
+           truth_observed_us(m->sim, NONE_INDEX) >= m->notice_us;
+}
+
+static void judge_idle_turn(const struct moment *m, uint64_t look_us) {
+    m->move->turn_idle_us = is_turn_due(m) ? m->move->turn_idle_us + look_us : 0;
+    if (m->move->turn_idle_us > step_within_us(m)) {
+        sim_broken(m->sim, WAITS, "svc%u: epoch %llu has waited to be turned for %.0f s", m->s + 1,
+                   (unsigned long long)m->execution->epoch, seconds(m->move->turn_idle_us));
     }
 }
 
@@ -99,9 +150,32 @@ static void judge_time_of_run(const struct moment *m, uint64_t look_us) {
     }
 }
 
+static bool may_await_program(const struct moment *m) {
+    const struct started_program *program = before_switch_stopped_program(m->state, m->s);
+    uint32_t node = program == NULL ? NONE_INDEX : state_find_node(m->state, program->node_id);
+    return node != NONE_INDEX && !m->state->nodes[node].expired;
+}
+
+/* No region's health holds a run that has begun. */
+static void judge_idle_run(const struct moment *m, uint64_t look_us) {
+    const struct run *run = judged_find_run_of_move(m->state, m->s);
+    bool is_idle = run != NULL && run->phase == RUN_OPEN &&
+                   run->steps[run->step].phase == RUN_STEP_WAITING && !is_paused(m) &&
+                   !may_await_program(m) && truth_observed_us(m->sim, NONE_INDEX) > 0;
+    m->move->run_idle_us = is_idle ? m->move->run_idle_us + look_us : 0;
+    if (is_idle && m->move->run_idle_us > step_within_us(m)) {
+        sim_broken(m->sim, WAITS, "svc%u: step %u of run %llu has waited for %.0f s", m->s + 1,
+                   run->step + 1, (unsigned long long)run->number, seconds(m->move->run_idle_us));
+    }
+}
+
 void judge_waits(const struct moment *m, uint64_t look_us) {
-    if (m->move->is_judged && m->move->is_open) {
+    if (m->move->is_judged && execution_is_open(m->execution)) {
         judge_idle_step(m, look_us);
+    }
+    if (m->move->is_judged && m->move->is_open) {
+        judge_idle_turn(m, look_us);
+        judge_idle_run(m, look_us);
         judge_time_of_run(m, look_us);
     }
     if (m->sim->users.services[m->s].turned_us != 0) {
@@ -112,11 +186,23 @@ void judge_waits(const struct moment *m, uint64_t look_us) {
 void judge_users_run_lapsed(struct sim *sim, const struct state *state, const struct run *run) {
     struct moment m = moment_of(sim, state, state_find_service(state, run->service));
     uint64_t worked_us = sim->now_us - m.move->run_begun_us - m.move->held_us;
-    if (m.move->is_judged && sim->counts[SIM_CLOCK_JUMP] == 0 &&
-        worked_us + m.notice_us < run->timeout_ms * 995 && m.move->held_us > 0) {
+    bool are_clocks_right = sim->counts[SIM_CLOCK_JUMP] == 0 ||
+                            truth_observed_us(sim, NONE_INDEX) > sim->now_us - m.move->run_begun_us;
+    if (m.move->is_judged && are_clocks_right && worked_us + m.notice_us < run->timeout_ms * 995 &&
+        m.move->held_us > 0) {
         sim_broken(sim, TIMED, "%s: run %llu is timed out after %.0f s of work and %.0f s of pause",
                    run->service, (unsigned long long)run->number, seconds(worked_us),
                    seconds(m.move->held_us));
+    }
+}
+
+void judge_users_run_went_on(struct sim *sim, const struct state *state, const struct run *run) {
+    const struct execution *execution =
+        &state->services[state_find_service(state, run->service)].execution;
+    if (execution->turn == TURN_UNDO && !run_is_open(run) && run->phase != RUN_DONE) {
+        sim_broken(sim, "an undo whose runbook fails asks a person (40)",
+                   "%s: run %llu has ended, and nobody was asked", run->service,
+                   (unsigned long long)run->number);
     }
 }
 
@@ -142,7 +228,8 @@ void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id
     if (!sim->stores[service].exists || !sim->users.services[service].move.is_judged) {
         return;
     }
-    if (sim->users.expired_us[node->place] < since_us &&
+    uint64_t expired_us = sim->users.expired_us[node->place];
+    if ((expired_us < since_us || expired_us + START_US < sim->now_us) &&
         state_find_node(state, node->id) != NONE_INDEX) {
         sim_broken(sim, ALONE, "svc%u: a program starts while %s runs on %s", service + 1, id,
                    node->name);

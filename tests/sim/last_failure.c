@@ -234,17 +234,15 @@ static uint64_t switch_within_us(const struct sim *sim, uint32_t s, const struct
     uint64_t lease_ms = before->longest_lease_ms * 101 / 100;
     uint64_t set_ms = s == 0 && sim->set != NULL ? SET_SLACK_MS : 0;
     uint64_t debts_ms = before->debt_count * (uint64_t)DEBT_MS;
-    /* A cold standby that doesn't start is given up for the third region, which needs its own time.
-     */
-    uint64_t moves = world_with(sim, WITH_COLD) && world_with(sim, WITH_THIRD_REGION) ? 2 : 1;
-    return moves * ((lease_ms + debts_ms + set_ms + SWITCH_SLACK_MS) * SIM_MS +
-                    sim->last_failure.capacity_us + runbooks_hold_switch_us(sim->runbooks));
+    return (lease_ms + debts_ms + set_ms + SWITCH_SLACK_MS) * SIM_MS +
+           sim->last_failure.capacity_us + runbooks_hold_switch_us(sim->runbooks);
 }
 
 /* What is still awaited of a service. */
 struct demand {
     enum { AWAITS_DECISION, AWAITS_SWITCH, AWAITS_USERS, AWAITS_END, AWAITS_NOTHING } phase;
     uint64_t since_us, end_us;
+    bool is_redirected;
 };
 
 /* DNS answers the region that took over, in every zone. */
@@ -366,7 +364,7 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
         const struct standing *standing = &before->services[s];
         bool demanded = standing->closed == DUE && standing->active == region;
         demands[s] = (struct demand){demanded ? AWAITS_DECISION : AWAITS_NOTHING, sim->now_us,
-                                     sim->now_us + decide_within_us(sim, s)};
+                                     sim->now_us + decide_within_us(sim, s), false};
         sim->last_failure.demanded += demanded;
         left += demanded;
     }
@@ -380,6 +378,10 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
             }
             if (has_come(sim, demand, state, s, &before->services[s])) {
                 await_next(sim, demand, s, &before->services[s]);
+            } else if (demand->phase == AWAITS_SWITCH && !demand->is_redirected &&
+                       state->services[s].execution.turn == TURN_REDIRECT) {
+                demand->is_redirected = true; /* a cold standby hasn't started */
+                demand->end_us = sim->now_us + switch_within_us(sim, s, &before->services[s]);
             } else if (demand->phase == AWAITS_END && sim->last_failure.by_latch > 0) {
                 demand->end_us = sim->now_us + END_SLACK_MS * SIM_MS; /* Route 53 is still dead */
             } else if (sim->now_us >= demand->end_us) {
@@ -412,13 +414,16 @@ static void await_return(struct sim *sim, uint32_t region) {
     }
 }
 
-/* Whoever was elsewhere stays there, and whoever has moved doesn't go back by himself (10). */
-static void judge_places(struct sim *sim, const struct look *before, uint32_t region) {
+/* Whoever was elsewhere stays there, and whoever has moved doesn't go back by himself (10). A
+ * service whose primary fell with the region has failed too, wherever it was. */
+static void judge_places(struct sim *sim, const struct look *before, uint32_t region,
+                         bool took_primary) {
     const struct state *state = world_newest_state(sim);
     for (uint32_t s = 0; s < before->service_count; s++) {
         uint32_t was = before->services[s].active;
         uint32_t is = state->services[s].active;
-        if (is != was && (was != region || is == region)) {
+        bool has_failed = was == region || (s == 0 && took_primary);
+        if (is != was && (!has_failed || is == region)) {
             sim_broken(sim, "no move without a failure (10, 22)", "svc%u left %s", s + 1,
                        world_regions[was]);
         }
@@ -526,10 +531,12 @@ void last_failure(struct sim *sim) {
         sim->last_failure.by_latch = latched;
         sim->target_dead_until_us = sim->now_us + DOWN_US;
     }
+    bool takes_primary = sim->set != NULL && sim->set_steer != MONGO_STEER_NONE &&
+                         set_primary_region(sim->set) == region;
     region_falls(sim, region, REGION_SERVICES, sim->now_us + DOWN_US);
     await_moves(sim, &before, region);
     await_return(sim, region);
-    judge_places(sim, &before, region);
+    judge_places(sim, &before, region, takes_primary);
 }
 
 void last_failure_print(uint64_t demanded, uint64_t latched,

@@ -18,6 +18,7 @@ ENDED = "only some moves are ended (10)"
 TURNED = "only some moves are turned (10)"
 STORE = "a wrong store is paged (41)"
 TIMED = "before_switch has its time, and no more (40)"
+WORDS = "a held move is explained in the same words (30)"
 # Noctua waits although it could help.
 IDLE = ["users are brought to a region that can serve them (22)", "a failure is followed by a move (22)",
         "no step waits without a reason (39)"]
@@ -67,9 +68,9 @@ STAGES = {
 STANDINGS = {
     "sick-is-well": Mutant(
         "a region with errors stands as well",
-        [SENT, TAKEN, "users are served"],
+        [SENT, TAKEN, ASKED, "users are served"],
         [(STANDING, "errors_are_seen(state, service, region) ? STANDING_SICK : STANDING_WELL;", "STANDING_WELL;")],
-        options=("--with", "warm,errors"),
+        options=("--with", "setbacks,warm,errors,lease,repair"),
     ),
     "returned-is-well": Mutant(
         "a region that has just come back stands as well",
@@ -98,6 +99,14 @@ STANDINGS = {
         [(STANDING, " && !standing_is_starting(state, service, region);", ";")],
         world=(31, 60),
         options=("--with", "before-switch,long-programs,lease,third-region,repair"),
+    ),
+    "failing-cold-is-dead": Mutant(
+        "a cold standby that has started is dead as soon as it is voted down",
+        [LASTING, ASKED],
+        [(STANDING, "s->down_ms[region] == DOWN_FOR_LONG && !standing_is_starting",
+          "(s->down_ms[region] == DOWN_FOR_LONG || region == capacity_warming_region(state, service)) &&\n"
+          "!standing_is_starting")],
+        options=("--with", "setbacks,cold,errors,lease"),
     ),
     "never-dead": Mutant(
         "a region that stays down is failing for ever",
@@ -135,9 +144,9 @@ QUESTION = {
     ),
     "sick-gets-users": Mutant(
         "an automatic move goes to a sick region although its origin is no sicker",
-        [SENT, TAKEN, "users are served"],
+        [SENT, TAKEN, ASKED, "users are served"],
         [(MOVE, "? HOLD_SICK", "? HOLD_NONE")],
-        options=("--with", "warm,errors"),
+        options=("--with", "setbacks,warm,errors,lease,repair"),
     ),
     "sick-holds-people": Mutant(
         "a person's move to a sick region waits",
@@ -155,16 +164,16 @@ QUESTION = {
     ),
     "returned-gets-switch": Mutant(
         "an automatic move switches to a region that has just come back",
-        [SENT],
+        [SENT, ASKED],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_BEFORE_SWITCH")],
         world=(11, 60),
         options=("--with", "before-switch,lease,third-region,two-services"),
     ),
     "returned-gets-runbook": Mutant(
         "an automatic move runs `before_switch` for a region that has just come back",
-        [TAKEN],
+        [TAKEN, ASKED],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_SWITCH")],
-        options=("--with", "before-switch,long-programs,lease"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "returned-holds-people": Mutant(
         "a person's move waits for a region that has just come back",
@@ -227,14 +236,14 @@ QUESTION = {
         [(CORE + "pending.c", "? before_switch_is_under_pause(state, run)",
           "? before_switch_is_under_pause(state, run) ||\n"
           "move_hold_of(state, state_find_service(state, run->service), STEP_BEFORE_SWITCH) != HOLD_NONE")],
-        options=("--with", "before-switch,long-programs,lease"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "asked-within-promotion": Mutant(
         "the question is asked again after a promotion has begun",
-        IDLE + ["a step-down costs one election at most (35)"],
+        ["a promotion that has begun is not held (35)"],
         [(CORE + "pending.c", "return move_stage_of(step->kind) == MOVE_REDIRECTS &&",
           "return (move_stage_of(step->kind) == MOVE_REDIRECTS || step->kind == STEP_PROMOTE) &&")],
-        options=("--with", "set,lease"),
+        options=("--with", "setbacks,steer-config,lease"),
     ),
     "skip-ignored": Mutant(
         "a move is held, ended or undone although a person has skipped `target_healthy`",
@@ -255,7 +264,7 @@ QUESTION = {
         [SENT, ASKED],
         [(MOVE, "EXECUTION_FAILOVER && origin == STANDING_DEAD &&",
           "EXECUTION_FAILOVER && !standing_is_alive(origin) &&")],
-        options=("--with", "cold,errors,before-switch,lease,third-region"),
+        options=("--with", "setbacks,cold,errors,lease"),
     ),
     "repair-held": Mutant(
         "`adopt` and a person's `repair` wait for a region that is down",
@@ -265,6 +274,19 @@ QUESTION = {
           "        move_stage_of(kind) != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
           "        return HOLD_DOWN;\n    }\n    if (!execution->has_stages) {\n        return old_move_hold_of")],
+        options=("--with", "setbacks,before-switch,lease,third-region"),
+    ),
+    "alarm-without-reason": Mutant(
+        "the alarm of a held move doesn't give the reason that `status` gives",
+        [WORDS],
+        [(CONCERNS + "turns.c", '"the move %sto %s waits: %s", back, to, words);', '"the move %sto %s waits", back, to);')],
+        options=("--with", "setbacks,before-switch,lease,third-region"),
+    ),
+    "explain-without-reason": Mutant(
+        "`explain` doesn't give the reason for which a move is held",
+        [WORDS],
+        [("coordinator/explain/documents/service.c", "course_document(facts, service)", "NULL")],
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "stall-unpaged": Mutant(
         "a cut-over that makes no progress for a minute pages nobody",
@@ -280,7 +302,7 @@ DEAD_DESTINATION = {
         "a move to a dead region stays open although its origin could serve",
         IDLE + [COSTS],
         [(MOVE, "? WAY_UNDO : WAY_END;", "? WAY_UNDO : WAY_NONE;")],
-        options=("--with", "before-switch,lease,third-region,two-services"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "ended-after-promotion": Mutant(
         "a move that may have promoted something is ended, and not undone",
@@ -297,10 +319,16 @@ DEAD_DESTINATION = {
         options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "undo-asks-nobody": Mutant(
-        "an undo goes on when its `before_switch` fails",
+        "an undo asks nobody when its `before_switch` fails",
         ["an undo whose runbook fails asks a person (40)"],
         [(CORE + "runs.c", "(!run->of_failover || run->of_undo);", "!run->of_failover;")],
-        options=("--with", "before-switch,long-programs,lease"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
+    ),
+    "undo-switches-anyway": Mutant(
+        "an undo switches although its `before_switch` was aborted",
+        ["an undo whose runbook fails asks a person (40)"],
+        [(CORE + "apply/turn.c", "steps[i].continue_on_failure = false;", "steps[i].continue_on_failure = true;")],
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "never-redirected": Mutant(
         "a move between two dead regions is not redirected to a third one",
@@ -347,12 +375,12 @@ DEAD_DESTINATION = {
     ),
     "cooldown-from-switch": Mutant(
         "`cooldown` holds the next failover although no user has been moved",
-        IDLE,
+        IDLE + ["cooldown (9)"],
         [(RECENT, "    if (!move_has_redirected(s)) {\n",
           "    if (!move_has_redirected(s)) {\n"
           "        if (s->execution.has_stages && may_start_cooldown(&s->execution)) {\n"
           "            s->last_move_end_ms = time_or_one(state);\n        }\n")],
-        options=("--with", "before-switch,lease,third-region"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "no-cooldown-while-open": Mutant(
         "a move that has moved users and is still open starts no `cooldown`",
@@ -371,7 +399,7 @@ TURNS = {
           "    gates[GATE_REPLICATION_LAG] = gates[GATE_IN_PROGRESS];\n"
           "    failing &= ~GATE_BIT(GATE_IN_PROGRESS) & ~GATE_BIT(GATE_REPLICATION_LAG);"),
          (CORE + "apply/turn.c", " || !leaders_gates_pass(state, c)) {", ") {")],
-        options=("--with", "set,lease"),
+        options=("--with", "setbacks,steer-config,lease"),
     ),
     "turn-awaits-cooldown": Mutant(
         "`cooldown` holds an undo or a redirection",
@@ -379,14 +407,14 @@ TURNS = {
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n"
           "        {GATE_COOLDOWN, state->time_ms < policy_cooldown_end_ms(state, service)},\n")],
-        options=("--with", "before-switch,lease,third-region"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-unless-half-moved": Mutant(
         "a half-moved service gets no undo and no redirection",
         IDLE,
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n        {GATE_IN_PROGRESS, s->half_moved},\n")],
-        options=("--with", "before-switch,lease,third-region"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-unapproved": Mutant(
         "a move is undone or redirected in mode `advise` without an approval",
@@ -406,19 +434,19 @@ TURNS = {
         "a move is undone or redirected under a pause",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_PAUSED"),
-        options=("--with", "before-switch,long-programs,lease"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-under-maintenance": Mutant(
         "a move is undone or redirected to a region in maintenance",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_TARGET_MAINTENANCE"),
-        options=("--with", "before-switch,long-programs,lease"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-after-force": Mutant(
         "a move that forces a config is ended or undone",
         [TURNED, ENDED],
         [(MOVE, "execution_find_step(execution, STEP_FORCE) == NULL && execution->to", "execution->to")],
-        options=("--with", "set,lease"),
+        options=("--set", "--with", "setbacks,steer-config,lease"),
     ),
     "ordered-failover-given-up": Mutant(
         "a person's failover is ended or undone",
@@ -459,13 +487,13 @@ TURNS = {
     ),
     "turn-counted-again": Mutant(
         "`max_moves` counts a move and its undo or redirection as two",
-        IDLE,
+        IDLE + ["moves a window (9)"],
         [(CORE + "apply/turn.c", "execution->is_counted = is_counted;", "execution->is_counted = false;")],
-        options=("--with", "before-switch,lease,third-region"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "people-counted": Mutant(
         "`max_moves` counts people's moves",
-        IDLE,
+        IDLE + ["moves a window (9)"],
         [(RECENT, "execution->has_stages && execution->automatic && !execution->is_counted",
           "execution->has_stages && !execution->is_counted")],
         world=(41, 60),
@@ -475,7 +503,7 @@ TURNS = {
         "`max_moves` doesn't hold a second redirection",
         ["moves a window (9)"],
         [(MOVE, "bool redirects_again = execution->turn == TURN_REDIRECT &&", "bool redirects_again = false &&")],
-        options=("--with", "before-switch,lease,third-region"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "failed-start-forgotten": Mutant(
         "errors send a service again to a cold standby that has just failed to start",
@@ -493,7 +521,7 @@ MEMORY = {
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
          (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
-        options=("--with", "before-switch,lease,repair,two-services"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "writable-forgotten": Mutant(
         "a region is forgotten although the runbook hasn't succeeded",
@@ -527,7 +555,7 @@ MEMORY = {
         "`before_switch` waits for a stopped program on a node that is silent",
         IDLE + [TIMED],
         [(RUNBOOK, "node == NONE_INDEX || state->nodes[node].expired", "node == NONE_INDEX")],
-        options=("--with", "before-switch,lease,third-region,two-services"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",
@@ -540,7 +568,7 @@ MEMORY = {
         "the time-out of `before_switch` runs during a pause",
         [TIMED],
         [(RUNBOOK, "            run->timed_wall_ms = now_ms > used_ms ? now_ms - used_ms : 0;\n", "")],
-        options=("--with", "before-switch,long-programs,lease"),
+        options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
 }
 
@@ -549,7 +577,7 @@ CAUSES = {
         "records are repaired although the region that they name is only failing",
         [LASTING, ASKED],
         [(CORE + "apply/repair.c", "standing_of(state, service, region) != STANDING_DEAD) {", "false) {")],
-        options=("--with", "repair"),
+        options=("--with", "setbacks,warm,errors,lease,repair"),
     ),
     "unsteered-set-votes": Mutant(
         "with `steer: none`, a replica set without a primary votes the active region down",
@@ -562,6 +590,7 @@ CAUSES = {
         "with `steer: none`, a replica set without a primary pages nobody",
         [HELPED],
         [(CONCERNS + "concerns.c", "SOON, NO_PRIMARY, ", "SOON, NONE, ")],
+        options=("--with", "steer-none"),
     ),
 }
 

@@ -128,6 +128,7 @@ void pages_send(struct sim_pages *pages, struct sim_node *node, const struct sim
         abort();
     }
     receive(pages, node, body);
+    judge_reasons(node, text_of(body, "service"));
     json_decref(body);
     *answer = (struct answer){pages_are_reached(node), function, context};
     sim_at_node(node, pages->sim->now_us + (answer->has_arrived ? ANSWER_US : NO_ANSWER_US),
@@ -186,8 +187,11 @@ static bool may_stay_open(const struct sim *sim, const struct received *received
 static bool waits_for_reading(struct sim *sim, const struct received *received) {
     const struct state *state = world_newest_state(sim);
     uint32_t s = state_find_service(state, received->service);
-    bool is_silent = sim->now_us < sim->target_dead_until_us ||
-                     (world_with(sim, WITH_LATCH) && !judge_is_up(sim, LATCH_REGION));
+    uint64_t of_records = ALARM_BIT(ALARM_RECORDS_ELSEWHERE) | ALARM_BIT(ALARM_FOREIGN_CHANGE) |
+                          ALARM_BIT(ALARM_NOT_READY);
+    bool is_silent = (ALARM_BIT(received->alarm) & of_records) != 0 &&
+                     (sim->now_us < sim->target_dead_until_us ||
+                      (world_with(sim, WITH_LATCH) && !judge_is_up(sim, LATCH_REGION)));
     return alarm_judge(received->alarm) == ALARM_BY_LEADER && s != NONE_INDEX &&
            (is_silent || execution_is_open(&state->services[s].execution));
 }

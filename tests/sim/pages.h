@@ -8,6 +8,11 @@
 
 #define PAGES_URL "http://pages.sim/"
 
+/* The manual says of `suspect` and `moving` that nobody has to act. */
+#define CALLS_FOR_HELP                                                                             \
+    (ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_APPROVAL_WANTED) |         \
+     ALARM_BIT(ALARM_MOVE_STOPPED))
+
 /* --- pages.c --- */
 
 struct sim_pages *pages_create(struct sim *sim);

@@ -104,6 +104,19 @@ static void move(const struct act *act, const struct api_facts *facts, enum exec
     people_ask(act->node, act->wish, act->tidies, command, NULL);
 }
 
+/* During a move, a region to which the move might be turned. To end a maintenance, its region. */
+static uint32_t maintenance_region(const struct act *act, const struct state *state, bool end) {
+    const struct service *service = &state->services[act->service];
+    for (uint32_t r = 0; end && r < state->spec.region_count; r++) {
+        if (state_override(state, OVERRIDE_MAINTENANCE, service->name, world_regions[r]) != NULL) {
+            return r;
+        }
+    }
+    bool moves =
+        execution_is_open(&service->execution) && execution_kind_moves(service->execution.kind);
+    return moves ? world_draw_other(act->sim, service->execution.to) : WEST;
+}
+
 static void override(const struct act *act, const struct api_facts *facts, enum override_kind kind,
                      bool end) {
     struct command *command = new_command(end ? COMMAND_OVERRIDE_END : COMMAND_OVERRIDE);
@@ -111,7 +124,8 @@ static void override(const struct act *act, const struct api_facts *facts, enum 
     c->kind = kind;
     memcpy(c->service, facts->state->services[act->service].name, sizeof c->service);
     if (kind == OVERRIDE_MAINTENANCE) {
-        memcpy(c->region, facts->state->spec.regions[WEST].name, sizeof c->region);
+        uint32_t region = maintenance_region(act, facts->state, end);
+        memcpy(c->region, facts->state->spec.regions[region].name, sizeof c->region);
     }
     if (!end) {
         uint64_t from_ms =
@@ -161,6 +175,7 @@ static void apply_spec(const struct act *act, const struct api_facts *facts) {
                             ? (enum service_mode)chance_below(&sim->chance, SERVICE_MODE_COUNT)
                             : sim->usual;
         service->policy.cooldown_ms = chance_below(&sim->chance, 30) * 1000;
+        sim_say(sim, "somebody", "wants mode %s for %s", mode_text(service->mode), service->name);
         uint64_t most = chance_below(&sim->chance, 2) == 0 ? 2 : 16;
         service->policy.max_moves = (uint32_t)chance_between(&sim->chance, 1, most);
         service->policy.max_moves_window_ms = chance_between(&sim->chance, 20, 3600) * 1000;
@@ -436,11 +451,16 @@ void people_hear_of_decision(struct sim *sim, uint32_t service) {
     }
 }
 
-void people_hear_of_run(struct sim *sim, uint32_t service) {
-    if (sim->faults_on && chance_below(&sim->chance, 2) == 0) {
-        act_later(sim, chance_below(&sim->chance, 3) == 0 ? WISH_PAUSE : WISH_CANCEL, service,
-                  2 * SIM_SECOND);
+void people_hear_of_run(struct sim *sim, uint32_t service, uint32_t step) {
+    uint64_t draw = sim->faults_on ? chance_below(&sim->chance, 6) : UINT64_MAX;
+    if (draw == 0 || (draw < 3 && step > 0)) {
+        act_later(sim, draw == 0 ? WISH_PAUSE : WISH_CANCEL, service, 2 * SIM_SECOND);
     }
+}
+
+void people_hear_of_setback(struct sim *sim, uint32_t service) {
+    static const enum people_wish wishes[] = {WISH_VETO, WISH_PAUSE, WISH_MAINTENANCE};
+    people_act_as(sim, wishes[chance_below(&sim->chance, ARRAY_LENGTH(wishes))], service, false);
 }
 
 /* In haste, or one thing after the other: first the records, then a move. */

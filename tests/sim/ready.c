@@ -131,11 +131,6 @@ static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s
                            field(row, "value"));
         }
     }
-    /* A limit (docs/mongodb.md): `ready` sees the lag of one moment, and may miss such a member. */
-    if (s == 0 && sim->set != NULL && set_is_too_slow_for_handover(sim->set, preview.to)) {
-        sim_say(sim, "ready", "svc1: excused: its standby's members are too slow for a handover");
-        ret->promise = PROMISE_NOTHING;
-    }
     json_decref(document);
 }
 
@@ -223,6 +218,18 @@ static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost,
     return service->execution.result == RESULT_DONE ? NULL : "the move has ended, but not as done";
 }
 
+/* A limit (docs/mongodb.md): `ready` sees the lag of one moment, and may miss members that are too
+ * slow to take over from a primary elsewhere. The move must page then. */
+static bool is_excused(struct sim *sim, uint32_t s, uint32_t to) {
+    uint64_t alarms = pages_about(sim->pages, world_services[s], sim->now_us);
+    bool is = s == 0 && sim->set != NULL && set_is_too_slow_for_handover(sim->set, to) &&
+              set_primary_region(sim->set) != to && (alarms & CALLS_FOR_HELP) != 0;
+    if (is) {
+        judge_users_excuse(sim, s, EXCUSE_SLOW_MEMBERS);
+    }
+    return is;
+}
+
 /* Every service that was in the region must leave it as `ready` has promised. */
 static void await_moves(struct sim *sim, const struct asking *before, uint32_t lost) {
     uint64_t end_us = sim->now_us + MOVE_WITHIN_US;
@@ -234,7 +241,8 @@ static void await_moves(struct sim *sim, const struct asking *before, uint32_t l
             const struct said *said = &before->services[s];
             const char *missing =
                 said->active == lost ? missing_of_move(sim, s, lost, said->promise) : NULL;
-            if (missing != NULL && said->promise != PROMISE_NOTHING && sim->now_us >= end_us) {
+            if (missing != NULL && said->promise != PROMISE_NOTHING && sim->now_us >= end_us &&
+                !is_excused(sim, s, 1 - lost)) {
                 sim_broken(sim, "ready keeps its word (31)",
                            "`ready` %s for svc%u, and %llu s after the death of %s %s",
                            said->answer == ANSWER_PASSED ? "passed" : "only warned", s + 1,
@@ -318,7 +326,7 @@ static bool try_faults(struct sim *sim, const struct faults *faults) {
     return promises;
 }
 
-/* A node may get leadership because its first test was lucky, but not a second time. */
+/* A node whose first test of Route 53 succeeds by chance may get leadership, but only once. */
 static void hang_zones_for_all(struct sim *sim) {
     uint32_t changes = lasting_hang_zones_for_all(sim, HANGING_S);
     if (changes >= sim->node_count) {

@@ -224,8 +224,12 @@ static void declare(const struct look *look, uint32_t to) {
     struct sim_recovery *recovery = look->recovery;
     const struct spec_mongo *mongo = &look->facts->state->spec.services[0].mongo;
     struct mongo_verdict verdict;
-    if (preview_move(look->facts, 0, EXECUTION_FAILOVER, to, skipped_gates(), &preview) !=
-        CORE_OK) {
+    /* Apply takes the declaration with a switchover, too. Whoever asks for one minds the checks. */
+    bool is_gentle = sim->options.staging == STAGING_NONE && draw(sim, 4) == 0;
+    enum execution_kind kind = is_gentle ? EXECUTION_SWITCHOVER : EXECUTION_FAILOVER;
+    uint32_t skip = skipped_gates() & ~(is_gentle ? GATE_BIT(GATE_TARGET_HEALTHY) : 0);
+    if (preview_move(look->facts, 0, kind, to, skip, &preview) != CORE_OK ||
+        (is_gentle && preview.gates[GATE_TARGET_HEALTHY].result == GATE_FAIL)) {
         return;
     }
     uint32_t silent = silent_of(&preview.mongo);
@@ -238,8 +242,8 @@ static void declare(const struct look *look, uint32_t to) {
         return; /* it isn't lost, nobody is left there, or it is looked at again */
     }
     preview.mongo.dead = silent;
-    if (policy_plan(look->facts->state, 0, EXECUTION_FAILOVER, to, preview.skipped_gates,
-                    &preview.mongo, &plan) != CORE_OK) {
+    if (policy_plan(look->facts->state, 0, kind, to, preview.skipped_gates, &preview.mongo,
+                    &plan) != CORE_OK) {
         return;
     }
     bool wrong = sim->options.staging == STAGING_NONE && draw(sim, 5) == 0;
@@ -247,7 +251,7 @@ static void declare(const struct look *look, uint32_t to) {
         preview.mongo.dead = misdeclared(sim, &preview.mongo, silent);
     }
     sim_say(sim, "somebody", "declares %x of %x dead", preview.mongo.dead, silent);
-    propose_move(look, EXECUTION_FAILOVER, to, &preview, &plan, &preview.mongo);
+    propose_move(look, kind, to, &preview, &plan, &preview.mongo);
     if (!wrong) {
         recovery->epoch = preview.epoch;
         recovery->acts_us = sim->now_us + draw(sim, 8 * SIM_SECOND);

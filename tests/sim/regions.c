@@ -73,7 +73,8 @@ static const enum sim_fault counters[REGION_FALL_COUNT] = {
 
 static enum region_fall draw_fall(struct sim *sim) {
     enum region_fall how = (enum region_fall)chance_below(&sim->chance, REGION_FALL_COUNT);
-    how = sim->falls_often && chance_below(&sim->chance, 4) != 0 ? REGION_SERVICES : how;
+    bool keeps_quorum = sim->falls_often || (sim->is_calm && world_with(sim, WITH_SETBACKS));
+    how = keeps_quorum && chance_below(&sim->chance, 4) != 0 ? REGION_SERVICES : how;
     return world_has(sim, counters[how]) ? how : REGION_SERVICES;
 }
 
@@ -153,13 +154,13 @@ static void fail_in_part(struct sim *sim, uint32_t region, uint32_t percent, uin
             percent, (double)until_us / 1e6);
 }
 
-static bool has_moments(const struct sim *sim) {
+bool regions_have_moments(const struct sim *sim) {
     return (sim->faults_on || sim->now_us < sim->moments_until_us) && !sim->last_failure.is_near;
 }
 
 /* Of the faults that wait for their moment. */
 static bool befalls(struct sim *sim, enum sim_fault fault) {
-    bool does = has_moments(sim) && chance_hits(&sim->chance, sim->per_million[fault]);
+    bool does = regions_have_moments(sim) && chance_hits(&sim->chance, sim->per_million[fault]);
     sim->counts[fault] += does;
     return does;
 }
@@ -198,38 +199,75 @@ static void at_later(struct later later, uint64_t within_us, sim_function functi
            kept);
 }
 
-static void on_destination_dies(void *context) {
-    struct later later = *(struct later *)context;
-    struct sim *sim = later.sim;
-    uint64_t until_us = later_us(sim, 3000, chance_below(&sim->chance, 3) == 0 ? 15000 : 150000);
-    free(context);
-    if (has_moments(sim) && chance_below(&sim->chance, 2) == 0) {
-        fail_in_part(sim, later.region, 100, until_us);
-    } else if (has_moments(sim)) {
-        region_falls(sim, later.region, draw_fall(sim), until_us);
+void regions_prolong(struct sim *sim, uint32_t region, uint64_t until_us) {
+    if (regions_failing_percent(sim, region) > 0) {
+        extend(&sim->region_sick_until_us[region], until_us);
+        sim_say(sim, "region", "%s goes on failing", world_regions[region]);
+    }
+    if (!judge_is_up(sim, region)) {
+        region_falls(sim, region, REGION_SERVICES, until_us);
     }
 }
 
-void regions_at_step(struct sim *sim, enum step_kind kind, uint32_t to) {
+/* It gets errors, is down just long enough to be voted down, or dies for a while. */
+static void on_destination_fails(void *context) {
+    struct later later = *(struct later *)context;
+    struct sim *sim = later.sim;
+    uint64_t notice_ms = paces_notice_ms(sim, later.service);
+    uint64_t until_us = later_us(sim, 3000, chance_below(&sim->chance, 4) == 0 ? 15000 : 150000);
+    uint64_t draw = chance_below(&sim->chance, 8);
+    free(context);
+    if (!regions_have_moments(sim)) {
+        return;
+    }
+    if (draw < (world_with(sim, WITH_ERRORS) ? 2 : 1) && world_has(sim, SIM_REGION_SICK)) {
+        fail_in_part(sim, later.region, (uint32_t)chance_between(&sim->chance, 35, 55), until_us);
+    } else if (draw == 2) {
+        fail_in_part(sim, later.region, 100, later_us(sim, notice_ms * 3 / 4, notice_ms * 3 / 2));
+    } else if (draw < 5) {
+        fail_in_part(sim, later.region, 100, until_us);
+    } else {
+        region_falls(sim, later.region, draw_fall(sim), until_us);
+    }
+    if (world_with(sim, WITH_SETBACKS)) {
+        setbacks_follow(sim, later.service, later.region, until_us);
+    }
+}
+
+void regions_at_step(struct sim *sim, uint32_t service, enum step_kind kind, uint32_t to) {
     enum step_stage stage = step_kinds[kind].stage;
     enum sim_fault fault = stage == STAGE_CAPACITY  ? SIM_DIES_IN_PREPARATION
                            : stage == STAGE_TRAFFIC ? SIM_DIES_IN_REDIRECT
                                                     : SIM_DIES_IN_CUT_OVER;
-    if (kind != STEP_SCALE && kind != STEP_SETTLE && judge_is_up(sim, to) && befalls(sim, fault)) {
-        at_later((struct later){.sim = sim, .region = to},
+    bool is_well = judge_is_up(sim, to) && regions_failing_percent(sim, to) == 0;
+    if (kind != STEP_SCALE && kind != STEP_SETTLE && is_well && befalls(sim, fault)) {
+        at_later((struct later){sim, service, to},
                  chance_below(&sim->chance, 2) == 0 ? 10 * SIM_MS : 3 * SIM_SECOND,
-                 on_destination_dies);
+                 on_destination_fails);
     }
 }
 
+static void on_old_region_fails(void *context) {
+    struct later later = *(struct later *)context;
+    free(context);
+    if (regions_have_moments(later.sim) && world_has(later.sim, SIM_REGION_DOWN)) {
+        fail_in_part(later.sim, later.region, 100, later_us(later.sim, 3000, 60000));
+    }
+}
+
+/* The region that the records name again may fail when the leader has read them. */
 static void on_old_records(void *context) {
     struct later later = *(struct later *)context;
     struct sim *sim = later.sim;
     free(context);
-    if (has_moments(sim)) {
-        sim->has_old_records[later.service] = true;
-        target_edit_record(sim->target, (uint32_t)chance_below(&sim->chance, sim->zone_count),
-                           world_services[later.service], world_addresses[later.region]);
+    if (!regions_have_moments(sim)) {
+        return;
+    }
+    sim->has_old_records[later.service] = true;
+    target_edit_record(sim->target, (uint32_t)chance_below(&sim->chance, sim->zone_count),
+                       world_services[later.service], world_addresses[later.region]);
+    if (world_with(sim, WITH_REPAIR) && chance_below(&sim->chance, 2) == 0) {
+        at_later(later, 30 * SIM_SECOND, on_old_region_fails);
     }
 }
 

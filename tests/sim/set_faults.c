@@ -136,13 +136,27 @@ static void restart_some(struct sim_set *set) {
     kill_one(set, any_member(set), later_us(set, 100, 3000));
 }
 
-static void lag_some(struct sim_set *set) {
-    struct set_member *member = any_member(set);
+static void lag_one(struct sim_set *set, struct set_member *member) {
     uint64_t delay_ms = chance_between(&set->chance, 500, 60000);
     sim_say(set->sim, member->host, "lags by %llu ms", (unsigned long long)delay_ms);
     mongo_set_apply_delay(set->core, place_of(set, member), delay_ms);
     extend(&member->lag_until_us, later_us(set, 2000, 120000));
     mend_at(set, member->lag_until_us);
+}
+
+static void lag_some(struct sim_set *set) {
+    lag_one(set, any_member(set));
+}
+
+void set_lag_outside(struct sim_set *set, uint32_t region) {
+    sim_count(set->sim, SIM_MEMBER_LAGS);
+    set_run(set);
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        if (set->members[i].region != region) {
+            lag_one(set, &set->members[i]);
+        }
+    }
+    set_follow(set);
 }
 
 static void isolate(struct sim_set *set, struct set_member *member, uint64_t until_us) {
@@ -171,7 +185,7 @@ static void cut_some(struct sim_set *set) {
 
 /* Every member answers, and none reaches another. */
 static void cut_all(struct sim_set *set) {
-    uint64_t until_us = later_us(set, 10000, 50000);
+    uint64_t until_us = later_us(set, 10000, chance_below(&set->chance, 3) == 0 ? 150000 : 50000);
     for (uint32_t i = 0; i < set->member_count; i++) {
         isolate(set, &set->members[i], until_us);
     }

@@ -7,18 +7,8 @@
 
 #define STANDSTILL_US (240 * SIM_SECOND) /* at most */
 #define HEEDED_EVERY_S 8
-#define MOMENTS_US (40 * SIM_SECOND) /* in which moves that are under way may still be hit */
+#define MOMENTS_US (40 * SIM_SECOND) /* for so long, the destination of a move may still fail */
 #define SETTLED_US (6 * SIM_SECOND)
-
-static void prolong(struct sim *sim, uint32_t region, uint64_t until_us) {
-    if (regions_failing_percent(sim, region) > 0) {
-        sim->region_sick_until_us[region] = until_us;
-        sim_say(sim, "region", "%s goes on failing", world_regions[region]);
-    }
-    if (!judge_is_up(sim, region)) {
-        region_falls(sim, region, REGION_SERVICES, until_us);
-    }
-}
 
 /* A region that fails in part serves its users, and may yet be left. */
 static bool may_move_for_errors(struct sim *sim, uint64_t begin_us) {
@@ -37,7 +27,7 @@ void standstill(struct sim *sim) {
     sim->moments_until_us = begin_us + MOMENTS_US;
     for (uint32_t r = 0; r < world_serving_count(sim); r++) {
         if (chance_below(&sim->chance, 3) != 0) {
-            prolong(sim, r, begin_us + STANDSTILL_US);
+            regions_prolong(sim, r, begin_us + STANDSTILL_US);
         }
     }
     while (sim->now_us < begin_us + STANDSTILL_US && sim->now_us < unsettled_us + SETTLED_US) {

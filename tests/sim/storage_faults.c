@@ -40,22 +40,26 @@ static bool leaves_quorum(struct sim *sim) {
     return voters >= 3;
 }
 
-static uint32_t machines_at_loss; /* a process lives through one world at a time */
+static uint32_t members_at_loss; /* a process lives through one world at a time */
 
-/* Those that are in the group, were, or are about to be. */
-static uint32_t count_machines(const struct sim *sim) {
-    uint32_t count = 0;
+/* Bits of the machines that are in the group, or have been. */
+static uint32_t find_members(struct sim *sim) {
+    const struct state *state = world_newest_state(sim);
+    uint32_t members = 0;
     for (uint32_t i = 0; i < sim->node_count; i++) {
-        count += sim->nodes[i].wanted || sim->nodes[i].was_member;
+        bool is_in = state != NULL && state_find_node(state, sim->nodes[i].id) != NONE_INDEX;
+        members |= (uint32_t)(is_in || (sim->nodes[i].was_member && !sim->nodes[i].wanted)) << i;
     }
-    return count;
+    return members;
 }
 
 static void on_look(void *context) {
     struct sim_node *node = context;
     struct sim *sim = node->sim;
-    /* A node that has joined since has never heard from it, and takes it in (docs/limits.md). */
-    bool has_newcomer = sim->counts[SIM_PUT_BACK] > 0 && count_machines(sim) > machines_at_loss;
+    /* A member that joined after the loss never heard the node's newer numbers, and accepts the old
+     * copy (docs/limits.md). */
+    bool has_newcomer =
+        sim->counts[SIM_PUT_BACK] > 0 && (find_members(sim) & ~members_at_loss) != 0;
     if (!node->wanted || has_newcomer) {
         return;
     }
@@ -81,7 +85,7 @@ static bool lose(struct sim_node *node, bool (*forget)(struct sim_disk *disk), c
         return false;
     }
     sim->has_lost_storage = true;
-    machines_at_loss = count_machines(sim);
+    members_at_loss = find_members(sim);
     node->has_lost_storage = true;
     node->was_member = true; /* the group knows it, though people may not have looked yet */
     sim_at(sim, sim->now_us + LOOK_US, on_look, node);

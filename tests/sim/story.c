@@ -19,7 +19,7 @@
 #define HARM_MAX_S 300
 #define DEAD_WITHIN_S 51 /* as last_failure.c reckons it */
 
-#define CALLS_FOR_HELP                                                                             \
+#define TELLS_OF_LOSS                                                                              \
     (ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_ERRORS) |                  \
      ALARM_BIT(ALARM_MOVE_STOPPED))
 
@@ -257,7 +257,7 @@ static void count_second(struct sim *sim, uint32_t second) {
     story.lost_at_home += loss_in(HOME);
     bool is_held = policy_cooldown_end_ms(state, 0) > state->time_ms ||
                    policy_flapping_end_ms(state, 0) > state->time_ms;
-    if (is_held && (alarms & CALLS_FOR_HELP) != 0 && loss > loss_in(HOME)) {
+    if (is_held && (alarms & TELLS_OF_LOSS) != 0 && loss > loss_in(HOME)) {
         story.excused += loss - loss_in(HOME);
     }
     bool has_errors_page = (alarms & ALARM_BIT(ALARM_ERRORS)) != 0;

@@ -390,6 +390,7 @@ void target_edit(struct sim_target *target, uint32_t place, const char *json) {
 void target_edit_record(struct sim_target *target, uint32_t zone, const char *service,
                         const char *address) {
     char json[512];
+    judge_users_note_edit(target->sim, zone, service, address);
     if (latch_pin(target, zone, service, address)) {
         return;
     }

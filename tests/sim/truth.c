@@ -65,6 +65,10 @@ static void note_trouble(struct sim *sim, uint32_t s, uint32_t r, uint64_t since
     if (region->trouble_us == 0 || since_us > region->trouble_us + sim->truth.memory_us[s]) {
         region->trouble_since_us = since_us;
     }
+    if (region->trouble_us == 0 ||
+        since_us + REPORTS_US > region->trouble_us + sim->truth.notice_us[s]) {
+        region->failing_since_us = since_us;
+    }
     region->trouble_us = sim->now_us;
 }
 
@@ -81,7 +85,7 @@ void truth_note_probe(struct sim_node *node, uint32_t service, uint32_t region, 
     struct sim *sim = node->sim;
     bool is_cut_off = start_us < sim->region_cut_until_us[world_region_of(node)];
     if (is_cut_off) {
-        return; /* such a node sees only itself alive */
+        return; /* its probes of other regions fail although those regions are well */
     }
     if (has_failed) {
         note_trouble(sim, service, region, start_us);
@@ -133,24 +137,21 @@ static bool works_well(const struct sim_node *node, const struct sim_node *leade
     bool is_linked =
         node == leader || !(world_is_cut(sim, node, leader) || world_is_cut(sim, leader, node) ||
                             world_is_slow(node, leader) || world_is_slow(leader, node));
-    return own != NULL && !node->stalled && is_linked && reaches_everything(node) &&
+    return own != NULL && !node->stalled && is_linked &&
+           llabs(node->wall_offset_ms) < CLOCK_WRONG_MS && reaches_everything(node) &&
            own->spec_index == sim->truth.spec_index && !disk_is_full(&node->disk) &&
            !disk_is_stuck(&node->disk) && sim->now_us >= sim->slow_disk_until_us[node->place];
 }
 
-/* Returns whether all clocks are right. */
-static bool look_at_clocks(struct sim *sim) {
+static void look_at_clocks(struct sim *sim) {
     int64_t sum_ms = 0;
-    bool are_right = true;
     for (uint32_t n = 0; n < sim->node_count; n++) {
         sum_ms += sim->nodes[n].wall_offset_ms;
-        are_right = are_right && llabs(sim->nodes[n].wall_offset_ms) < CLOCK_WRONG_MS;
     }
     if (sum_ms != sim->truth.clock_offsets_ms) {
         sim->truth.clock_offsets_ms = sum_ms;
         sim->truth.clocks_jumped_us = sim->now_us;
     }
-    return are_right;
 }
 
 static void look_at_group(struct sim *sim, const struct state *state) {
@@ -162,8 +163,9 @@ static void look_at_group(struct sim *sim, const struct state *state) {
     truth->leader_index = state->leader_index;
     truth->spec_index = state->spec_index;
     truth->nodes_index = state->nodes_index;
-    bool is_led = look_at_clocks(sim) && is_same && leader != NULL &&
-                  leader == people_leader(sim) && works_well(leader, leader);
+    look_at_clocks(sim);
+    bool is_led =
+        is_same && leader != NULL && leader == people_leader(sim) && works_well(leader, leader);
     uint32_t all[WORLD_SERVING_MAX] = {0};
     uint32_t well[WORLD_SERVING_MAX] = {0};
     uint32_t well_count = 0;
@@ -207,6 +209,7 @@ static bool befall_requests(const struct sim *sim, enum sim_fault first, enum si
 void truth_look(struct sim *sim, const struct state *state) {
     look_at_group(sim, state);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        sim->truth.notice_us[s] = truth_notice_us(sim, state, s);
         sim->truth.memory_us[s] = find_memory_us(sim, state, s);
         for (uint32_t r = 0; r < world_serving_count(sim); r++) {
             look_at_region(sim, state, s, r);

@@ -13,7 +13,8 @@ struct region_truth {
     uint64_t outage_begin_us, outage_end_us;
     /* Trouble is an outage or a failed probe. Troubles that probes can't tell apart are one. */
     uint64_t trouble_since_us, trouble_us;
-    bool lacks_copies; /* a cold standby that hasn't started */
+    uint64_t failing_since_us; /* likewise for a check's verdict, which forgets much sooner */
+    bool lacks_copies;         /* a cold standby that hasn't started */
 };
 
 struct sim_truth {
@@ -24,6 +25,7 @@ struct sim_truth {
     int64_t clock_offsets_ms;  /* their sum */
     uint64_t clocks_jumped_us; /* last */
     uint64_t provider_failed_us, set_failed_us;
+    uint64_t notice_us[WORLD_SERVICE_MAX]; /* truth_notice_us() at the last look */
     uint64_t memory_us[WORLD_SERVICE_MAX]; /* for which the checks remember a failed probe */
 };
 

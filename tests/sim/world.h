@@ -304,10 +304,19 @@ bool regions_slow_one(struct sim *sim);
 void regions_fall_in_move(struct sim *sim);
 bool regions_sicken_one(struct sim *sim);
 bool regions_break_standby(struct sim *sim);
-/* A step of a move to that region has just begun: perhaps the region dies now. */
-void regions_at_step(struct sim *sim, enum step_kind kind, uint32_t to);
+/* If the region fails, it goes on failing until then. */
+void regions_prolong(struct sim *sim, uint32_t region, uint64_t until_us);
+/* Whether the faults that wait for a moment of a move may still come. */
+bool regions_have_moments(const struct sim *sim);
+/* A step of a move to that region has just begun: perhaps the region fails now. */
+void regions_at_step(struct sim *sim, uint32_t service, enum step_kind kind, uint32_t to);
 /* A service has just left that region: perhaps somebody's tool writes the old records again. */
 void regions_at_end_of_move(struct sim *sim, uint32_t service, uint32_t from);
+
+/* setbacks.c */
+void setbacks_draw(struct sim *sim);
+/* The destination of the service's move has just begun to fail, until then. */
+void setbacks_follow(struct sim *sim, uint32_t service, uint32_t destination, uint64_t until_us);
 
 /* standstill.c: between the faults and the healing */
 void standstill(struct sim *sim);
@@ -360,8 +369,10 @@ void recovery_begin(struct sim *sim);
 /* people.c, people_on_call.c */
 /* What is asked for counts when it is accepted (true never comes of these). */
 bool people_act(struct sim *sim);
-/* A later step of `before_switch` has begun: somebody may get doubts. */
-void people_hear_of_run(struct sim *sim, uint32_t service);
+/* That step of `before_switch` has begun: somebody may get doubts. */
+void people_hear_of_run(struct sim *sim, uint32_t service, uint32_t step);
+/* The destination of a move fails: somebody sets an override before Noctua gives the move up. */
+void people_hear_of_setback(struct sim *sim, uint32_t service);
 /* Whoever has let a step go, or has cancelled, wants the service somewhere, and soon. */
 void people_follow_up(struct sim *sim, const char *service_name);
 /* Unless nobody ever does in this world. */
@@ -398,6 +409,9 @@ void pollers_begin(struct sim *sim);
  * admin; others may be somebody who may not. */
 void people_ask(struct sim_node *node, enum people_wish wish, bool tidies, struct command *command,
                 struct spec *spec);
+
+/* judge_words.c: inside a node that has just paged about the service */
+void judge_reasons(struct sim_node *node, const char *service);
 
 /* members.c */
 void people_look_after_nodes(struct sim *sim);

@@ -66,7 +66,7 @@ static uint32_t find_allowed(const struct sim_options *options) {
     if (options->of_ready || options->staging != STAGING_NONE) {
         return capacity | set | sizes | WITH(LEASE) | WITH(DISTANCE);
     }
-    return options->small ? ~sizes : UINT32_MAX;
+    return ~(options->small ? sizes : 0) & ~(options->of_set ? WITH(SETBACKS) : 0);
 }
 
 void features_draw(struct sim *sim) {

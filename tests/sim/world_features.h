@@ -29,7 +29,8 @@
     X(DISTANCE, "distance", 60, NOTHING)                                                           \
     X(TWO_SERVICES, "two-services", 30, NOTHING)                                                   \
     X(TWO_ZONES, "two-zones", 33, NOTHING)                                                         \
-    X(FIVE_NODES, "five-nodes", 20, NOTHING)
+    X(FIVE_NODES, "five-nodes", 20, NOTHING)                                                       \
+    X(SETBACKS, "setbacks", 35, NOTHING)
 
 enum world_feature {
 #define X(name, word, percent, whole) WITH_##name,

@@ -1,0 +1,76 @@
+/* Worlds with the feature `setbacks`: the destinations of most moves fail, and more happens while
+ * Noctua deals with that. Undos and redirections are common there, and so is everything that must
+ * hold them, or must not. */
+#include <stdlib.h>
+
+#include "set.h"
+#include "world.h"
+
+void setbacks_draw(struct sim *sim) {
+    struct chance *chance = &sim->chance;
+    sim->per_million[SIM_DIES_IN_PREPARATION] = 400000;
+    sim->per_million[SIM_DIES_IN_CUT_OVER] = (uint32_t)chance_between(chance, 300000, 900000);
+    sim->lease_ms = sim->lease_ms == 0 ? 0 : chance_between(chance, 5, 15) * 1000;
+    if (!sim->is_calm) {
+        return;
+    }
+    sim->interval_ms = 1000; /* the checks notice a failure before the move is over */
+    sim->every_us[SIM_OPERATOR] = chance_between(chance, 4, 30) * SIM_SECOND;
+    if (chance_below(chance, 2) == 0) {
+        sim->cooldown_ms = chance_between(chance, 60, 300) * 1000;
+    }
+    if (chance_below(chance, 2) == 0) {
+        sim->max_moves = 1;
+    }
+}
+
+struct recovery {
+    struct sim *sim;
+    uint32_t region;
+};
+
+/* Nodes and members that fell with the region have their own times, so such a fall isn't ended. */
+static void on_recovery(void *context) {
+    struct recovery recovery = *(struct recovery *)context;
+    struct sim *sim = recovery.sim;
+    uint32_t region = recovery.region;
+    free(context);
+    if (!regions_have_moments(sim)) {
+        return;
+    }
+    sim_say(sim, "region", "%s recovers early", world_regions[region]);
+    sim->region_sick_until_us[region] = 0;
+    if (sim->set == NULL && sim->now_us >= sim->nodes_down_until_us[region]) {
+        sim->region_down_until_us[region] = 0;
+    }
+}
+
+static void recover_soon(struct sim *sim, uint32_t region) {
+    struct recovery *recovery = malloc(sizeof *recovery);
+    if (recovery == NULL) {
+        abort();
+    }
+    *recovery = (struct recovery){sim, region};
+    sim_at(sim, sim->now_us + chance_below(&sim->chance, 3 * SIM_SECOND), on_recovery, recovery);
+}
+
+void setbacks_follow(struct sim *sim, uint32_t service, uint32_t destination, uint64_t until_us) {
+    struct chance *chance = &sim->chance;
+    for (uint32_t r = 0; r < world_serving_count(sim); r++) {
+        if (r == destination || (judge_is_up(sim, r) && regions_failing_percent(sim, r) < 100)) {
+            continue;
+        }
+        if (chance_below(chance, 2) == 0) {
+            recover_soon(sim, r);
+        } else {
+            regions_prolong(sim, r, until_us);
+        }
+    }
+    if (sim->faults_on && chance_below(chance, 3) == 0) {
+        people_hear_of_setback(sim, service);
+    }
+    if (sim->faults_on && sim->set != NULL && world_has(sim, SIM_MEMBER_LAGS) &&
+        chance_below(chance, 3) == 0) {
+        set_lag_outside(sim->set, destination);
+    }
+}
