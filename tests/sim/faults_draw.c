@@ -166,7 +166,8 @@ void faults_draw(struct sim *sim) {
     struct chance *chance = &sim->chance;
     bool is_plain = !options->of_set && options->staging == STAGING_NONE && !options->month &&
                     !options->of_ready && options->story == STORY_NONE;
-    sim->is_calm = chance_below(chance, 2) == 0 && is_plain && !options->wild;
+    uint64_t calm_eighths = world_with(sim, WITH_SETBACKS) ? 6 : 3; /* half of all worlds */
+    sim->is_calm = chance_below(chance, 8) < calm_eighths && is_plain && !options->wild;
     sim->has_rarities = chance_below(chance, 4) == 0 && sim->is_calm;
     sim->is_storm = chance_below(chance, 4) == 0 && is_plain && !sim->is_calm;
     draw_settings(sim);

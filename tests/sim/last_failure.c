@@ -298,6 +298,7 @@ static void on_leader_dies(void *context) {
     struct sim_node *leader = people_leader(sim);
     if (leader != NULL) {
         sim_count(sim, SIM_CRASH);
+        sim->last_failure.killed_us = sim->now_us;
         node_kill(leader, "in the last failure");
     }
 }
@@ -343,6 +344,13 @@ static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
     uint64_t slack_ms = frozen ? FROZEN_SLACK_MS : SET_SLACK_MS;
     if (awaits_decision && (is_blocked || was_blocked) &&
         sim->now_us < demand->since_us + slack_ms * SIM_MS) {
+        demand->end_us = sim->now_us + decide_within_us(sim, s);
+        return;
+    }
+    /* The leader was killed during another service's move. That node probes anew after its start.
+     */
+    if (awaits_decision && sim->last_failure.killed_us > demand->since_us) {
+        demand->since_us = sim->now_us;
         demand->end_us = sim->now_us + decide_within_us(sim, s);
         return;
     }

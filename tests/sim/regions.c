@@ -239,10 +239,14 @@ void regions_at_step(struct sim *sim, uint32_t service, enum step_kind kind, uin
     enum sim_fault fault = stage == STAGE_CAPACITY  ? SIM_DIES_IN_PREPARATION
                            : stage == STAGE_TRAFFIC ? SIM_DIES_IN_REDIRECT
                                                     : SIM_DIES_IN_CUT_OVER;
+    bool has_promotion = world_with(sim, WITH_BEFORE_SWITCH) || (service == 0 && sim->set != NULL);
     bool is_well = judge_is_up(sim, to) && regions_failing_percent(sim, to) == 0;
-    if (kind != STEP_SCALE && kind != STEP_SETTLE && is_well && befalls(sim, fault)) {
+    /* A move that fails while it waits for the lease never gets to its promotion. */
+    bool is_spared = kind == STEP_SCALE || kind == STEP_SETTLE ||
+                     (kind == STEP_LEASE && has_promotion && chance_below(&sim->chance, 3) != 0);
+    if (!is_spared && is_well && befalls(sim, fault)) {
         at_later((struct later){sim, service, to},
-                 chance_below(&sim->chance, 2) == 0 ? 10 * SIM_MS : 3 * SIM_SECOND,
+                 chance_below(&sim->chance, 4) != 0 ? 10 * SIM_MS : 3 * SIM_SECOND,
                  on_destination_fails);
     }
 }

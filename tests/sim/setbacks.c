@@ -9,13 +9,17 @@
 void setbacks_draw(struct sim *sim) {
     struct chance *chance = &sim->chance;
     sim->per_million[SIM_DIES_IN_PREPARATION] = 400000;
-    sim->per_million[SIM_DIES_IN_CUT_OVER] = (uint32_t)chance_between(chance, 300000, 900000);
+    sim->per_million[SIM_DIES_IN_CUT_OVER] = (uint32_t)chance_between(chance, 500000, 900000);
     sim->lease_ms = sim->lease_ms == 0 ? 0 : chance_between(chance, 5, 15) * 1000;
     if (!sim->is_calm) {
         return;
     }
     sim->interval_ms = 1000; /* the checks notice a failure before the move is over */
     sim->every_us[SIM_OPERATOR] = chance_between(chance, 4, 30) * SIM_SECOND;
+    if (chance_below(chance, 3) != 0) { /* people let Noctua deal with it */
+        sim->unwished |= UINT32_C(1) << WISH_CANCEL | UINT32_C(1) << WISH_RELEASE_STEP |
+                         UINT32_C(1) << WISH_FAILOVER | UINT32_C(1) << WISH_RELEASE;
+    }
     if (chance_below(chance, 2) == 0) {
         sim->cooldown_ms = chance_between(chance, 60, 300) * 1000;
     }
