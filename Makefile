@@ -128,11 +128,11 @@ fmt-check: ## fail if a C file isn't formatted
 tidy: ## clang-tidy over all C files (cached by content)
 	@tests/run tidy
 
-reference: ## write docs/cli.md and docs/configuration.md from the tables in the code
+reference: ## write the commands, keys and alarms of docs/reference from the tables in the code
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release reference
 
-diagrams: ## write the state diagrams of docs/ from the tables in the code
+diagrams: ## write docs/internals/state-machines.md from the tables in the code
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release diagrams
 

@@ -146,6 +146,7 @@ alias_target(
   world_exe,
   route53_tool,
   aws_tools,
+  manual_tools,
   hang,
 )
 alias_target('bench', product, world_exe, bench_tools)

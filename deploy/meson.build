@@ -8,6 +8,8 @@ noctuad_unit = configure_file(
 )
 install_data('systemd/noctua.sysusers', rename: 'noctua.conf', install_dir: 'lib' / 'sysusers.d')
 install_data('systemd/noctua.tmpfiles', rename: 'noctua.conf', install_dir: 'lib' / 'tmpfiles.d')
+
+manual_dir = get_option('datadir') / 'doc' / 'noctua'
 install_data(
   'aws/autoscaling.json',
   'aws/ecs.json',
@@ -19,11 +21,11 @@ install_data(
   'examples/nocturnal.yaml',
   'kubernetes/rbac.yaml',
   'prometheus/alerts.yml',
-  install_dir: get_option('datadir') / 'doc' / 'noctua' / 'examples',
+  install_dir: manual_dir / 'examples',
+  install_tag: 'doc',
 )
-install_subdir('nocturnal', install_dir: get_option('datadir') / 'doc' / 'noctua' / 'examples')
+install_subdir('nocturnal', install_dir: manual_dir / 'examples', install_tag: 'doc')
 
-# Messages name pages of the manual, as in "docs/alarms.md".
-manual_dir = get_option('datadir') / 'doc' / 'noctua'
-install_subdir('../docs', install_dir: manual_dir)
-install_data('../README.md', '../CHANGELOG.md', install_dir: manual_dir)
+# Messages name pages of the manual, as in "docs/topics/dns.md".
+install_subdir('../docs', install_dir: manual_dir, install_tag: 'doc')
+install_data('../README.md', '../CHANGELOG.md', install_dir: manual_dir, install_tag: 'doc')

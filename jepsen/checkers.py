@@ -1,5 +1,5 @@
 """The judges. A checker reads the operations of a history, and nothing else. It returns a sentence about what it has
-seen, or raises Violation. The numbers are those of the invariants in docs/protocol.md."""
+seen, or raises Violation. The numbers are those of the invariants in docs/internals/protocol.md."""
 
 import collections
 import math

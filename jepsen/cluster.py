@@ -265,7 +265,7 @@ class Cluster:
                 self.set.world.control("POST", "/mongo/links", {"from": i, "to": j, "cut": (sender, receiver) in after})
 
     def replace(self, old):
-        """Replaces a node that has ended by a node with a new name, as docs/operations.md says."""
+        """Replaces a node that has ended by a node with a new name, as docs/operate.md says."""
         new = noctua.Node(self.group, next(self.names), old.region, noctua.free_ports(3))
         self._equip(new)
         self.group.pki("issue", "node", new.name, "--out", str(new.directory / "tls"), wrapper=noctua.at_offset("-1d"))

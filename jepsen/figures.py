@@ -1,4 +1,4 @@
-"""The figures of docs/performance.md that need regions, distance and load. All settings are the defaults."""
+"""The figures of docs/reference/performance.md that need regions, distance and load. All settings are the defaults."""
 
 import concurrent.futures
 import datetime

@@ -155,7 +155,7 @@ class Poller(Client):
 
 
 class LeaseHolder(Client):
-    """A writer that fences itself. Its lease counts from the invocation, as docs/lease.md demands."""
+    """A writer that fences itself. Its lease counts from the invocation, as docs/topics/http.md#leases demands."""
 
     def step(self):
         node = self.cluster.nodes[self.subject[0]]

@@ -24,6 +24,3 @@ noctuactl_pages += custom_target(
   install: true,
   install_dir: get_option('datadir') / 'zsh' / 'site-functions',
 )
-
-# docs/cli.md and docs/configuration.md: "make reference" writes them, a test compares.
-run_target('reference', command: [files('write'), noctuactl, meson.project_source_root() / 'docs'])

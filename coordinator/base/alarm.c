@@ -6,7 +6,7 @@ static const struct {
     const char *word, *doc;
     enum alarm_judge judge;
 } alarms[ALARM_COUNT] = {
-#define X(name, word, judge, doc) [ALARM_##name] = {word, doc, ALARM_##judge},
+#define X(name, word, judge, doc, remedy) [ALARM_##name] = {word, doc, ALARM_##judge},
 #include "base/alarms.def"
 #undef X
 };

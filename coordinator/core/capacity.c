@@ -1,4 +1,4 @@
-/* How much of a service runs where: docs/capacity.md. */
+/* How much of a service runs where: docs/topics/capacity.md. */
 #include "core/capacity.h"
 
 #include <string.h>

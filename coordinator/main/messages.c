@@ -1,4 +1,4 @@
-/* Finds out who has to be told of moves and runs (docs/messages.md). Only the leader does. */
+/* The leader finds out who has to be told of moves and runs (docs/topics/messages.md). */
 #include "messages.h"
 
 #include <stdlib.h>

@@ -148,15 +148,15 @@ static bool take_dead(struct declared *d, enum execution_kind kind) {
     if (forbidden != NULL) {
         return refuse(d,
                       "the spec says %s, so Noctua forces nothing on %s. By "
-                      "hand: docs/mongodb-recovery.md, \"By hand\"",
+                      "hand: docs/topics/mongodb-recovery.md, \"By hand\"",
                       forbidden, set_of(d));
     }
     if (facts->member_total > facts->member_count) {
-        return refuse(
-            d,
-            "%s has %" PRIu32 " members, but Noctua reports only %" PRIu32
-            ", so it can't name all that stay. By hand: docs/mongodb-recovery.md, \"By hand\"",
-            set_of(d), facts->member_total, facts->member_count);
+        return refuse(d,
+                      "%s has %" PRIu32 " members, but Noctua reports only %" PRIu32
+                      ", so it can't name all that stay. "
+                      "By hand: docs/topics/mongodb-recovery.md, \"By hand\"",
+                      set_of(d), facts->member_total, facts->member_count);
     }
     return majority_is_lost(d) && the_silent_are_declared(d);
 }

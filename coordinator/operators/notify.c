@@ -56,7 +56,8 @@ void api_notify_begin(struct api_request *request, const struct api_facts *facts
     if (calls->try_messages == NULL ||
         !calls->try_messages(calls->context, service, on_tried, request)) {
         request->waiting = false;
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_FOUND",
-                         "the spec names nobody to tell: add `notify`, as docs/messages.md shows");
+        api_request_fail(
+            request, EXIT_CODE_REFUSED, "NOT_FOUND",
+            "the spec names nobody to tell: add `notify`, as docs/topics/messages.md shows");
     }
 }

@@ -17,9 +17,10 @@ static bool may_be_prepared(struct api_request *request, const struct api_facts 
     const struct service *s = &state->services[service];
     const char *home = document_region_name(state, spec->home);
     if (!spec_has_latch(spec)) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_FOUND",
-                         "%s has no `latch` in its spec: docs/latch.md shows how to add one",
-                         s->name);
+        api_request_fail(
+            request, EXIT_CODE_REFUSED, "NOT_FOUND",
+            "%s has no `latch` in its spec: docs/topics/dns.md#the-latch shows how to add one",
+            s->name);
     } else if (!service_is_managed(s)) {
         api_request_fail(request, EXIT_CODE_REFUSED, "NOT_ADOPTED", "first: %s",
                          ADVICE(adopt, s->name));

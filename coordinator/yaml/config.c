@@ -73,9 +73,9 @@ static const struct value_row config_rows[] = {
      .doc = "how often the leader reads the records and fences of services that aren't moving, to "
             "find foreign changes, and how often each node tests what it can reach"},
     {"inspect.name_server", VALUE_TEXT, AT(inspect.name_server), .standard = "zone",
-     .doc = "whom the leader asks where the records lead: `zone` for each zone's own name servers, "
-            "`IP:port` for one server, or `none`. With another endpoint for Route 53 "
-            "(`AWS_ENDPOINT_URL`, `AWS_ENDPOINT_URL_ROUTE_53`), `zone` asks nobody"},
+     .doc = "which DNS servers the leader asks where the records point: `zone` for each zone's own "
+            "name servers, `IP:port` for one server, or `none`. With another endpoint for Route 53 "
+            "(`AWS_ENDPOINT_URL`, `AWS_ENDPOINT_URL_ROUTE_53`), `zone` means `none`"},
     {"control", VALUE_OTHER, .standard = "none",
      .doc = "`[host:port, ...]` in regions where no service runs, best in two. A node that reaches "
             "fewer than half of them considers itself cut off and votes unknown"},
@@ -85,7 +85,7 @@ static const struct value_row config_rows[] = {
      .reloadable = true, .doc = "one line per event: key=value, or a JSON object"},
     {"alarm.pagerduty", VALUE_TEXT, AT(alarm.pagerduty), .standard = "none", .reloadable = true,
      .doc = "routing key of a PagerDuty service (Events API v2), as `file:NAME` or `env:NAME`. "
-            "Each node sends its own pages, also without a quorum"},
+            "Each node sends its own alarms, even without a quorum"},
     {"alarm.pagerduty_url", VALUE_TEXT, AT(alarm.pagerduty_url), .reloadable = true,
      .standard = "https://events.pagerduty.com/v2/enqueue",
      .doc = "PagerDuty's URL for events; in the EU https://events.eu.pagerduty.com/v2/enqueue"},
@@ -94,20 +94,21 @@ static const struct value_row config_rows[] = {
             "end as JSON by POST"},
     {"alarm.no_quorum_after", VALUE_DURATION, AT(alarm.no_quorum_ms), .low = 1000, .high = 3600000,
      .standard = "60s", .reloadable = true,
-     .doc = "pages when this node has had no quorum for this long"},
+     .doc = "the alarm fires when this node has had no quorum for this long"},
     {"alarm.not_ready_after", VALUE_DURATION, AT(alarm.not_ready_ms), .low = 1000, .high = 86400000,
      .standard = "15m", .reloadable = true,
-     .doc = "pages when a service has not been ready to move (`noctuactl ready`) for this long"},
+     .doc = "the alarm fires when a service has not been ready to move (`noctuactl ready`) for "
+            "this long"},
     {"alarm.pause_forgotten_after", VALUE_DURATION, AT(alarm.pause_forgotten_ms), .low = 1000,
      .high = 604800000, .standard = "4h", .reloadable = true,
-     .doc = "pages when a pause has lasted this long"},
+     .doc = "the alarm fires when a pause has lasted this long"},
     {"alarm.primary_elsewhere_after", VALUE_DURATION, AT(alarm.primary_elsewhere_ms), .low = 1000,
      .high = 86400000, .standard = "60s", .reloadable = true,
-     .doc =
-         "pages when a replica set's primary has been outside its service's region for this long"},
+     .doc = "the alarm fires when a replica set's primary has been outside its service's region "
+            "for this long"},
     {"heartbeat.url", VALUE_TEXT, AT(heartbeat.url), .standard = "none", .reloadable = true,
      .doc = "a dead man's switch: a URL, or `file:NAME` or `env:NAME` with one. This node sends it "
-            "a GET as long as the node is well"},
+            "a GET while the node has a quorum and is up to date"},
     {"heartbeat.every", VALUE_DURATION, AT(heartbeat.every_ms), .low = 1000, .high = 3600000,
      .standard = "60s", .reloadable = true, .doc = "time between two heartbeats"},
 };
@@ -411,7 +412,7 @@ bool config_can_reload(const struct node_config *now, const struct node_config *
 
 void config_print_reference(struct buffer *out) {
     buffer_append_text(out, "# noctuad.yaml\n\n");
-    value_table_print(&config_table, true, out);
+    value_table_print(&config_table, out);
     buffer_append_text(
         out, "\nDurations are whole numbers with a unit: ms, s, m, h, d. Unknown keys are errors. "
              "Never write a secret here: name it as `file:NAME` (a file in `secrets`) or "

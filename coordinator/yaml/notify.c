@@ -41,12 +41,12 @@ static const struct value_row receiver_rows[] = {
             "another URL than " STATUSPAGE_URL},
     {"from", VALUE_TEXT, AT(from), .doc = "with `email`: the sender's address"},
     {"login", VALUE_TEXT, AT(login),
-     .doc = "with `email`: the secret that holds `USER:PASSWORD`, where the server wants one"},
+     .doc = "with `email`: the secret that holds `USER:PASSWORD`, if the server needs a login"},
     {"severity", VALUE_OTHER,
-     .doc = "hears of moves of this severity and of worse ones, `P0` to `P3`; default: `P3`, and "
-            "`P2` for `statuspage`",
+     .doc = "the receiver gets messages of this severity or worse, `P0` to `P3`; default: `P3`, "
+            "and `P2` for `statuspage`",
      .schema = "{\"enum\": [\"P0\", \"P1\", \"P2\", \"P3\"]}"},
-    DELAY_ROW(P0, "hears of a `P0` incident only when the incident has lasted so long"),
+    DELAY_ROW(P0, "the receiver hears of a `P0` incident only after it has lasted this long"),
     DELAY_ROW(P1, "likewise for `P1`"),
     DELAY_ROW(P2, "likewise for `P2`"),
     DELAY_ROW(P3, "likewise for `P3`"),
@@ -58,14 +58,15 @@ const struct value_table notify_receiver_keys = {receiver_rows, ARRAY_LENGTH(rec
 #define AT(member) VALUE_AT(struct notify_service, member)
 static const struct value_row service_rows[] = {
     {"severity", VALUE_WORD, AT(severity), .words = severity_words, .standard = "P0",
-     .doc = "of a failover; a switchover is planned, and always `P3`"},
+     .doc = "the severity of a failover; a switchover is always `P3`"},
     {"every", VALUE_DURATION, AT(every_ms), .low = EVERY_MIN_MS, .high = EVERY_MAX_MS,
      .standard = "30m", .doc = "the time between two `progress` messages"},
     {"initial", VALUE_TEXT, AT(texts[MESSAGE_INITIAL]), .doc = "the text when a move begins"},
-    {"progress", VALUE_TEXT, AT(texts[MESSAGE_PROGRESS]), .doc = "the text while it is open"},
-    {"resolution", VALUE_TEXT, AT(texts[MESSAGE_RESOLUTION]), .doc = "the text when it is done"},
+    {"progress", VALUE_TEXT, AT(texts[MESSAGE_PROGRESS]), .doc = "the text while the move lasts"},
+    {"resolution", VALUE_TEXT, AT(texts[MESSAGE_RESOLUTION]),
+     .doc = "the text when the move is done"},
     {"stopped", VALUE_TEXT, AT(texts[MESSAGE_STOPPED]),
-     .doc = "the text when it ended otherwise, and a person has to go on"},
+     .doc = "the text when the move has stopped and needs a person"},
 };
 #undef AT
 const struct value_table notify_service_keys = {service_rows, ARRAY_LENGTH(service_rows),

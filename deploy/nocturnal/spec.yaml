@@ -1,4 +1,4 @@
-# A whole platform: docs/disaster-recovery.md explains it. Check it with: noctuactl spec validate FILE
+# A whole platform: README.md in this folder explains it. Check it with: noctuactl spec validate FILE
 version: 1
 regions:
   us-east-1: {}

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Noctua (docs/metrics.md). The scrape job must be named "noctua".
+# Prometheus alert rules for Noctua (docs/reference/metrics.md). The scrape job must be named "noctua".
 #
 # Nodes page by themselves. These rules cover what a node can't report, and repeat its alarms for teams that page
 # through Alertmanager alone.

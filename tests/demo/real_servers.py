@@ -21,7 +21,7 @@ DEAD, NEW, WITNESS = noctua.REGIONS
 class ReplicaSet:
     """Five mongod, far apart, that demand TLS and a login.
 
-    Noctua's user has the role of docs/mongodb.md, and no more."""
+    Noctua's user has the role of docs/topics/mongodb.md, and no more."""
 
     REGIONS = (DEAD, DEAD, NEW, NEW, WITNESS)
     PRIORITIES = (3, 2, 1, 1, 2)

@@ -1,4 +1,6 @@
-"""The image `noctua`, in podman: tests/image/run builds it. The commands are those of docs/containers.md."""
+"""The image `noctua`, in podman: tests/image/run builds it.
+
+The commands are those of docs/start.md#try-it-on-one-machine."""
 
 import json
 import os
@@ -11,11 +13,11 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
+import manual  # noqa: E402
 import noctua  # noqa: E402
 from receiver import Receiver  # noqa: E402
 
-PAGE = (noctua.ROOT / "docs" / "containers.md").read_text()
-START, DESCRIBE, KILL, REMOVE = re.findall(r"^```sh\n(.*?)^```", PAGE, re.M | re.S)
+START, DESCRIBE, KILL, REMOVE = manual.examples(manual.section(manual.read("start.md"), "Try it on one machine"), "sh")
 FUNCTIONS = START.partition("\n\n")[0]
 
 

@@ -1,13 +1,14 @@
-"""Every command and option that the docs name exists."""
+"""Every command and option that the docs name exists, also where a sentence names only a part of a command.
+Whole commands go through the parser in test_documented_examples.py."""
 
 import re
 import subprocess
 
+import manual
 import noctua
 import pytest
 from test_reference import commands_and_options, ctl
 
-PAGES = [noctua.ROOT / "README.md", *sorted((noctua.ROOT / "docs").glob("*.md"))]
 OPTION = r"(?<![\w-])--[a-z][a-z-]*"
 
 
@@ -53,9 +54,9 @@ def faults_in(page, known):
 
 
 def test_the_docs_name_only_what_exists(known):
-    faults = {page.name: found for page in PAGES if (found := faults_in(page.read_text(), known))}
+    faults = {page.name: found for page in manual.PAGES if (found := faults_in(page.read_text(), known))}
     assert not faults
-    assert sum(is_sure for page in PAGES for _, is_sure in typed_lines(page.read_text())) > 80
+    assert sum(is_sure for page in manual.PAGES for _, is_sure in typed_lines(page.read_text())) > 80
 
 
 @pytest.mark.parametrize("page, fault", [

@@ -1,20 +1,20 @@
-"""The examples of docs/endpoints.md for pollers that no machine of ours runs: read from the page, and asked
+"""The examples of docs/topics/http.md for pollers that no machine of ours runs: read from the page, and asked
 as the kubelet and an Application Load Balancer ask."""
 
 import http.client
 import http.server
-import re
 import shlex
 import subprocess
 import threading
 import urllib.parse
 
+import manual
 import noctua
 import pytest
 import yaml
 
 HOME, OTHER = "us-east-1", "us-west-2"
-PAGE = (noctua.ROOT / "docs" / "endpoints.md").read_text()
+PAGE = manual.read("topics/http.md")
 POD = "127.0.0.2"  # an address of the machine that isn't its own localhost
 NODE = "10.0.1.20"  # a noctuad's, on the page
 SERVICE = "noctua.noctua"  # likewise
@@ -23,10 +23,7 @@ PORT = 7602  # likewise
 
 def examples(heading, language):
     """The blocks of one section."""
-    section = PAGE.split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    found = re.findall(rf"^```{language}\n(.*?)^```", section, re.M | re.S)
-    assert found, f"no {language} under {heading}"
-    return found
+    return manual.examples(manual.section(PAGE, heading), language)
 
 
 def ask(host, port, path, agent):
@@ -66,7 +63,7 @@ def kubelet_finds_it_good(probe, node):
 
 
 def test_kubernetes(group):
-    config, noctuad, application = (yaml.safe_load(text) for text in examples("Kubernetes", "yaml"))
+    config, noctuad, application = (yaml.safe_load(text) for text in examples("Kubernetes probes", "yaml"))
     node = group.followers()[0]
     assert not kubelet_finds_it_good(noctuad["livenessProbe"], node), "without `listen` nobody is there"
     listen_as_documented(node, config["listen"])
@@ -83,7 +80,7 @@ def test_kubernetes(group):
 def test_haproxy(group, world, tmp_path):
     """The page's backend; the whole example has a test of its own (test_endpoints.py)."""
     (front,) = noctua.free_ports(1)
-    (backend,) = [text for text in re.findall(r"^```\n(.*?)^```", PAGE, re.M | re.S) if "httpchk" in text]
+    (backend,) = examples("Load balancers", "haproxy")
     for old, new in (("10.0.1.10:8080", world.addresses["regions"][HOME]["http"]),
                      (f"port {PORT}", f"port {group.nodes['n2'].http_port}")):
         assert old in backend
@@ -172,11 +169,11 @@ def run_targets(location, node, directory):
 
 @pytest.mark.slow
 def test_application_load_balancer(group, tmp_path):
-    settings = target_group(examples("AWS Application Load Balancer", "sh")[0])
+    settings = target_group(examples("Load balancers", "sh")[0])
     interval, timeout = (int(settings[f"HealthCheck{n}Seconds"]) for n in ("Interval", "Timeout"))
     assert 5 <= interval <= 300 and 2 <= timeout < interval
     assert all(2 <= int(settings[f"{n}ThresholdCount"]) <= 10 for n in ("Healthy", "Unhealthy"))
-    (location,) = examples("AWS Application Load Balancer", "nginx")
+    (location,) = examples("Load balancers", "nginx")
     ports, nginx = run_targets(location, group.nodes["n2"], tmp_path)
 
     def healthy():

@@ -3,6 +3,7 @@
 import json
 import re
 
+import manual
 import noctua
 import pytest
 from conftest import running_group
@@ -77,7 +78,7 @@ def play(group, rows, **values):
 
 
 def test_every_command_is_tried():
-    reference = (noctua.ROOT / "docs" / "cli.md").read_text().partition("| option |")[0]
+    reference = manual.section(manual.read("reference/cli.md"), "Commands")
     commands = {words.strip() for words in re.findall(r"^\| `((?:[a-z-]+(?: |(?=`)))+)", reference, re.M)}
     lines = [row[0] for row in OFFLINE + QUESTIONS + CHANGES + DECISIONS + MOVES + MEMBERS] + IDLE
     tried = {" ".join(line.split()[:length]) for line in lines for length in (1, 2)}

@@ -291,7 +291,7 @@ def test_region_hangs(moving, replica_set, writer, world):
     hung = replica_set.members[:2]
     for member in hung:
         member.stop()
-    # Real secondaries hold on to a source that hangs, for one minute to two (docs/mongodb.md, "Limits").
+    # Real secondaries hold on to a source that hangs, for one minute to two (docs/topics/mongodb.md, "Limits").
     moving.wait_for_active(WEST, seconds=240)
     noctua.wait_until(lambda: region_of_primary(replica_set, hung) == WEST, 10, "it was promoted")
     writer.wait_for_more()
@@ -669,7 +669,7 @@ def test_without_a_write_check(bare_group, replica_set):
     assert region_of_primary(replica_set) == WEST
 
 
-# The least that watching and promoting take (docs/mongodb.md); serverStatus is for a figure only.
+# The least that watching and promoting take (docs/topics/mongodb.md); serverStatus is for a figure only.
 PRIVILEGES = [
     {"resource": {"cluster": True}, "actions": [
         "replSetGetStatus", "replSetGetConfig", "replSetConfigure", "replSetStateChange"]},

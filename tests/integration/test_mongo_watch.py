@@ -13,7 +13,7 @@ PASSWORD = "correct-horse-battery"
 WRONG = "wrong-staple"
 KEY = "c2VjcmV0a2V5Zm9ydGVzdHM" * 3
 
-# The least that watching takes (docs/mongodb.md).
+# The least that watching takes (docs/topics/mongodb.md).
 ACTIONS = ["replSetGetStatus", "replSetGetConfig"]
 PRIVILEGES = [
     {"resource": {"cluster": True}, "actions": ACTIONS},

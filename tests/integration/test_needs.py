@@ -4,6 +4,7 @@ import fnmatch
 import json
 import re
 
+import manual
 import noctua
 import pytest
 import yaml
@@ -76,7 +77,7 @@ def test_the_example_policies_are_what_the_drivers_need():
 
 
 def test_the_first_policy_of_the_manual_is_enough():
-    page = (noctua.ROOT / "docs" / "getting-started.md").read_text()
+    page = manual.read("start.md")
     policy = json.loads(re.search(r'^```json\n(\{"Version".*?)^```', page, re.M | re.S).group(1))
     assert grants(policy) == grants(needs(EXAMPLE)["aws"][0]["policy"])
 
@@ -96,7 +97,7 @@ def test_the_example_role_is_what_the_driver_needs():
 
 
 def test_the_firewall_table_has_every_host():
-    page = (noctua.ROOT / "docs" / "planning.md").read_text()
+    page = manual.read("plan.md")
     table = re.search(r"^Out of a node.*?\n\n(.*?)\n\n", page, re.M | re.S).group(1)
     named = set(re.findall(r"`([^`]+)`", table))
     hosts = needs(WITH_ROLE)["hosts"]

@@ -1,4 +1,4 @@
-"""The scenarios of docs/disaster-recovery.md, from deploy/nocturnal, each with the leader killed in the middle."""
+"""The scenarios of deploy/nocturnal/README.md, from deploy/nocturnal, each with the leader killed in the middle."""
 
 import re
 import subprocess
@@ -34,7 +34,7 @@ def test_the_spec_has_no_warning_and_names_what_is_shipped():
     assert (done.returncode, done.stderr) == (0, "") and "warning" not in done.stdout.lower(), done
     spec = (SHIPPED / "spec.yaml").read_text()
     assert {*re.findall(r"- run: (\S+)", spec), "common.sh"} == {p.name for p in (SHIPPED / "programs").iterdir()}
-    page = (noctua.ROOT / "docs" / "disaster-recovery.md").read_text()
+    page = (SHIPPED / "README.md").read_text()
     runbooks = re.findall(r"(?m)^ {6}([a-z-]+):$", spec.partition("runbooks:")[2])
     assert runbooks and [name for name in runbooks if f"`{name}`" not in page] == []
 

@@ -1,4 +1,4 @@
-"""The scenarios of docs/disaster-recovery.md that restore data: real mongodump and mongorestore, and a real mongod.
+"""The scenarios of deploy/nocturnal/README.md that restore data: real mongodump and mongorestore, and a real mongod.
 
 The group watches the test world's replica set. One mongod holds the data, as production and as the scratch server.
 """

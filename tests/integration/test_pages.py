@@ -1,4 +1,4 @@
-"""What is paged about services, and what isn't (the list: docs/alarms.md)."""
+"""What is paged about services, and what isn't (the list: docs/reference/alarms.md)."""
 
 import contextlib
 import json

@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 import jsonschema
+import manual
 import noctua
 import pytest
 import yaml
@@ -59,7 +60,7 @@ def ctl(*arguments):
 def commands_and_options():
     """Each command with its own options, as the reference has them."""
     rows = re.findall(r"^\| `([a-z][a-z-]*(?: [a-z]+(?=[ `]))?).*\|([^|]*)\|$",
-                      ctl("reference", "markdown").stdout.partition("| option |")[0], re.M)
+                      ctl("reference", "markdown").stdout.partition("## Options")[0], re.M)
     assert len(rows) > 40
     return {command: set(re.findall(r"--[a-z-]+", options)) for command, options in rows}
 
@@ -99,10 +100,10 @@ def test_manual_of_the_daemon(tmp_path):
 
 @pytest.mark.parametrize("page, form", [("cli.md", "markdown"), ("configuration.md", "configuration")])
 def test_pages_are_as_the_tables_are(page, form):
-    assert (ROOT / "docs" / page).read_text() == ctl("reference", form).stdout, "make reference"
+    assert manual.read(f"reference/{page}") == ctl("reference", form).stdout, "make reference"
 
 
-METRICS = (ROOT / "docs" / "metrics.md").read_text()
+METRICS = manual.read("reference/metrics.md")
 
 
 def metric_names(text):
@@ -111,12 +112,13 @@ def metric_names(text):
 
 def test_the_manual_lists_no_key_that_has_one_value():
     """Released specs have these keys, so the schema still takes them."""
-    manual = (noctua.ROOT / "docs" / "configuration.md").read_text()
-    assert not re.findall(r"^\| `(?:failback|plan)` .*|^\| `mode` .*\[records\].*", manual, re.M)
+    page = manual.read("reference/configuration.md")
+    assert re.findall(r"^- `mode` .*", page, re.M)
+    assert not re.findall(r"^- `(?:failback|plan)`.*|^- `mode`.*\[records\].*", page, re.M)
 
 
 def test_every_metric_has_its_row():
-    rows = "".join(re.findall(r"^\| `noctua_.*\n", METRICS, re.M))
+    rows = "".join(re.findall(r"^- `noctua_.*\n", METRICS, re.M))
     sources = [*ROOT.glob("coordinator/endpoints/metrics/*.c"), ROOT / "coordinator/endpoints/endpoints.c"]
     names = set.union(*(metric_names(source.read_text()) for source in sources))
     assert len(names) > 40 and metric_names(rows) == names

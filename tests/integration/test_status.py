@@ -1,6 +1,5 @@
 """What `status` and the answers to commands tell while a region is down, and that their advice works."""
 
-import re
 import shlex
 
 import noctua
@@ -30,14 +29,6 @@ def wait_for_summary(group, *parts):
         return all(part in line for part in parts) and line
 
     return noctua.wait_until(said, 40, f"status begins with {parts}")
-
-
-def test_the_docs_name_each_concern_with_its_level():
-    table = (noctua.ROOT / "coordinator/explain/concerns/concerns.c").read_text()
-    rows = re.findall(r'ROW\("(.+?)", +\w+, +(\w+),', table)
-    lines = re.findall(r"^\| (`.+?) \| (now|soon|know) \|", (noctua.ROOT / "docs/status.md").read_text(), re.M)
-    documented = {(word, level.upper()) for words, level in lines for word in re.findall("`(.+?)`", words)}
-    assert rows and set(rows) == documented
 
 
 @pytest.mark.slow

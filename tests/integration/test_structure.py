@@ -1,4 +1,4 @@
-"""Left may not include right: what each module's include path shows, and what core touches; links of the manual."""
+"""Left may not include right: what each module's include path shows, and what core touches."""
 
 import json
 import re
@@ -9,7 +9,7 @@ from pathlib import Path
 import noctua
 import pytest
 
-# module: the modules that it may use besides base and core (docs/architecture.md)
+# module: the modules that it may use besides base and core (docs/internals/architecture.md)
 USES = {
     "codec": set(),
     "yaml": {"codec"},
@@ -94,7 +94,7 @@ def test_messages_take_their_commands_from_the_table():
 
 
 def test_a_kind_of_capacity_stays_in_its_folder():
-    """Outside its folder, the code of at most four files names it (docs/architecture.md)."""
+    """Outside its folder, the code of at most four files names it (docs/internals/architecture.md)."""
     table = (noctua.ROOT / "coordinator/core/include/core/target_kinds.def").read_text()
     kinds = re.findall(r"^X\(\d+, \w+, (\w+),", re.sub(r"#ifndef.*?#endif", "", table, flags=re.S), re.M)
     assert len(kinds) >= 3
@@ -121,28 +121,6 @@ def test_the_chart_has_the_version_of_the_product():
     version = re.search(r"^ *version: '(.*)',$", (noctua.ROOT / "meson.build").read_text(), re.M).group(1)
     chart = (noctua.ROOT / "deploy" / "helm" / "noctua" / "Chart.yaml").read_text()
     assert re.findall(r"^(?:version|appVersion): (.*)$", chart, re.M) == [version, version]
-
-
-def without_code(page):
-    return re.sub(r"^```.*?^```", "", page.read_text(), flags=re.M | re.S)
-
-
-def anchors(page):
-    """As GitHub makes them from headings."""
-    headings = re.findall(r"^#+ (.+)$", without_code(page), re.M)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
-
-
-def test_links_between_pages_lead_somewhere():
-    pages = [p for where in ("*.md", "docs/*.md", "tests/*/*.md", "jepsen/*.md") for p in noctua.ROOT.glob(where)]
-    broken = []
-    for page in pages:
-        for link in re.findall(r"\]\(([^)\s:]+)\)", without_code(page)):
-            name, _, anchor = link.partition("#")
-            to = page.parent / name if name else page
-            if not to.exists() or (anchor and anchor not in anchors(to)):
-                broken.append(f"{page.relative_to(noctua.ROOT)}: {link}")
-    assert len(pages) > 20 and not broken
 
 
 def test_the_web_page_names_every_kind_of_step():

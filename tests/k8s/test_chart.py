@@ -1,4 +1,4 @@
-"""The Helm chart and the probes of docs/endpoints.md, under the Pod Security level `restricted`. No pod runs."""
+"""The Helm chart and the probes of docs/topics/http.md, under the Pod Security level `restricted`. No pod runs."""
 
 import copy
 import os
@@ -61,7 +61,7 @@ def test_the_pod_is_restricted(server, pod):
 
 
 def test_the_documented_probes_are_restricted(server, pod):
-    page = (noctua.ROOT / "docs" / "endpoints.md").read_text()
+    page = (noctua.ROOT / "docs/topics/http.md").read_text()
     probes = re.findall(r"^```yaml\n(# the container of .*?)^```", page, re.M | re.S)
     assert [admission(server, pod, **yaml.safe_load(text)) for text in probes] == [201, 201]
 

@@ -67,7 +67,7 @@
 #endif
 
 #define CLAIM(name, holds) assert((holds) || !name)
-bool probes_after_suspect = true;   /* invariant 5 of docs/protocol.md */
+bool probes_after_suspect = true;   /* invariant 5 of docs/internals/protocol.md */
 bool confirmed_in_real_time = true; /* confirm has passed since SUSPECT was committed */
 bool no_alive_vote_since = true;    /* no vote of the two was up in the log since SUSPECT */
 bool cites_the_last_word = true;    /* no report that is older than its node's last entry */

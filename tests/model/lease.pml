@@ -34,7 +34,7 @@
 #endif
 
 #define CLAIM(name, holds) assert((holds) || !name)
-bool one_holder = true;           /* invariant 2 of docs/protocol.md */
+bool one_holder = true;           /* invariant 2 of docs/internals/protocol.md */
 bool switch_after_the_last = true; /* no promotion while the old region may hold it */
 bool holder_is_active = true;     /* none gets one after the switch away from it */
 bool primary_is_with_the_holder = true; /* nor while the primary is elsewhere, or may still be sent there */

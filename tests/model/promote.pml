@@ -30,7 +30,7 @@
 #define RIVAL_HOLD (3 * TIMEOUT)
 
 #define CLAIM(name, holds) assert((holds) || !name)
-bool one_election_a_request = true; /* invariant 35 of docs/protocol.md */
+bool one_election_a_request = true; /* invariant 35 of docs/internals/protocol.md */
 bool handover_loses_nothing = true; /* no election that the leader calls in time deposes a writing primary */
 bool never_reached = true;
 

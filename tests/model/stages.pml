@@ -362,7 +362,7 @@ inline observe() {
 /* In a person's failover a healthy standby gets all the time that it needs, so that a deadlock isn't excused as a dead standby. */
 #define START_GOES_ON (kind == PERSONS_FAILOVER && health[B] != OUTAGE)
 
-/* What docs/limits.md lists, what a gate holds, and what is left to a person. */
+/* What docs/reference/limits.md lists, what a gate holds, and what is left to a person. */
 #define IS_EXCUSED (paused || step == ASKING || was_cancelled || users_were_moved || !MOVES_ARE_LEFT || \
                     (kind == PERSONS_FAILOVER && DEAD(to)) || \
                     (kind == SWITCHOVER && !HAS_SWITCHED && !IS_UNTOUCHED && DEAD(from) && DEAD(to)) || \

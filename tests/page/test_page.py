@@ -11,11 +11,12 @@ import pytest
 import scene
 from scene import HOME, NEXT
 
-import noctua  # scene has added its folder to the path
+import manual  # scene has added its folder to the path
+import noctua
 from browser import Browser, Tab
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b> &amp; </script>"
-DOCS = (noctua.ROOT / "docs" / "page.md").read_text()
+DOCS = manual.section(manual.read("topics/http.md"), "The web page")
 
 # The lowest contrast of any visible text against what lies behind it (WCAG 2.2, "contrast ratio").
 LOWEST_CONTRAST = """(() => {

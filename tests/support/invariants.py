@@ -1,4 +1,4 @@
-"""What must hold whatever was done to the group (docs/protocol.md): asserted after each test,
+"""What must hold whatever was done to the group (docs/internals/protocol.md): asserted after each test,
 from the world's ledger and from what every node applied.
 
 Each node logs every event of its committed state with the event's index, so the logs of all nodes

@@ -1,5 +1,6 @@
 /* Facts about the group and the world: NODES, LEADER, FEATURE, OPINION, EXPIRE, TICK, SUSPECT and
- * the derived UNSUSPECT (docs/protocol.md, "From a failure to a move"; tests/model/decide.pml). */
+ * the derived UNSUSPECT (docs/internals/protocol.md, "From a failure to a move";
+ * tests/model/decide.pml). */
 #include <string.h>
 
 #include "apply.h"

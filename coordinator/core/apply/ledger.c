@@ -9,7 +9,7 @@
 #include "words.h"
 
 #define LATCH_FOLLOWS_MS                                                                           \
-    40000 /* until Route 53's checkers have read the object (docs/latch.md)                        \
+    40000 /* until Route 53's checkers have read the object (docs/topics/dns.md#the-latch)         \
            */
 
 /* --- outages --- */

@@ -1,5 +1,5 @@
-/* The life of a step: intent, attempts, acceptance, closing, outcome (docs/protocol.md, "Exactly
- * once at a target"; tests/model/move.pml). */
+/* The life of a step: intent, attempts, acceptance, closing, outcome (docs/internals/protocol.md,
+ * "Exactly once at a target"; tests/model/move.pml). */
 #include <string.h>
 
 #include "apply.h"

@@ -8,7 +8,7 @@
 
 /* The last rows of each. */
 #define AWS_ROLE_ROWS                                                                              \
-    {"role", VALUE_OTHER, .doc = "the IAM role to assume for this", .schema = AWS_TEXT}, {         \
+    {"role", VALUE_OTHER, .doc = "the IAM role to assume", .schema = AWS_TEXT}, {                  \
         "external_id", VALUE_OTHER, .doc = "the external ID for that role", .schema = AWS_TEXT     \
     }
 

@@ -115,7 +115,7 @@ enum error_code mongo_by_hand(const struct by_hand *move, uint32_t place, struct
         "    # '--username alice --tlsCAFile ca.pem'. mongosh asks for the password\n"
         "    # twice. The set takes no writes between the two times, for about 10 s at most.\n"
         "    # This needs a primary. If the set has lost its majority, follow \"By hand\" in\n"
-        "    # Noctua's docs/mongodb-recovery.md first.\n");
+        "    # Noctua's docs/topics/mongodb-recovery.md first.\n");
     write_uri(move, &uri);
     struct mongo_region region = region_of_move(move);
     buffer_append_format(

@@ -1,5 +1,5 @@
-/* Makes a member of the target region primary. The rules are in docs/protocol.md, "Promotion", and
- * tests/model/promote.pml checks them.
+/* Makes a member of the target region primary. The rules are in docs/internals/protocol.md,
+ * "Promotion", and tests/model/promote.pml checks them.
  *
  * A voter refuses a candidate that lacks the voter's newest write. While a primary takes writes,
  * every candidate lacks one by the time its request arrives. So the primary has to stop first:

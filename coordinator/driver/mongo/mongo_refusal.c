@@ -21,9 +21,10 @@ static const struct refusal {
     const char *advice;
 } refusals[] = {
     /* Closing the step takes a reconfiguration, too, which needs the same right. */
-    {13, REMEDY_WAIT, NULL, "give Noctua's user the role of docs/mongodb.md"}, /* Unauthorized */
-    {74, REMEDY_WAIT, NULL, "too few members answer the primary"},             /* NodeNotFound */
-    {109, REMEDY_WAIT, NULL, ""},    /* ConfigurationInProgress */
+    {13, REMEDY_WAIT, NULL,
+     "give Noctua's user the role of docs/topics/mongodb.md"},     /* Unauthorized */
+    {74, REMEDY_WAIT, NULL, "too few members answer the primary"}, /* NodeNotFound */
+    {109, REMEDY_WAIT, NULL, ""},                                  /* ConfigurationInProgress */
     {117, REMEDY_WAIT, NULL, ""},    /* ConflictingOperationInProgress */
     {308, REMEDY_WAIT, NULL, ""},    /* CurrentConfigNotCommittedYet */
     {50, REMEDY_RETRY, NULL, ""},    /* MaxTimeMSExpired */

@@ -1,4 +1,4 @@
-// The web page (docs/page.md). It reads two documents, and changes nothing. "#/NAME" opens a service.
+// The web page (docs/topics/http.md). It reads two documents, and changes nothing. "#/NAME" opens a service.
 
 import { concernCards, concernCommand, LEVEL_TONES } from "./concerns.js";
 import { detailSections } from "./details.js";

@@ -14,72 +14,147 @@
 enum subject { OF_GROUP, OF_SERVICE, OF_RUN, OF_OVERRIDE, OF_NODE };
 
 struct row {
-    const char *word;
+    struct concern_kind kind;
     enum subject subject;
-    enum concern_level level;
-    enum alarm alarm;
     concern_test *holds;
     const char *predicate; /* of the sentence, behind the service's name; NULL: `holds` writes it */
 };
 
-/* Loudest first. */
+/* Loudest first. After a change, `make reference` writes the manual's table again. */
 /* clang-format off */
 static const struct row rows[] = {
-#define ROW(word, subject, level, alarm, test, predicate) \
-    {word, OF_##subject, CONCERN_##level, ALARM_##alarm, concern_##test, predicate}
-    ROW("NO QUORUM",           GROUP,    NOW,  NO_QUORUM,         no_quorum,         NULL),
-    ROW("AUTOMATION HALTED",   GROUP,    NOW,  DIGESTS_DIFFER,    halted,            NULL),
-    ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           blocked,           NULL),
-    ROW("DOWN",                SERVICE,  NOW,  DOWN,              down,              NULL),
-    ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   approval,          NULL),
-    ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           turn_blocked,      NULL),
-    ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   turn_approval,     NULL),
-    ROW("SUSPECT",             SERVICE,  NOW,  SUSPECT,           suspect,           NULL),
-    ROW("DOWN",                SERVICE,  NOW,  NONE,              observed,          NULL),
-    ROW("ERRORS",              SERVICE,  NOW,  ERRORS,            errors,            NULL),
-    ROW("HALF MOVED",          SERVICE,  NOW,  MOVE_STOPPED,      half_moved,        "is between two regions"),
-    ROW("STOPPED",             SERVICE,  NOW,  MOVE_STOPPED,      stopped,           "has an operation that stopped"),
-    ROW("SWITCH WAITS",        SERVICE,  NOW,  MOVE_STOPPED,      switch_waits,      NULL),
-    ROW("RECORDS WAIT",        SERVICE,  NOW,  MOVE_STOPPED,      records_wait,      NULL),
-    ROW("STEP WAITS",          SERVICE,  NOW,  MOVE_STOPPED,      step_waits,        "has an operation that makes no progress"),
-    ROW("STORE WRITABLE",      SERVICE,  NOW,  STORE_WRITABLE,    store_writable,    NULL),
-    ROW("TOO LITTLE CAPACITY", SERVICE,  NOW,  CAPACITY,          capacity,          "runs fewer copies than its move wanted"),
-    ROW("RECORDS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, records_elsewhere, "has DNS records that send users to another region"),
-    ROW("ANSWERS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, answers_elsewhere, "has name servers that send users to another region"),
-    ROW("FOREIGN CHANGE",      SERVICE,  NOW,  FOREIGN_CHANGE,    foreign_change,    "has a record or a fence that somebody else changed"),
-    ROW("RECORDS REPAIRED",    SERVICE,  NOW,  RECORDS_REPAIRED,  records_repaired,  "had DNS records that somebody pointed to a region that is down"),
-    ROW("RUNBOOK WAITS",       RUN,      NOW,  RUN_WAITS,         run_waits,         "has a runbook that waits for a person"),
-    ROW("RUNBOOK FAILED",      RUN,      NOW,  RUN_FAILED,        run_failed,        "has a runbook that failed"),
-    ROW("RUNBOOK LATE",        RUN,      NOW,  RUN_LATE,          run_late,          "has a runbook that takes longer than expected"),
-    ROW("MOVE ENDED",          SERVICE,  NOW,  MOVE_TURNED,       move_ended,        NULL),
-    ROW("MOVE UNDONE",         SERVICE,  NOW,  MOVE_TURNED,       move_undone,       NULL),
-    ROW("MOVE REDIRECTED",     SERVICE,  NOW,  MOVE_TURNED,       move_redirected,   NULL),
-    ROW("BACKUP MISSING",      SERVICE,  NOW,  BACKUP_MISSING,    backup_missing,    "has missed two backups in a row"),
-    ROW("BACKUP LATE",         SERVICE,  NOW,  BACKUP_LATE,       backup_bad,        "has no recent backup in S3"),
-    ROW("BACKUP SMALL",        SERVICE,  NOW,  BACKUP_SMALL,      backup_bad,        "has a backup that is much smaller than usual"),
-    ROW("CLOCKS DIFFER",       GROUP,    NOW,  CLOCKS_DIFFER,     clocks_differ,     NULL),
-    ROW("CLOCK WRONG",         GROUP,    NOW,  CLOCK_WRONG,       clock_wrong,       NULL),
-    ROW("CERTIFICATE",         NODE,     NOW,  CERTIFICATE,       certificate,       NULL),
-    ROW("PAUSE FORGOTTEN",     OVERRIDE, NOW,  PAUSE_FORGOTTEN,   pause_forgotten,   NULL),
-    ROW("NO PRIMARY",          SERVICE,  SOON, NO_PRIMARY,        no_primary,        "has a replica set without a primary, and moving won't help"),
-    ROW("WRITES FAIL",         SERVICE,  SOON, WRITES_FAIL,       writes_fail,       "has a primary that finishes no write"),
-    ROW("NOT WATCHED",         SERVICE,  SOON, NOT_READY,         unwatched,         "is not watched: no node can probe its active region"),
-    ROW("CAN'T MOVE",          SERVICE,  SOON, NONE,              immovable,         "has DNS records that a move could not change"),
-    ROW("PRIMARY ELSEWHERE",   SERVICE,  SOON, PRIMARY_ELSEWHERE, primary_elsewhere, "has its primary in another region"),
-    ROW("BACKUP UNREAD",       SERVICE,  SOON, BACKUP_UNREAD,     backup_unread,     "has backups that the leader can't list"),
-    ROW("moving",              SERVICE,  KNOW, MOVING,            moving,            NULL),
-    ROW("vetoed",              OVERRIDE, KNOW, NONE,              veto,              NULL),
-    ROW("paused",              OVERRIDE, KNOW, NONE,              pause,             NULL),
-    ROW("maintenance",         OVERRIDE, KNOW, NONE,              maintenance,       NULL),
-    ROW("too few observers",   GROUP,    SOON, NONE,              few_observers,     NULL),
-    ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now"),
-    ROW("standby errors",      SERVICE,  SOON, NONE,              standby_errors,    "has a standby that fails many probes"),
-    ROW("not prepared",        SERVICE,  SOON, NONE,              unprepared,        "would need Route 53's control plane for its next move"),
-    ROW("missed run",          SERVICE,  SOON, NONE,              run_missed,        "has missed a run of a runbook"),
+#define ROW(word, subject, level, alarm, test, predicate, meaning, remedy) \
+    {{word, CONCERN_##level, ALARM_##alarm, meaning, remedy}, OF_##subject, concern_##test, predicate}
+    ROW("NO QUORUM",           GROUP,    NOW,  NO_QUORUM,         no_quorum,         NULL,
+        "This node sees no majority of the nodes. Nothing moves, and commands are "
+        "refused. The alarm fires after `alarm.no_quorum_after`.", NULL),
+    ROW("AUTOMATION HALTED",   GROUP,    NOW,  DIGESTS_DIFFER,    halted,            NULL,
+        "Two nodes hold different states, because of damaged data or a bug. Nothing moves "
+        "automatically.", NULL),
+    ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           blocked,           NULL,
+        "The active region is confirmed down, but a [gate](cli.md#gates) forbids the move.", NULL),
+    ROW("DOWN",                SERVICE,  NOW,  DOWN,              down,              NULL,
+        "The active region looks down, and no move is coming: votes or the quorum are "
+        "missing, the region is in maintenance, or another operation is open. The alarm "
+        "fires after 30 s. It also fires if a move is overdue: after 55 s, or 5 s after a "
+        "longer `confirm`.", NULL),
+    ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   approval,          NULL,
+        "Mode `advise` asks you to approve a failover.", NULL),
+    ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           turn_blocked,      NULL,
+        "Also shown when a gate blocks the undo or redirection of a move.", NULL),
+    ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   turn_approval,     NULL,
+        "It also asks before it undoes or redirects a move.", NULL),
+    ROW("SUSPECT",             SERVICE,  NOW,  SUSPECT,           suspect,           NULL,
+        "Enough regions see the active region down, and the confirm window runs.", NULL),
+    ROW("DOWN",                SERVICE,  NOW,  NONE,              observed,          NULL,
+        "The active region is down, and the mode is `observe`.",
+        "{explain}"),
+    ROW("ERRORS",              SERVICE,  NOW,  ERRORS,            errors,            NULL,
+        "[Many probes](../topics/checks.md#regions-that-fail-in-part) of the active "
+        "region fail.", NULL),
+    ROW("HALF MOVED",          SERVICE,  NOW,  MOVE_STOPPED,      half_moved,        "is between two regions",
+        "A move ended between two regions.", NULL),
+    ROW("STOPPED",             SERVICE,  NOW,  MOVE_STOPPED,      stopped,           "has an operation that stopped",
+        "A step was refused, or its result is unknown.", NULL),
+    ROW("SWITCH WAITS",        SERVICE,  NOW,  MOVE_STOPPED,      switch_waits,      NULL,
+        "A [move waits](#a-move-that-waits) before its switch.", NULL),
+    ROW("RECORDS WAIT",        SERVICE,  NOW,  MOVE_STOPPED,      records_wait,      NULL,
+        "A move waits for DNS after its switch.", NULL),
+    ROW("STEP WAITS",          SERVICE,  NOW,  MOVE_STOPPED,      step_waits,        "has an operation that makes no progress",
+        "A step has made no progress for 30 s.", NULL),
+    ROW("STORE WRITABLE",      SERVICE,  NOW,  STORE_WRITABLE,    store_writable,    NULL,
+        "`before_switch` may have left a data store writable outside the active region.", NULL),
+    ROW("TOO LITTLE CAPACITY", SERVICE,  NOW,  CAPACITY,          capacity,          "runs fewer copies than its move wanted",
+        "The new region runs fewer replicas than the move wanted, or was a cold standby and fails "
+        "its checks.", NULL),
+    ROW("RECORDS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, records_elsewhere, "has DNS records that send users to another region",
+        "DNS records point to a region that isn't active.", NULL),
+    ROW("ANSWERS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, answers_elsewhere, "has name servers that send users to another region",
+        "The records are right, but name servers answer with another region (alarm after "
+        "30 s).", NULL),
+    ROW("FOREIGN CHANGE",      SERVICE,  NOW,  FOREIGN_CHANGE,    foreign_change,    "has a record or a fence that somebody else changed",
+        "Somebody else changed a record or a fence.", NULL),
+    ROW("RECORDS REPAIRED",    SERVICE,  NOW,  RECORDS_REPAIRED,  records_repaired,  "had DNS records that somebody pointed to a region that is down",
+        "Somebody pointed records to a dead region, and Noctua rewrites them. The alarm "
+        "clears after 5 minutes.", NULL),
+    ROW("RUNBOOK WAITS",       RUN,      NOW,  RUN_WAITS,         run_waits,         "has a runbook that waits for a person",
+        "A run waits for a person, or for its program's silent node. The alarm fires "
+        "after 20 s.", NULL),
+    ROW("RUNBOOK FAILED",      RUN,      NOW,  RUN_FAILED,        run_failed,        "has a runbook that failed",
+        "A run has failed, or a failover went on without its `before_switch`. The alarm "
+        "clears after an hour, or with the runbook's next run.", NULL),
+    ROW("RUNBOOK LATE",        RUN,      NOW,  RUN_LATE,          run_late,          "has a runbook that takes longer than expected",
+        "A run takes longer than its `expect`.", NULL),
+    ROW("MOVE ENDED",          SERVICE,  NOW,  MOVE_TURNED,       move_ended,        NULL,
+        "Noctua [ended a move](#a-move-that-noctua-gave-up).", NULL),
+    ROW("MOVE UNDONE",         SERVICE,  NOW,  MOVE_TURNED,       move_undone,       NULL,
+        "Noctua moved the service back.", NULL),
+    ROW("MOVE REDIRECTED",     SERVICE,  NOW,  MOVE_TURNED,       move_redirected,   NULL,
+        "Noctua chose a third region.", NULL),
+    ROW("BACKUP MISSING",      SERVICE,  NOW,  BACKUP_MISSING,    backup_missing,    "has missed two backups in a row",
+        "No runbook with `counts_as: backup` has succeeded for two periods.", NULL),
+    ROW("BACKUP LATE",         SERVICE,  NOW,  BACKUP_LATE,       backup_bad,        "has no recent backup in S3",
+        "The newest backup in S3 is too old, or there is none.", NULL),
+    ROW("BACKUP SMALL",        SERVICE,  NOW,  BACKUP_SMALL,      backup_bad,        "has a backup that is much smaller than usual",
+        "The newest backup is empty or below `min_size`.", NULL),
+    ROW("CLOCKS DIFFER",       GROUP,    NOW,  CLOCKS_DIFFER,     clocks_differ,     NULL,
+        "No majority of clocks agrees within 5 s, so nothing moves automatically.", NULL),
+    ROW("CLOCK WRONG",         GROUP,    NOW,  CLOCK_WRONG,       clock_wrong,       NULL,
+        "One node's clock is more than 5 s off.", NULL),
+    ROW("CERTIFICATE",         NODE,     NOW,  CERTIFICATE,       certificate,       NULL,
+        "A node's certificate or revocation list expires within 7 days. After that, the "
+        "node can't connect to the others.", NULL),
+    ROW("PAUSE FORGOTTEN",     OVERRIDE, NOW,  PAUSE_FORGOTTEN,   pause_forgotten,   NULL,
+        "A pause is older than `alarm.pause_forgotten_after`.", NULL),
+    ROW("NO PRIMARY",          SERVICE,  SOON, NO_PRIMARY,        no_primary,        "has a replica set without a primary, and moving won't help",
+        "With `steer: none`, the replica set has no primary. The alarm fires after 15 s.", NULL),
+    ROW("WRITES FAIL",         SERVICE,  SOON, WRITES_FAIL,       writes_fail,       "has a primary that finishes no write",
+        "The primary answers, but `write_check` fails. The alarm fires after about 30 s.", NULL),
+    ROW("NOT WATCHED",         SERVICE,  SOON, NOT_READY,         unwatched,         "is not watched: no node can probe its active region",
+        "No node can probe the active region (alarm after 45 s).", NULL),
+    ROW("CAN'T MOVE",          SERVICE,  SOON, NONE,              immovable,         "has DNS records that a move could not change",
+        "Route 53 would refuse to change the records.",
+        "{ready}"),
+    ROW("PRIMARY ELSEWHERE",   SERVICE,  SOON, PRIMARY_ELSEWHERE, primary_elsewhere, "has its primary in another region",
+        "The replica set's primary is outside the active region, and the service doesn't "
+        "follow. The alarm fires after `alarm.primary_elsewhere_after`.", NULL),
+    ROW("BACKUP UNREAD",       SERVICE,  SOON, BACKUP_UNREAD,     backup_unread,     "has backups that the leader can't list",
+        "The leader can't list the backups. The alarm fires after 15 minutes.", NULL),
+    ROW("moving",              SERVICE,  KNOW, MOVING,            moving,            NULL,
+        "A failover or switchover is under way. The alarm stays for at least 5 s after "
+        "its end.", NULL),
+    ROW("vetoed",              OVERRIDE, KNOW, NONE,              veto,              NULL,
+        "A veto is in force, so no move may begin.",
+        "{unveto}"),
+    ROW("paused",              OVERRIDE, KNOW, NONE,              pause,             NULL,
+        "A pause is in force, so no move or step may begin.",
+        "{resume}"),
+    ROW("maintenance",         OVERRIDE, KNOW, NONE,              maintenance,       NULL,
+        "A region's failures are ignored.",
+        "{unmaintenance}"),
+    ROW("too few observers",   GROUP,    SOON, NONE,              few_observers,     NULL,
+        "Too few regions vote for an automatic failover.",
+        "Start the silent nodes."),
+    ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now",
+        "A failover would fail (alarm after `alarm.not_ready_after`, unless vetoed or "
+        "paused).", NULL),
+    ROW("standby errors",      SERVICE,  SOON, NONE,              standby_errors,    "has a standby that fails many probes",
+        "Many probes of a standby fail.",
+        "Fix the standby."),
+    ROW("not prepared",        SERVICE,  SOON, NONE,              unprepared,        "would need Route 53's control plane for its next move",
+        "The [latch](../topics/dns.md#the-latch) isn't armed.",
+        "{dns_prepare}"),
+    ROW("missed run",          SERVICE,  SOON, NONE,              run_missed,        "has missed a run of a runbook",
+        "A scheduled run didn't begin.",
+        "{runs}"),
 #undef ROW
 };
 /* clang-format on */
 _Static_assert(ARRAY_LENGTH(rows) <= CONCERN_KIND_MAX, "a number for each kind");
+
+const struct concern_kind *concern_kind_at(uint32_t kind) {
+    return kind < ARRAY_LENGTH(rows) ? &rows[kind].kind : NULL;
+}
 
 struct search {
     const struct api_facts *facts;
@@ -119,11 +194,11 @@ static void judge(const struct search *search, uint32_t kind, uint32_t place) {
     const struct api_facts *facts = search->facts;
     const struct row *row = &rows[kind];
     struct concern concern = {.kind = kind,
-                              .word = row->word,
-                              .level = row->level,
+                              .word = row->kind.word,
+                              .level = row->kind.level,
                               .service = service_of(facts->state, row->subject, place),
                               .region = NONE_INDEX,
-                              .alarm = row->alarm};
+                              .alarm = row->kind.alarm};
     bool is_wanted = search->service == NONE_INDEX || concern.service == NONE_INDEX ||
                      search->service == concern.service;
     if (!is_wanted || !row->holds(facts, place, &concern) ||
@@ -142,7 +217,7 @@ static void judge(const struct search *search, uint32_t kind, uint32_t place) {
 
 static void find(const struct search *search) {
     for (uint32_t kind = 0; kind < ARRAY_LENGTH(rows); kind++) {
-        bool is_wanted = (search->alarms & ALARM_BIT(rows[kind].alarm)) != 0;
+        bool is_wanted = (search->alarms & ALARM_BIT(rows[kind].kind.alarm)) != 0;
         uint32_t count = is_wanted ? count_subjects(search->facts->state, rows[kind].subject) : 0;
         for (uint32_t place = 0; place < count; place++) {
             judge(search, kind, place);

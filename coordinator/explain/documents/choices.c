@@ -132,7 +132,7 @@ static void say_by_hand(const struct stuck *stuck, uint32_t region, const char *
     buffer_append_format(&line, "by hand, because %s: run rs.reconfig() with force on %s, without ",
                          why, set->members[verdict.member].host);
     (void)document_members_by_region(stuck->facts->state, set, stuck->silent, ", ", &line);
-    buffer_append_text(&line, " (docs/mongodb-recovery.md, \"By hand\")");
+    buffer_append_text(&line, " (docs/topics/mongodb-recovery.md, \"By hand\")");
     end_line(stuck->choices, &line);
     buffer_finish(&line);
     say_member(stuck, &verdict);

@@ -1,4 +1,5 @@
-/* `backups` of a service: where in S3 they are, and how often a new one is due (docs/backups.md).
+/* `backups` of a service: where in S3 they are, and how often a new one is due
+ * (docs/topics/runbooks.md#watching-backups).
  */
 #include <stdio.h>
 #include <string.h>
@@ -17,15 +18,16 @@ static const struct value_row backup_rows[] = {
     {"s3", VALUE_OTHER, .required = true,
      .doc = "`BUCKET/PREFIX`: each object whose key begins with the prefix is one backup",
      .schema = AWS_TEXT},
-    {"region", VALUE_NAME, AT(region), .required = true, .doc = "the bucket's region of AWS"},
+    {"region", VALUE_NAME, AT(region), .required = true, .doc = "the bucket's AWS region"},
     {"every", VALUE_DURATION, AT(every_ms), .required = true, .low = EVERY_MIN_MS,
      .high = EVERY_MAX_MS, .doc = "how often a new backup is due"},
     {"grace", VALUE_DURATION, AT(grace_ms), .low = 1000, .high = EVERY_MAX_MS,
      .doc = "how much later a backup may come; default: half of `every`"},
     {"min_size", VALUE_OTHER, .standard = "50%",
-     .doc = "the least size of the newest backup, as a share of the median of the 9 before it",
+     .doc = "the minimum size of the newest backup, as a share of the median of the 9 before it",
      .schema = "{\"type\": \"string\", \"pattern\": \"^[0-9]+%$\"}"},
-    {"suffix", VALUE_TEXT, AT(suffix), .doc = "only keys with this end count, such as `.tar.gz`"},
+    {"suffix", VALUE_TEXT, AT(suffix),
+     .doc = "only keys with this suffix count, such as `.tar.gz`"},
     AWS_ROLE_ROWS,
 };
 const struct value_table spec_backup_keys = {backup_rows, ARRAY_LENGTH(backup_rows), "a backup"};

@@ -22,20 +22,20 @@ static const struct value_row capacity_rows[] = {
 #define X(number, NAME, word, what) {#word, VALUE_OTHER, .doc = (what), .table = &word##_keys},
 #include "core/target_kinds.def"
     {"replicas", VALUE_OTHER, .standard = "match",
-     .doc = "how many copies the region gets before it takes over. `match`: as many as the active "
-            "region had ready at its peak of the last 24 hours, and a tenth more",
+     .doc =
+         "how many replicas a move asks for. `match`: the active region's 24-hour peak plus 10 %",
      .schema = "{\"anyOf\": [{\"const\": \"match\"}, {\"type\": \"integer\", \"minimum\": 1}]}"},
     {"minimum", VALUE_NUMBER, AT(minimum), .low = 1, .high = COPIES_MAX, .standard = "1",
-     .doc = "but at least so many"},
+     .doc = "the fewest replicas that a move asks for"},
     {"enough", VALUE_OTHER, .standard = "50%",
-     .doc = "how many of these must be ready before a failover sends users there",
+     .doc = "how many of the replicas must be ready before a failover sends users there",
      .schema = "{\"type\": \"string\", \"pattern\": \"^[0-9]+%$\"}"},
     {"ready_within", VALUE_DURATION, AT(ready_within_ms), .low = READY_MIN_MS, .high = READY_MAX_MS,
      .standard = "3m",
-     .doc = "a failover waits no longer than that for `enough`. A switchover that isn't ready by "
+     .doc = "the longest time that a failover waits for `enough`. A switchover that isn't ready by "
             "then doesn't begin"},
     {"standby", VALUE_OTHER, .standard = "none",
-     .doc = "how many copies `noctuactl capacity SERVICE --standby` leaves in a region where the "
+     .doc = "how many replicas `noctuactl capacity SERVICE --standby` leaves in a region where the "
             "service isn't active",
      .schema = "{\"anyOf\": [{\"const\": \"none\"}, {\"type\": \"integer\", \"minimum\": 0}]}"},
 };

@@ -22,10 +22,9 @@ static const char *const standby_words[] = {"up", "skip", NULL};
 static const struct value_row check_rows[] = {
     {"url", VALUE_OTHER, .doc = URL_DOC ". Required, except with `cloudwatch`",
      .schema = "{\"type\": [\"string\", \"object\"]}"},
-    {"prometheus", VALUE_OTHER,
-     .doc = "asks the Prometheus at `url` instead of the service: [sources](sources.md)",
+    {"prometheus", VALUE_OTHER, .doc = "queries the Prometheus at `url` instead of the service",
      .table = &spec_prometheus_keys},
-    {"cloudwatch", VALUE_OTHER, .doc = "fails while an alarm is in ALARM: [sources](sources.md)",
+    {"cloudwatch", VALUE_OTHER, .doc = "fails while a CloudWatch alarm is in the state ALARM",
      .table = &spec_cloudwatch_keys},
     {"expect", VALUE_OTHER, .doc = "accepted status: one, a range, or a list; default: 200-399",
      .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
@@ -37,28 +36,28 @@ static const struct value_row check_rows[] = {
      .schema = "{\"type\": \"object\", \"additionalProperties\": " SCHEMA_TEXT "}"},
     {"interval", VALUE_DURATION, AT(interval_ms), .low = INTERVAL_MIN_MS, .high = INTERVAL_MAX_MS,
      .standard = "2s",
-     .doc = "time from the start of one probe to the start of the next. A critical check may have "
-            "at most 30s, unless the mode is `observe`"},
+     .doc = "time between the starts of two probes. For Prometheus and CloudWatch the default is "
+            "4s. A critical check may have at most 30s, unless the mode is `observe`"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = TIMEOUT_MAX_MS,
      .standard = "1s",
-     .doc = "time limit of one probe. A probe that outlasts `interval` delays the next one. A long "
-            "limit also delays the move out of a region that hangs: [how "
-            "long](status.md#the-time-to-a-move)"},
+     .doc = "timeout of one probe. For Prometheus and CloudWatch the default is 2s. A probe that "
+            "outlasts `interval` delays the next probe, and [the "
+            "failover](../topics/checks.md#choose-confirm)"},
     {"fall", VALUE_NUMBER, AT(fall), .low = 1, .high = CHECK_RUN_MAX, .standard = "3",
      .doc = "down after this many failures in a row"},
     {"rise", VALUE_NUMBER, AT(rise), .low = 1, .high = CHECK_RUN_MAX, .standard = "2",
      .doc = "up after this many successes in a row"},
     {"errors", VALUE_OTHER,
      .doc = "as in `20% in 2m`: this share of failed probes moves the service to a region that is "
-            "clearly better; without the key, 20% in 2m only pages",
+            "clearly better; without the key, 20% in 2m only raises an alarm",
      .schema = "{\"type\": \"string\"}"},
     {"critical", VALUE_BOOL, AT(critical), .standard = "true",
      .doc = "when the check fails, the region is down (`true`) or only degraded (`false`)"},
     {"standby", VALUE_WORD, AT(standby), .words = standby_words, .standard = "up",
      .doc = "`up`: standby regions must pass the check, too; `skip`: only the active region is "
-            "probed, and a cold standby while a move raises it"},
+            "probed, and a cold standby while a move scales it up"},
     {"keep_alive", VALUE_BOOL, AT(keep_alive), .standard = "true",
-     .doc = "use one connection for many probes; a node still connects anew every 30 s, and after "
+     .doc = "use one connection for many probes; a node still reconnects every 30 s, and after "
             "each failure"},
     {"insecure", VALUE_BOOL, AT(insecure), .standard = "false",
      .doc = "don't verify the server's certificate"},

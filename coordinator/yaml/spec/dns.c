@@ -27,9 +27,8 @@ static const struct value_row zone_rows[] = {
          "name of the fence's TXT record; default: `_noctua-SERVICE.` and the shortest record name",
      .schema = "{\"type\": \"string\"}"},
     {"latch", VALUE_OTHER,
-     .doc =
-         "as {REGION: BUCKET}: moves traffic to that region also while Route 53 takes no changes "
-         "(docs/latch.md)",
+     .doc = "as {REGION: BUCKET}: moves traffic to that region even while Route 53 takes no "
+            "changes (see the [latch](../topics/dns.md#the-latch))",
      .schema = SCHEMA_BY_REGION("{\"type\": \"string\"}")},
     {"mode", VALUE_OTHER, .unlisted = true, .doc = "leave it out: it can only be [records]",
      .schema = "{\"type\": \"array\", \"items\": {\"const\": \"records\"}}"},

@@ -1,4 +1,4 @@
-/* The inputs of a runbook, and the steps that use them (docs/runbooks.md). */
+/* The inputs of a runbook, and the steps that use them (docs/topics/runbooks.md). */
 #include "reader.h"
 
 #include <stdio.h>
@@ -13,7 +13,7 @@ static const struct value_row input_rows[] = {
     {"pattern", VALUE_TEXT, AT(pattern), .required = true,
      .doc = "the whole value must match this extended regular expression: `[0-9]{8}_[0-9]{6}`"},
     {"default", VALUE_TEXT, AT(standard),
-     .doc = "the value without `--set`; a runbook that begins by itself needs one"},
+     .doc = "the value without `--set`; required if the runbook starts automatically"},
 };
 const struct value_table spec_run_input_keys = {input_rows, ARRAY_LENGTH(input_rows),
                                                 "a runbook's input"};

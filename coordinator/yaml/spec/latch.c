@@ -1,5 +1,5 @@
 /* `latch` of a service's `dns`: the bucket with the object that moves traffic while records can't
- * be changed (docs/latch.md). */
+ * be changed (docs/topics/dns.md#the-latch). */
 #include "reader.h"
 
 #include <stdio.h>

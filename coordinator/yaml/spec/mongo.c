@@ -47,7 +47,7 @@ static const struct value_row mongo_rows[] = {
     {"on_majority_lost", VALUE_WORD, AT(on_majority_lost), .words = lost_words, .standard = "ask",
      .doc = "what happens when the set has lost the majority of its voters. `ask`: Noctua pages, "
             "and forces a reconfiguration only after a person declares the silent members dead "
-            "(`noctuactl failover --declare-dead`). `never`: Noctua never forces one"},
+            "(`failover --declare-dead`). `never`: Noctua never forces one"},
     {"on_own_election", VALUE_WORD, AT(on_own_election), .words = election_words,
      .standard = "page",
      .doc = "what happens when the set elects a primary in another region while the active region "
@@ -59,7 +59,7 @@ static const struct value_row mongo_rows[] = {
      .doc = "time from one round of queries to the next; at most 5s, unless the mode is `observe`"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = TIMEOUT_MAX_MS,
      .standard = "1s",
-     .doc = "time limit for a member's answers in one round; must be shorter than `interval`. Each "
+     .doc = "timeout for a member's answers in one round; must be shorter than `interval`. Each "
             "step of a move may wait this long for a member that hangs"},
     {"fall", VALUE_NUMBER, AT(fall), .low = 1, .high = CHECK_RUN_MAX, .standard = "3",
      .doc = "down after this many failures in a row"},

@@ -28,7 +28,7 @@ static const struct value_row policy_rows[] = {
      .schema = "{\"enum\": [\"manual\", null]}"},
     {"foreign_change", VALUE_WORD, AT(foreign_change), .words = foreign_words, .standard = "page",
      .doc = "`repair`: when somebody points records to a region that is down, Noctua writes them "
-            "again, and pages (docs/neighbours.md)"},
+            "again and raises an alarm. `page`: the alarm only"},
     {"lease", VALUE_OTHER, .standard = "none",
      .doc = "how long a region may write after its last answer from /lease: 1s to 10m, or none",
      .schema = "{\"type\": \"string\", \"pattern\": \"^(none|" TEXT_DURATION_PATTERN ")$\"}"},

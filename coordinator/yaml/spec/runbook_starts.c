@@ -1,4 +1,4 @@
-/* What starts a runbook without a person: a schedule, or a move (docs/runbooks.md). */
+/* What starts a runbook without a person: a schedule, or a move (docs/topics/runbooks.md). */
 #include "reader.h"
 
 #include "core/schedule.h"

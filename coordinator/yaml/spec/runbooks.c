@@ -1,4 +1,4 @@
-/* The runbooks of a service: lists of steps (docs/runbooks.md). */
+/* The runbooks of a service: lists of steps (docs/topics/runbooks.md). */
 #include "reader.h"
 
 #include <string.h>
@@ -20,21 +20,21 @@ static const struct value_row step_rows[] = {
     {"approve", VALUE_OTHER, .doc = "asks a person this question, and waits for the answer",
      .schema = SCHEMA_TEXT},
     {"wait", VALUE_OTHER, .doc = "waits for this time: `10m`", .schema = "{\"type\": \"string\"}"},
-    {"http", VALUE_OTHER, .doc = "asks for this URL until the answer is right",
+    {"http", VALUE_OTHER, .doc = "requests this URL until the response matches",
      .schema = "{\"type\": \"string\"}"},
     {"scale", VALUE_OTHER,
-     .doc = "raises this one of the service's `capacity` in its active region; never lowers it",
+     .doc = "scales up this `capacity` in the active region; never scales down",
      .schema = SCHEMA_NAME},
     {"restart", VALUE_OTHER,
-     .doc = "starts every copy of this one of the service's `capacity` again, by the platform's "
-            "own strategy",
+     .doc = "restarts every replica of this `capacity`, with the platform's own strategy",
      .schema = SCHEMA_NAME},
     {"run", VALUE_OTHER,
-     .doc = "runs a program of the node's directory `programs`, once: its name and arguments",
+     .doc = "name and arguments of a program in the node's directory `programs`; the program runs "
+            "once",
      .schema = "{\"type\": \"string\"}"},
     {"notify", VALUE_OTHER,
      .doc = "sends the service's message `initial`, `progress` or `resolution`, or this text, to "
-            "all of `notify`",
+            "the receivers whose `severity` and `delay` admit it",
      .schema = SCHEMA_TEXT},
     {"failover", VALUE_OTHER,
      .doc = "moves the service to this region as `noctuactl failover` does; done when the move has "
@@ -43,12 +43,12 @@ static const struct value_row step_rows[] = {
     {"switchover", VALUE_OTHER, .doc = "likewise, as `noctuactl switchover` does",
      .schema = SCHEMA_NAME},
     {"to", VALUE_NUMBER, AT(copies), .low = 1, .high = COPIES_MAX,
-     .doc = "`scale`: at least so many copies"},
+     .doc = "`scale`: the minimum number of replicas"},
     {"for", VALUE_DURATION, AT(for_ms), .low = 0, .high = DAY_MS, .standard = "0s",
-     .doc = "`http`: for how long the answers must be right"},
-    {"expect", VALUE_OTHER, .doc = "`http`: accepted status, as of a check; default: 200-399",
+     .doc = "`http`: how long the responses must keep matching"},
+    {"expect", VALUE_OTHER, .doc = "`http`: accepted status, as in a check; default: 200-399",
      .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
-    {"match", VALUE_TEXT, AT(match), .doc = "`http`: text that the answer's body must contain"},
+    {"match", VALUE_TEXT, AT(match), .doc = "`http`: text that the response body must contain"},
     {"on", VALUE_NAME, AT(on),
      .doc = "`run`: the node that runs the program, or the region of that node; default: the "
             "leader's node"},
@@ -58,7 +58,7 @@ static const struct value_row step_rows[] = {
      .doc = "`restart`: whether the step goes on if Kubernetes would end all of several pods at "
             "once. A single pod is always restarted"},
     {"timeout", VALUE_DURATION, AT(timeout_ms), .low = TIMEOUT_MIN_MS, .high = DAY_MS,
-     .standard = "10m", .doc = "`http`, `scale`, `restart`, `run`: after that the step has failed"},
+     .standard = "10m", .doc = "`http`, `scale`, `restart`, `run`: the step fails after this time"},
     {"on_failure", VALUE_WORD, AT(on_failure), .words = failure_words, .standard = "ask",
      .doc = "`ask`: a person decides whether to retry, skip or abort; `stop`: the run ends; "
             "`continue`: the next step starts. A runbook with a schedule, `after` or "
@@ -73,35 +73,37 @@ static const char *const purpose_words[] = {"run", "backup", "drill", NULL};
 static const char *const moves_words[] = {"allow", "hold", NULL};
 
 static const struct value_row runbook_rows[] = {
-    {"steps", VALUE_OTHER, .required = true, .doc = "what it does, in this order",
+    {"steps", VALUE_OTHER, .required = true, .doc = "the steps, in order",
      .table = &spec_run_step_keys, .or_list = true},
     {"inputs", VALUE_OTHER,
      .doc = "values that a person sets with `--set NAME=VALUE`; `run` and `approve` use them as "
             "`$NAME`",
      .table = &spec_run_input_keys, .by_name = true},
     {"every", VALUE_DURATION, OF(schedule.every_ms), .low = 60000, .high = 31 * DAY_MS,
-     .doc = "starts it so often: `1h` at each full hour UTC"},
+     .doc = "starts a run at this interval; `1h` means at each full hour UTC"},
     {"at", VALUE_OTHER,
-     .doc = "starts it at this time: `03:00` each day, `sun 04:00` each week, `2nd tue 03:00`, "
+     .doc = "starts a run at this time: `03:00` each day, `sun 04:00` each week, `2nd tue 03:00`, "
             "`last fri 03:00` or `day 15 03:00` each month, `2nd tue of jan,apr,jul,oct 03:00` in "
             "these months",
      .schema = "{\"type\": \"string\"}"},
-    {"time_zone", VALUE_OTHER, .doc = "of `at`: `America/New_York`; default: UTC",
+    {"time_zone", VALUE_OTHER,
+     .doc = "the time zone of `at`, such as `America/New_York`; default: UTC",
      .schema = "{\"type\": \"string\"}"},
     {"after", VALUE_OTHER,
-     .doc = "starts it after each such move: `failover`, `switchover`, or a list of both",
+     .doc =
+         "starts a run after each move of this kind: `failover`, `switchover`, or a list of both",
      .schema = "{\"type\": [\"string\", \"array\"]}"},
     {"timeout", VALUE_OTHER,
-     .doc = "of the service's `before_switch` only: how long a move waits for the whole run, 1s to "
-            "24h; default: 10m",
+     .doc = "only for the service's `before_switch`: how long a move waits for the whole run, 1s "
+            "to 24h; default: 10m",
      .schema = "{\"type\": \"string\"}"},
     {"expect", VALUE_DURATION, OF(expect_ms), .low = 1000, .high = 31 * DAY_MS,
-     .doc = "how long a run may last: after that people are paged"},
+     .doc = "a run that lasts longer raises an alarm"},
     {"moves", VALUE_WORD, OF(moves), .words = moves_words, .standard = "allow",
      .doc = "`hold`: no move begins during a run, for at most twice `expect`"},
     {"counts_as", VALUE_WORD, OF(counts_as), .words = purpose_words, .standard = "run",
-     .doc = "for `noctuactl report`. A `backup` runs also while the service is paused, and people "
-            "are paged when two in a row are missing"},
+     .doc = "for `noctuactl report`. A `backup` runs even while the service is paused, and an "
+            "alarm fires when two in a row are missing"},
 };
 const struct value_table spec_runbook_keys = {runbook_rows, ARRAY_LENGTH(runbook_rows),
                                               "a runbook"};

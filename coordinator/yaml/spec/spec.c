@@ -17,12 +17,12 @@ static const char *const mode_words[] = {"observe", "advise", "auto", NULL};
 static const struct value_row spec_rows[] = {
     {"version", VALUE_OTHER, .required = true, .doc = "1", .schema = "{\"const\": 1}"},
     {"regions", VALUE_OTHER, .required = true,
-     .doc = "every region by name, also regions that only have a node", .table = &spec_region_keys,
+     .doc = "all regions, including those that only have a node", .table = &spec_region_keys,
      .by_name = true},
     {"services", VALUE_OTHER, .required = true, .may_be_null = true,
-     .doc = "every service by name; a service moves as a whole", .table = &spec_service_keys,
+     .doc = "all services; a service moves as a whole", .table = &spec_service_keys,
      .by_name = true},
-    {"notify", VALUE_OTHER, .doc = "who is told of moves, by name", .table = &notify_receiver_keys,
+    {"notify", VALUE_OTHER, .doc = "who gets messages about moves", .table = &notify_receiver_keys,
      .by_name = true},
     {"runbooks", VALUE_LATER, .doc = "write it below the service that it is for"},
 };
@@ -57,9 +57,9 @@ void spec_print_reference(struct buffer *out) {
         {"`notify: NAME:`", &notify_receiver_keys},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(parts); i++) {
-        buffer_append_format(out, "%s%s %s\n\n", i == 0 ? "" : "\n", i == 0 ? "#" : "##",
+        buffer_append_format(out, "%s%s %s\n\n", i == 0 ? "" : "\n", i == 0 ? "##" : "###",
                              parts[i].heading);
-        value_table_print(parts[i].table, false, out);
+        value_table_print_list(parts[i].table, out);
     }
 }
 
@@ -95,8 +95,8 @@ static const struct value_row service_rows[] = {
     {"home", VALUE_OTHER, .required = true,
      .doc = "the region where the service is active at first", .schema = SCHEMA_NAME},
     {"targets", VALUE_OTHER,
-     .doc = "regions that the service may move to, in order; default: all that serve, in the order "
-            "of `regions`",
+     .doc = "regions that the service may move to, in order; default: all regions with the role "
+            "`serve`",
      .schema = "{\"type\": \"array\", \"items\": " SCHEMA_NAME "}"},
     {"checks", VALUE_OTHER, .doc = "at least one critical check, or `mongo`",
      .table = &spec_check_keys, .by_name = true},
@@ -106,22 +106,20 @@ static const struct value_row service_rows[] = {
     {"dns", VALUE_OTHER, .doc = "zone and records; a list of several zones; or none",
      .table = &spec_zone_keys, .or_list = true},
     {"capacity", VALUE_OTHER,
-     .doc = "what runs the service in each region, by name: a move raises it before users come",
+     .doc = "what runs the service in each region; a move scales it up before users arrive",
      .table = &spec_capacity_keys, .by_name = true},
-    {"runbooks", VALUE_OTHER,
-     .doc = "lists of steps that people start with `noctuactl run`, or a schedule, by name",
+    {"runbooks", VALUE_OTHER, .doc = "lists of steps that a person, a schedule or a move starts",
      .table = &spec_runbook_keys, .items = &spec_run_step_keys, .by_name = true, .or_list = true},
     {"before_switch", VALUE_OTHER,
      .doc = "one of its `runbooks`, which each move runs for the new region before users follow",
      .schema = SCHEMA_NAME},
     {"backups", VALUE_OTHER,
-     .doc = "backups in S3, by name: people are paged when the newest is late or too small",
+     .doc = "backups in S3; an alarm fires when the newest is late or too small",
      .table = &spec_backup_keys, .by_name = true},
     {"policy", VALUE_OTHER, .doc = "when to move", .table = &spec_policy_keys},
     {"objectives", VALUE_OTHER, .doc = "how long an outage may take",
      .table = &spec_objective_keys},
-    {"notify", VALUE_OTHER, .doc = "what people are told of its moves",
-     .table = &notify_service_keys},
+    {"notify", VALUE_OTHER, .doc = "the messages about its moves", .table = &notify_service_keys},
     {"plan", VALUE_OTHER, .unlisted = true,
      .doc = "the steps of a move; leave it out, Noctua derives them",
      .schema = "{\"type\": [\"object\", \"null\"]}"},

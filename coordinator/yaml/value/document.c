@@ -10,11 +10,7 @@
 static void append_form(const struct value_row *row, struct buffer *out) {
     char range[VALUE_MESSAGE_SIZE];
     value_format_range(row, range);
-    if (row->type == VALUE_OTHER && row->table != NULL) {
-        buffer_append_format(out, "%s%s",
-                             row->by_name && row->or_list ? "a list" : row->table->what,
-                             row->by_name ? " by name" : "");
-    } else if (row->type == VALUE_NAME) {
+    if (row->type == VALUE_NAME) {
         buffer_append_text(out, "a name");
     } else if (row->type == VALUE_PATH) {
         buffer_append_text(out, "an absolute path");
@@ -37,9 +33,9 @@ static void append_standard(const struct value_row *row, struct buffer *out) {
     }
 }
 
-void value_table_print(const struct value_table *table, bool reload, struct buffer *out) {
-    buffer_append_format(out, "| key | values | default |%s meaning |\n|---|---|---|%s---|\n",
-                         reload ? " reload |" : "", reload ? "---|" : "");
+void value_table_print(const struct value_table *table, struct buffer *out) {
+    buffer_append_text(out,
+                       "| key | values | default | reload | meaning |\n|---|---|---|---|---|\n");
     for (uint32_t i = 0; i < table->count; i++) {
         const struct value_row *row = &table->rows[i];
         if (row->type == VALUE_LATER || row->unlisted) {
@@ -49,10 +45,37 @@ void value_table_print(const struct value_table *table, bool reload, struct buff
         append_form(row, out);
         buffer_append_text(out, " | ");
         append_standard(row, out);
-        if (reload) {
-            buffer_append_text(out, row->reloadable ? " | yes" : " | restart");
+        buffer_append_format(out, " | %s | %s |\n", row->reloadable ? "yes" : "restart", row->doc);
+    }
+}
+
+/* " (1 to 20; default `3`)", or nothing if the row has neither values nor a default. A mapping has
+ * no values here, because its keys have a section of their own. */
+static void append_remarks(const struct value_row *row, struct buffer *out) {
+    struct buffer remarks;
+    buffer_init(&remarks, 0);
+    if (row->table == NULL && row->type != VALUE_TEXT) {
+        append_form(row, &remarks);
+    }
+    if (row->standard != NULL || row->required) {
+        buffer_append_text(&remarks, remarks.size_bytes > 0 ? "; " : "");
+        buffer_append_text(&remarks, row->standard != NULL ? "default " : "");
+        append_standard(row, &remarks);
+    }
+    if (remarks.size_bytes > 0) {
+        buffer_append_format(out, " (%s)", remarks.data);
+    }
+    buffer_finish(&remarks);
+}
+
+void value_table_print_list(const struct value_table *table, struct buffer *out) {
+    for (uint32_t i = 0; i < table->count; i++) {
+        const struct value_row *row = &table->rows[i];
+        if (row->type != VALUE_LATER && !row->unlisted) {
+            buffer_append_format(out, "- `%s`", row->key);
+            append_remarks(row, out);
+            buffer_append_format(out, ": %s\n", row->doc);
         }
-        buffer_append_format(out, " | %s |\n", row->doc);
     }
 }
 

@@ -83,8 +83,10 @@ bool value_equal(const struct value_row *row, const void *a, const void *b);
 /* "1 to 20", "200ms to 10m", "observe, advise or auto"; "" where there is nothing to say. */
 void value_format_range(const struct value_row *row, char text[VALUE_MESSAGE_SIZE]);
 
-/* A Markdown table of the keys; `reload`: with a column that says which are read again. */
-void value_table_print(const struct value_table *table, bool reload, struct buffer *out);
+/* A Markdown table of the keys, with a column that says which are read again at a reload. */
+void value_table_print(const struct value_table *table, struct buffer *out);
+/* A Markdown list of the keys. */
+void value_table_print_list(const struct value_table *table, struct buffer *out);
 /* The keys as paragraphs of a manual page (troff, man macros). */
 void value_table_print_manual(const struct value_table *table, struct buffer *out);
 /* JSON Schema (draft 2020-12) of a mapping, with all that it holds. */

@@ -6,7 +6,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# noctuad.yaml (docs/configuration.md). It needs cluster, node, region and peers. Keep the default
+# noctuad.yaml (docs/reference/configuration.md). It needs cluster, node, region and peers. Keep the default
 # ports and directories: the pod has them too.
 config:
   first_start: bootstrap

@@ -66,8 +66,8 @@ foreach name : [
   )
 endforeach
 
-# docs/state-machines.md, from the tables: "make diagrams" writes it, the test compares.
+# docs/internals/state-machines.md, from the tables: "make diagrams" writes it, the test compares.
 diagrams = executable('diagrams', 'diagrams.c', dependencies: core_dep)
-state_machines_page = meson.project_source_root() / 'docs' / 'state-machines.md'
+state_machines_page = meson.project_source_root() / 'docs/internals/state-machines.md'
 run_target('diagrams', command: [diagrams, '--write', state_machines_page])
 test('core_diagrams', diagrams, args: ['--check', state_machines_page], suite: 'unit')

@@ -35,7 +35,7 @@ static void test_refusals(void **state) {
         {{MONGO_RESULT_AUTH, 13, .detail = "not authorized"},
          true,
          false,
-         "m:1: not authorized (13): give Noctua's user the role of docs/mongodb.md"},
+         "m:1: not authorized (13): give Noctua's user the role of docs/topics/mongodb.md"},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {

@@ -145,10 +145,10 @@ static void test_nothing_may_be_forced(void **state) {
     spec_of_set()->on_majority_lost = MONGO_LOST_NEVER;
     const char *text = choices();
     assert_null(strstr(text, "declare-dead"));
-    assert_non_null(
-        strstr(text, "by hand, because the spec says on_majority_lost: never: run rs.reconfig() "
-                     "with force on w1:27017, without us-east-1, eu-west-1 "
-                     "(docs/mongodb-recovery.md, \"By hand\")\n  w1:27017 could be promoted"));
+    assert_non_null(strstr(
+        text, "by hand, because the spec says on_majority_lost: never: run rs.reconfig() "
+              "with force on w1:27017, without us-east-1, eu-west-1 "
+              "(docs/topics/mongodb-recovery.md, \"By hand\")\n  w1:27017 could be promoted"));
     spec_of_set()->on_majority_lost = MONGO_LOST_ASK;
     set.member_total = 18;
     tell();

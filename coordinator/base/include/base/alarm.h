@@ -6,7 +6,7 @@
 
 enum alarm {
     ALARM_NONE,
-#define X(name, word, judge, doc) ALARM_##name,
+#define X(name, word, judge, doc, remedy) ALARM_##name,
 #include "base/alarms.def"
 #undef X
     ALARM_COUNT

@@ -1,5 +1,5 @@
 /* What the state remembers of a service's runbook `before_switch`, from feature level 4 on
- * (docs/protocol.md, "before_switch"). */
+ * (docs/internals/protocol.md, "before_switch"). */
 #ifndef CORE_BEFORE_SWITCH_H
 #define CORE_BEFORE_SWITCH_H
 

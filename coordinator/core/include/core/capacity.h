@@ -1,4 +1,4 @@
-/* How many copies of a service a region needs before users come (docs/capacity.md). */
+/* How many copies of a service a region needs before users come (docs/topics/capacity.md). */
 #ifndef CORE_CAPACITY_H
 #define CORE_CAPACITY_H
 

@@ -1,5 +1,6 @@
-/* Regions that fail in part (docs/protocol.md, "Regions that fail in part"). Nodes measure and
- * compare shares of failures (probe/share.h); these functions count their committed words. */
+/* Regions that fail in part (docs/internals/protocol.md, "Regions that fail in part"). Nodes
+ * measure and compare shares of failures (probe/share.h); these functions count their committed
+ * words. */
 #ifndef CORE_ERRORS_H
 #define CORE_ERRORS_H
 

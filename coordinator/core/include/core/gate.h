@@ -10,7 +10,7 @@
 /* Logs and snapshots hold a gate by its number: add rows at the end only, and the same in enum Gate
  * of proto/noctua.proto. */
 /* X(NAME, "word", whether it holds an operator's move too, when it is open): shown by explain, and
- * in docs/cli.md. Rows are only added at the end. */
+ * in docs/reference/cli.md. Rows are only added at the end. */
 /* clang-format off */
 #define GATE_TABLE(X) \
     X(MODE, "mode", false, \
@@ -22,7 +22,7 @@
     X(VETOED, "vetoed", true, \
       "no veto covers the service, and nobody rejected this move") \
     X(VERDICT, "verdict", false, \
-      "enough regions vote that the active region is down, or over a check's `errors`, from fresh probes") \
+      "enough regions vote, from fresh probes, that the active region is down or exceeds a check's `errors`") \
     X(CONFIRMED, "confirmed", false, \
       "a majority of nodes has seen the region down for `confirm`; after 5 false alarms in 30 minutes, for four times as long") \
     X(OBSERVERS, "observers", false, \
@@ -34,11 +34,11 @@
     X(FLAPPING, "flapping", false, \
       "fewer automatic moves than `max_moves` allows") \
     X(TARGET_HEALTHY, "target_healthy", true, \
-      "enough regions see the target up, or it is a cold standby, which the move raises and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better") \
+      "enough regions see the target up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better") \
     X(TARGET_MAINTENANCE, "target_maintenance", true, \
       "the target is not in maintenance") \
     X(TARGET_READY, "target_ready", true, \
-      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover with `switchover_needs_dns`, DNS can follow") \
+      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer") \
     X(REPLICATION_LAG, "replication_lag", true, \
       "the member to promote is at most `max_lag` behind, measured at most `max_lag_age` ago") \
     X(MONGO_MEMBER, "mongo_member", true, \
@@ -48,11 +48,11 @@
     X(MONGO_DATA, "mongo_data", true, \
       "enough voters answer to acknowledge a majority write; arbiters and delayed members don't count") \
     X(MONGO_ELECTION, "mongo_election", true, \
-      "there is a writable primary, or the set has had twice its election time-out to elect one") \
+      "there is a writable primary, or the set has had twice its election timeout to elect one") \
     X(MONGO_ROLLBACK, "mongo_rollback", true, \
       "no member is rolling back") \
     X(MONGO_CONFIG, "mongo_config", true, \
-      "a majority of the voters has the newest config, and no forced config has replaced that config") \
+      "a majority of the voters has the newest config, and no forced config has replaced that config. It can't be skipped if only members that a forced config left out answer") \
     X(MONGO_OPLOG, "mongo_oplog", true, \
       "every member can still catch up from the primary's oplog") \
     X(MONGO_VERSIONS, "mongo_versions", true, \

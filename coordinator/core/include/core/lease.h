@@ -1,4 +1,4 @@
-/* The lease: for writers that must fence themselves (docs/lease.md, "How it works";
+/* The lease: for writers that must fence themselves (docs/internals/protocol.md, "Lease";
  * tests/model/lease.pml). Which region may be granted one is a function of committed state; how
  * long a grant may still be held is not, and stays with the leader that gave it: executor/leases.h.
  * A node asks at its own t0, and its grant ends at t0 + length, on its own CLOCK_BOOTTIME. */

@@ -9,7 +9,7 @@
 
 #include "core/limits.h"
 
-/* A time in which users were not served (docs/report.md). */
+/* A time in which users were not served (docs/topics/report.md). */
 struct outage_record {
     uint64_t began_wall_ms;    /* the first failed probe; 0: there is no outage */
     uint64_t ended_wall_ms;    /* 0: it lasts */

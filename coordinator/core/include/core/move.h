@@ -1,6 +1,7 @@
 /* The rule for an open move: whether a step may go ahead, and what becomes of the move when its
- * destination is dead (docs/protocol.md, "One rule for a move"; tests/model/stages.pml). All of it
- * follows from committed state, so apply, the executor and `status` get the same answers. */
+ * destination is dead (docs/internals/protocol.md, "One rule for a move"; tests/model/stages.pml).
+ * All of it follows from committed state, so apply, the executor and `status` get the same answers.
+ */
 #ifndef CORE_MOVE_H
 #define CORE_MOVE_H
 

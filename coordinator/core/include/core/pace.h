@@ -1,5 +1,5 @@
-/* How long checks take to show that a region is dead (docs/protocol.md, "The time to a decision").
- * A node never has two probes of one check under way. */
+/* How long checks take to show that a region is dead (docs/internals/protocol.md, "The time to a
+ * decision"). A node never has two probes of one check under way. */
 #ifndef CORE_PACE_H
 #define CORE_PACE_H
 

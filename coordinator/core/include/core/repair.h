@@ -1,5 +1,5 @@
-/* `foreign_change: repair` (docs/protocol.md, "Automatic repairs"): the group writes the active
- * region's records again when somebody has pointed them to a region that is voted down. */
+/* `foreign_change: repair` (docs/internals/protocol.md, "Automatic repairs"): the group writes the
+ * active region's records again when somebody has pointed them to a region that is voted down. */
 #ifndef CORE_REPAIR_H
 #define CORE_REPAIR_H
 

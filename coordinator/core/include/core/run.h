@@ -1,6 +1,6 @@
-/* Runs of runbooks (docs/runbooks.md). A run is no move: it has no fence, and whoever leads may do
- * a step again that an earlier leader has begun. Only a run of `before_switch` holds a move back. A
- * run's steps are those of the spec that it was started under. */
+/* Runs of runbooks (docs/topics/runbooks.md). A run is no move: it has no fence, and whoever leads
+ * may do a step again that an earlier leader has begun. Only a run of `before_switch` holds a move
+ * back. A run's steps are those of the spec that it was started under. */
 #ifndef CORE_RUN_H
 #define CORE_RUN_H
 

@@ -69,7 +69,7 @@ struct spec_zone {
 };
 
 /* An object in S3 that Route 53's health checkers read: it moves traffic while records can't be
- * changed (docs/latch.md). */
+ * changed (docs/topics/dns.md#the-latch). */
 struct spec_latch {
     uint32_t region;         /* that it moves traffic to; its bucket lies there */
     struct spec_zone bucket; /* id: its name, "": there is no latch; fence_name: its host */
@@ -110,7 +110,7 @@ struct spec_policy {
 enum mongo_lost { MONGO_LOST_ASK, MONGO_LOST_NEVER, MONGO_LOST_COUNT };
 enum mongo_election { MONGO_ELECTION_PAGE, MONGO_ELECTION_FOLLOW, MONGO_ELECTION_COUNT };
 
-/* How much a move does to the replica set (docs/protocol.md, "How much a move steers"). */
+/* What a move does to the replica set (docs/internals/protocol.md, "How much a move steers"). */
 enum mongo_steer {
     MONGO_STEER_CONFIG,  /* writes the fence and priorities, promotes, and proves a write */
     MONGO_STEER_PRIMARY, /* promotes, and proves a write */
@@ -291,7 +291,7 @@ static inline bool spec_runbook_begins_by_itself(const struct spec_runbook *runb
     return runbook->schedule.kind != SCHEDULE_NONE || spec_runbook_is_of_moves(runbook);
 }
 
-/* Backups in S3 whose age and size the leader watches (docs/backups.md). */
+/* Backups in S3 whose age and size the leader watches (docs/topics/runbooks.md). */
 struct spec_backup {
     uint64_t every_ms, grace_ms; /* a backup is late when it is older than their sum */
     uint32_t min_size_percent;   /* of the usual size */

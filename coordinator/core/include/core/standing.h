@@ -1,5 +1,6 @@
-/* The standing of a region for a service, from committed votes (docs/protocol.md, "Standings").
- * Missing votes change no standing, so an election or a lost observer never stalls a move. */
+/* The standing of a region for a service, from committed votes (docs/internals/protocol.md,
+ * "Standings"). Missing votes change no standing, so an election or a lost observer never stalls a
+ * move. */
 #ifndef CORE_STANDING_H
 #define CORE_STANDING_H
 

@@ -398,7 +398,7 @@ const struct spec_revision *state_find_revision(const struct state *state, uint6
 const struct override *state_override(const struct state *state, enum override_kind kind,
                                       const char *service, const char *region);
 
-/* Invariants of one node's state (docs/protocol.md): NULL, or the broken one in words. */
+/* Invariants of one node's state (docs/internals/protocol.md): NULL, or the broken one in words. */
 const char *state_broken_invariant(const struct state *state);
 
 #endif

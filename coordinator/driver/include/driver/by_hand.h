@@ -1,5 +1,5 @@
 /* A move as a shell script of `aws`, `kubectl` and `mongosh` lines, for the day when Noctua is gone
- * (docs/recovery.md). People keep the script for months, so it reads each target when it runs, and
+ * (docs/operate.md). People keep the script for months, so it reads each target when it runs, and
  * holds nothing but what the spec says. Each kind of target writes its lines in its folder's
  * by_hand.c. Pure; `noctuactl` links it. */
 #ifndef DRIVER_BY_HAND_H

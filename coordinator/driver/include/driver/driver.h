@@ -11,7 +11,8 @@
  * that asked for it; `close` fires those that are still due (ERROR_CANCELLED, or a reply that says
  * what is known) before its own. Everything runs on the driver's loop.
  *
- * The rules: docs/protocol.md, "Exactly once at a target"; checked in tests/model/move.pml. */
+ * The rules: docs/internals/protocol.md, "Exactly once at a target"; checked in
+ * tests/model/move.pml. */
 #ifndef DRIVER_DRIVER_H
 #define DRIVER_DRIVER_H
 

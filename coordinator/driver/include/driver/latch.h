@@ -1,6 +1,6 @@
 /* The latch as a target: an object in S3, in the region that takes over, which moves traffic while
- * Route 53's control plane is dead (docs/latch.md). Route 53's health checkers read it; its word
- * decides which record of a pair is answered.
+ * Route 53's control plane is dead (docs/topics/dns.md#the-latch). Route 53's health checkers read
+ * it; its word decides which record of a pair is answered.
  *
  * A change is one PUT that names the ETag of what was read: S3 applies it to just that object, or
  * refuses it. Each change carries another fence, so no ETag comes back, and a request that is late

@@ -1,4 +1,4 @@
-/* The HTTP endpoints that load balancers, health checkers and people poll (docs/endpoints.md), on
+/* The HTTP endpoints that load balancers, health checkers and people poll (docs/topics/http.md), on
  * a thread and a loop of their own: answered from the last published view, with no disk, no lock
  * and no name lookup, so that a storm of pollers and a stalled disk can't touch each other.
  *

@@ -1,7 +1,7 @@
 /* What a leader remembers of the leases that it granted: until when each may be held. Lost with its
  * leadership, and then its successor waits as if one of the longest length had been granted at its
- * own election (docs/lease.md). All times are the leader's CLOCK_BOOTTIME; 1 % is added to each
- * length, since the asker's clock may be so much slower. */
+ * own election (docs/topics/http.md#leases). All times are the leader's CLOCK_BOOTTIME; 1 % is
+ * added to each length, since the asker's clock may be so much slower. */
 #ifndef EXECUTOR_LEASES_H
 #define EXECUTOR_LEASES_H
 

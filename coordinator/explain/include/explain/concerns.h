@@ -22,6 +22,19 @@ enum concern_level {
     CONCERN_NOW   /* a person must look: `status --check` fails */
 };
 
+/* A kind of concern, as docs/reference/alarms.md lists it. The texts are Markdown, in which {name}
+ * stands for that command of base/advice.def. */
+struct concern_kind {
+    const char *word;
+    enum concern_level level;
+    enum alarm alarm;
+    const char *meaning;
+    const char *remedy; /* what to do; NULL if there is an alarm, whose remedy is in alarms.def */
+};
+
+/* NULL after the last kind. */
+const struct concern_kind *concern_kind_at(uint32_t kind);
+
 struct concern {
     uint32_t kind;    /* its row, below CONCERN_KIND_MAX; differs between versions */
     const char *word; /* "BLOCKED", "vetoed" */

@@ -1,6 +1,7 @@
-/* The documents of the web page (docs/page.md), and what the HTTP port withholds. Everybody who
- * reaches that port reads them without a certificate, so they name each key that they take from
- * other documents. endpoints/page/documents.d.ts describes them key by key. */
+/* The documents of the web page (docs/topics/http.md#the-web-page), and what the HTTP port
+ * withholds. Everybody who reaches that port reads them without a certificate, so they name each
+ * key that they take from other documents. endpoints/page/documents.d.ts describes them key by key.
+ */
 #ifndef EXPLAIN_PAGE_H
 #define EXPLAIN_PAGE_H
 

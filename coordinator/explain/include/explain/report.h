@@ -1,4 +1,4 @@
-/* The documents of `noctuactl report` (docs/report.md), from the ledger (core/ledger.h).
+/* The documents of `noctuactl report` (docs/topics/report.md), from the ledger (core/ledger.h).
  *
  * report      {runbooks [..] (documents.h), at, since_ms, services [figures], outages [outage],
  *             backups [backup]}; the newest outage comes first

@@ -1,6 +1,6 @@
-/* One check's share of failures, in fixed memory (docs/protocol.md, "Regions that fail in part").
- * Pure: no clock, no I/O. The window is a number of probes, so it doesn't move while the node
- * can't probe. */
+/* One check's share of failures, in fixed memory (docs/internals/protocol.md, "Regions that fail in
+ * part"). Pure: no clock, no I/O. The window is a number of probes, so it doesn't move while the
+ * node can't probe. */
 #ifndef PROBE_SHARE_H
 #define PROBE_SHARE_H
 

@@ -1,0 +1,9 @@
+/* Parses its arguments as noctuactl does, and runs no command. Exit status 0: noctuactl would take
+ * this command line. */
+#include "parse.h"
+
+int main(int argc, char **argv) {
+    static struct options options;
+    const struct client_command *command;
+    return (int)client_parse(argc, argv, &options, &command);
+}
