@@ -304,6 +304,7 @@ static const struct bind_row move_rows[] = {
     ROW_ANY(struct move, lost_ms),
     ROW_ANY(struct move, lost_writes),
     ROW_BOOL(struct move, wrote_alone),
+    ROW_ENUM(struct move, ending, MOVE_ENDING_COUNT),
 };
 const struct bind_table move_table =
     BIND_TABLE(struct move, noctua__move_row__descriptor, move_rows);

@@ -157,6 +157,8 @@ const struct execution_transition execution_transitions[] = {
     {EXECUTION_RUNNING, ON_GIVE_WAY, EXECUTION_ENDED,
      "Noctua ends a move whose destination is down, or another operation takes its place; sent "
      "steps become debts"},
+    {EXECUTION_CANCELLING, ON_GIVE_WAY, EXECUTION_ENDED,
+     "a failover takes the place of a repair, or of a move that has only the latch left"},
     {EXECUTION_RUNNING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
     {EXECUTION_CANCELLING, ON_ALL_ENDED, EXECUTION_ENDED, "every step has ended"},
 };

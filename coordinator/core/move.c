@@ -169,7 +169,7 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 /* A person who orders a failover may know of a danger that no check sees, and so may one who moves
  * a half-moved service. A forced config has left the origin's members out. A move to the active
  * region has no way back. */
-static bool may_be_given_up(const struct service *service) {
+bool move_may_be_given_up(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool is_noctuas = execution->automatic
                           ? execution->phase == EXECUTION_RUNNING
@@ -181,7 +181,7 @@ static bool may_be_given_up(const struct service *service) {
 enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    if (!may_be_given_up(s)) {
+    if (!move_may_be_given_up(s)) {
         return WAY_NONE;
     }
     enum standing origin = standing_of(state, service, execution->from);

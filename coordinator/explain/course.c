@@ -100,7 +100,15 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
     } else if (has_lease_policy(state, service)) {
         concern_say(text, "; no region has the lease");
     }
-    if (is_open_move(execution) && execution->to != users && move_has_promoted(execution)) {
+    if (is_open_move(execution) && execution->to == users) { /* a way back */
+        if (is_step_open(execution, STEP_PROMOTE)) {
+            concern_say(text, "; the primary may still be in %s",
+                        document_region_name(state, execution->from));
+        }
+        if (is_step_open(execution, STEP_BEFORE_SWITCH)) {
+            concern_say(text, "; its store may be read-only until before_switch has ended");
+        }
+    } else if (is_open_move(execution) && move_has_promoted(execution)) {
         concern_say(text,
                     spec_promotes(&state->spec.services[service].mongo)
                         ? "; the primary may be in %s already"
@@ -181,7 +189,9 @@ static void tell_turn(const struct telling *t) {
     struct course *course = t->course;
     const char *target = document_region_name(t->state, course->turn_to);
     const struct override *held = find_override(t, course->turn_gate);
-    const char *when = " now";
+    bool knows_all_gates =
+        t->facts->policy != NULL || !t->state->spec.services[t->service].mongo.used;
+    const char *when = knows_all_gates ? " now" : " unless a gate of the replica set holds that";
     say_destination_down(t);
     course->wait = COURSE_DOWN;
     if (course->turn_gate == GATE_MODE) {
@@ -245,6 +255,10 @@ static void say_way_out(const struct telling *t) {
         concern_say(next, ". Noctua never gives up a person's failover");
     } else if (execution->to == t->s->active) {
         concern_say(next, ". If it stays down, the next failover takes this move's place");
+    } else if (!move_may_be_given_up(t->s) &&
+               !(execution->automatic && execution->begun_index == 0)) {
+        concern_say(next, ". Noctua doesn't give this move up by itself");
+        advise(t->course, "To end it", ADVICE(cancel, t->s->name));
     } else if (standing_is_settled(standing_of(t->state, t->service, execution->from)) ||
                (!execution->automatic && !has_traces)) {
         concern_say(next, ". If it stays down, Noctua %s the move", verb);
@@ -255,6 +269,12 @@ static void say_way_out(const struct telling *t) {
             concern_say(next, ". If both stay down, it goes to another region that is well");
         }
     }
+}
+
+/* NULL: no pause holds the move. */
+static const struct override *find_pause(const struct telling *t) {
+    bool is_skipped = (t->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) != 0;
+    return is_skipped ? NULL : state_override(t->state, OVERRIDE_PAUSE, t->s->name, NULL);
 }
 
 static void tell_hold(const struct telling *t, enum move_hold hold) {
@@ -285,11 +305,15 @@ static void tell_hold(const struct telling *t, enum move_hold hold) {
         concern_say(course->next, ". If %s is up for %s first, Noctua ends the move", t->from,
                     t->confirm);
     }
+    if (find_pause(t) != NULL) {
+        concern_say(course->why, ", and ");
+        say_override(t, find_pause(t));
+    }
 }
 
 static bool tell_pause(const struct telling *t, const struct run *run) {
-    const struct override *pause = state_override(t->state, OVERRIDE_PAUSE, t->s->name, NULL);
-    if (pause == NULL || (t->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) != 0) {
+    const struct override *pause = find_pause(t);
+    if (pause == NULL) {
         return false;
     }
     if (run != NULL && before_switch_is_paused(t->state, run)) {
@@ -361,6 +385,11 @@ static void tell_copies(const struct telling *t) {
                 course->only_prepares ? "cut-over begins" : "move goes on", t->to);
     if (t->execution->kind == EXECUTION_SWITCHOVER) {
         concern_say(course->next, ". If ready_within is over first, the move stops");
+    } else if (is_cold && standing_of(t->state, t->service, t->execution->from) == STANDING_DEAD) {
+        concern_say(
+            course->next, ". After ready_within, the move switches although the checks fail%s",
+            t->execution->automatic && has_third_region(t) ? ", unless it can go to another region"
+                                                           : "");
     } else if (is_cold) {
         concern_say(course->next, ". After ready_within, Noctua counts it as down");
     } else {
@@ -396,6 +425,11 @@ static void tell_step(const struct telling *t, const struct step *step) {
                     step->name);
     } else {
         concern_say(course->why, "step %s has not ended", step->name);
+    }
+    if (!standing_is_alive(standing_of(t->state, t->service, t->execution->to)) &&
+        !standing_is_starting(t->state, t->service, t->execution->to)) {
+        concern_say(course->why, ", and ");
+        say_destination_down(t);
     }
     concern_say(course->next, "The move %s after that",
                 t->execution->phase == EXECUTION_CANCELLING ? "is cancelled" : "goes on");

@@ -8,75 +8,29 @@
 #include "explain/document_parts.h"
 #include "explain/report.h"
 
-/* How apply begins the reasons that it writes. It never rewords them (core/words.h). */
-#define REASON_OF_END "the new region can't take the users"
-#define REASON_OF_UNDO "undoes the move"
-
-/* A switchover keeps the person's reason, so only an event says that Noctua ended it. */
-static bool was_withdrawn(const struct state *state, const struct move *move) {
-    for (uint64_t number = state->event_count; number > 0; number--) {
-        const struct event *event = document_find_event(state, number);
-        if (event == NULL || event->wall_ms < move->wall_ms) {
-            break;
-        }
-        if (event->kind == EVENT_CANCEL && event->epoch == move->epoch &&
-            text_equal(event->service, move->service)) {
-            return text_equal(event->actor, "auto");
-        }
-    }
-    return text_starts_with(move->reason, REASON_OF_END);
-}
-
-/* The operation of the next epoch. */
-struct successor {
-    uint64_t wall_ms; /* UINT64_MAX: there is none */
-    const char *to, *reason;
-    bool is_turn;
-};
-
-static struct successor find_successor(const struct state *state, const struct move *move) {
+/* The destination of the operation that took the move's place; "": the history has lost it. */
+static const char *find_next_destination(const struct state *state, const struct move *move) {
     const struct move *next = document_find_move(state, move->service, move->epoch + 1);
     if (next != NULL) {
-        /* A TURN doesn't read this gate, and every other failover does. */
-        bool is_turn = next->kind == EXECUTION_FAILOVER &&
-                       next->gates[GATE_IN_PROGRESS].result == GATE_NOT_APPLICABLE;
-        return (struct successor){next->wall_ms, next->to, next->reason, is_turn};
+        return next->to;
     }
     uint32_t service = state_find_service(state, move->service);
-    if (service == NONE_INDEX || state->services[service].execution.epoch != move->epoch + 1) {
-        return (struct successor){.wall_ms = UINT64_MAX};
-    }
-    const struct execution *open = &state->services[service].execution;
-    return (struct successor){open->start_wall_ms, document_region_name(state, open->to),
-                              open->reason, open->turn == TURN_UNDO || open->turn == TURN_REDIRECT};
+    bool is_open =
+        service != NONE_INDEX && state->services[service].execution.epoch == move->epoch + 1;
+    return is_open ? document_region_name(state, state->services[service].execution.to) : "";
 }
 
 struct ending ending_of(const struct state *state, const struct move *move) {
-    struct ending ending = {ENDING_NONE, move, ""};
-    if (move == NULL || move->would_have || !execution_kind_moves(move->kind) ||
-        (move->result != RESULT_CANCELLED && move->result != RESULT_HALF_MOVED)) {
-        return ending;
-    }
-    if (move->result == RESULT_CANCELLED && was_withdrawn(state, move)) {
-        ending.kind = ENDING_ENDED;
-        return ending;
-    }
-    /* One entry ends the move and opens the next, so both have the same time. */
-    struct successor next = find_successor(state, move);
-    if (next.wall_ms <= move->wall_ms + move->took_ms) {
-        ending.next_to = next.to;
-        ending.kind = !next.is_turn                                   ? ENDING_GAVE_WAY
-                      : text_starts_with(next.reason, REASON_OF_UNDO) ? ENDING_UNDONE
-                                                                      : ENDING_REDIRECTED;
-    }
-    return ending;
+    enum move_ending kind = move == NULL ? ENDING_NONE : move->ending;
+    bool is_replaced = kind != ENDING_NONE && kind != ENDING_ENDED;
+    return (struct ending){kind, move, is_replaced ? find_next_destination(state, move) : ""};
 }
 
 struct ending ending_of_epoch(const struct state *state, const char *service, uint64_t epoch) {
     return ending_of(state, document_find_move(state, service, epoch));
 }
 
-const char *ending_word(enum ending_kind kind) {
+const char *ending_word(enum move_ending kind) {
     static const char *const words[] = {NULL, "gave-way", "ended", "undone", "redirected"};
     return words[kind];
 }

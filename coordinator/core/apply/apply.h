@@ -63,7 +63,7 @@ void step_end(struct apply *a, struct step *step, enum step_phase phase);
 void execution_settle(struct apply *a, uint32_t service);
 
 /* Ends the open execution at once; its sent steps become debts. No-op without one. */
-void execution_give_way(struct apply *a, uint32_t service);
+void execution_give_way(struct apply *a, uint32_t service, enum move_ending ending);
 
 /* Records that Noctua gives the open execution up. */
 void execution_note_withdrawal(struct apply *a, uint32_t service, const char *why);

@@ -207,7 +207,7 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
                                  enum execution_kind kind, uint64_t epoch,
                                  const struct plan *plan) {
     struct service *s = &a->state->services[service];
-    execution_give_way(a, service);
+    execution_give_way(a, service, ENDING_GAVE_WAY);
     if (a->state->feature_level >= 3) {
         s->raise = capacity_last_raise(a->state, service);
     }

@@ -129,9 +129,9 @@ static void end_steps(struct apply *a, struct execution *execution, bool of_capa
     }
 }
 
-void execution_give_way(struct apply *a, uint32_t service) {
+void execution_give_way(struct apply *a, uint32_t service, enum move_ending ending) {
     struct execution *execution = &a->state->services[service].execution;
-    if (!execution_is_open(execution)) {
+    if (execution_transition_find(execution, ON_GIVE_WAY) == NULL) {
         return;
     }
     if (execution->has_stages && !execution->withdrawn && execution_is_moving(execution)) {
@@ -147,6 +147,10 @@ void execution_give_way(struct apply *a, uint32_t service) {
               execution->withdrawn && execution->has_stages ? WORDS_MOVE_ENDED : WORDS_NEXT_MOVE);
     before_switch_note_step(a, service);
     execution_end(a, service);
+    if (execution->has_stages &&
+        (execution->result == RESULT_CANCELLED || execution->result == RESULT_HALF_MOVED)) {
+        a->state->moves[(a->state->move_count - 1) % MOVE_MAX].ending = ending;
+    }
 }
 
 void execution_note_withdrawal(struct apply *a, uint32_t service, const char *why) {

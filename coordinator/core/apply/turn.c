@@ -31,7 +31,7 @@ void move_note_time(struct apply *a, uint32_t service) {
     } else if (move_way_out_of(a->state, service) == WAY_END) {
         note_failed_start(a->state, service);
         execution_note_withdrawal(a, service, WORDS_ENDED);
-        execution_give_way(a, service);
+        execution_give_way(a, service, ENDING_ENDED);
     }
 }
 
@@ -82,6 +82,7 @@ enum core_error apply_turn(struct apply *a) {
     (void)TEXT_COPY(actor, is_approved ? execution->approved_by : WORDS_AUTO);
     uint32_t dead = execution->to;
     note_failed_start(a->state, c->service);
+    execution_give_way(a, c->service, undoes ? ENDING_UNDONE : ENDING_REDIRECTED);
     (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
     /* The old move is gone, so this one must not lapse. The question guards each of its steps. */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;

@@ -15,6 +15,15 @@ const char *mongo_case_text(enum mongo_case kind) {
     return (unsigned)kind < MONGO_CASE_COUNT ? texts[kind] : "?";
 }
 
+/* A step-down must last longer than its wait for the secondaries, and both are whole seconds. */
+#define HOLD_LEAST_S 2
+#define HOLD_MOST_S 10
+
+uint32_t mongo_hold_s(const struct mongo_facts *facts) {
+    uint32_t seconds = facts->election_timeout_ms / 1000;
+    return seconds < HOLD_LEAST_S ? HOLD_LEAST_S : seconds > HOLD_MOST_S ? HOLD_MOST_S : seconds;
+}
+
 uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime *optime) {
     if (head->seconds == 0 || optime->seconds == 0) {
         return UINT64_MAX;

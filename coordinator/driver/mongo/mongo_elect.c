@@ -18,9 +18,6 @@
 #include "mongo_op.h"
 #include "mongo_refusal.h"
 
-/* A step-down must last longer than its wait for the secondaries, and both are whole seconds. */
-#define HOLD_LEAST_S 2
-#define HOLD_MOST_S 10
 #define READ_AGAIN_MS 100
 /* How long one attempt tries in a set that had no primary. The next attempt chooses anew. */
 #define ELECTION_TRIES_MS 2000
@@ -30,13 +27,6 @@
 
 static uint64_t now_ms(const struct mongo_op *op) {
     return clock_boottime_ms(op->driver->options.clock);
-}
-
-/* How long a handover keeps members out of elections. Nobody may be left to thaw them, and the
- * requests may arrive late. So the hold ends before the set would call an election by itself. */
-static uint32_t hold_s(const struct mongo_view *view) {
-    uint32_t seconds = view->facts.election_timeout_ms / 1000;
-    return seconds < HOLD_LEAST_S ? HOLD_LEAST_S : seconds > HOLD_MOST_S ? HOLD_MOST_S : seconds;
 }
 
 __attribute__((format(printf, 2, 3))) static void note_obstacle(struct mongo_op *op,
@@ -263,9 +253,9 @@ static void step_down(struct mongo_op *op) {
     mongo_op_view(op, &view);
     mongo_judge(&op->target.set, &view, op->target.to, &verdict);
     const char *primary = view.facts.members[view.primary].host;
-    uint32_t wait_s = hold_s(&view) / 2;
+    uint32_t wait_s = mongo_hold_s(&view.facts) / 2;
     bson_t command = BSON_INITIALIZER;
-    BSON_APPEND_INT32(&command, "replSetStepDown", (int32_t)hold_s(&view));
+    BSON_APPEND_INT32(&command, "replSetStepDown", (int32_t)mongo_hold_s(&view.facts));
     BSON_APPEND_INT32(&command, "secondaryCatchUpPeriodSecs", (int32_t)wait_s);
     if (verdict.data_alive < verdict.data_need) {
         /* No majority can get the last writes. The candidate gets them during the wait. */
@@ -288,14 +278,14 @@ static void freeze_the_others(struct mongo_op *op, const struct mongo_view *view
         const struct mongo_member *member = &view->facts.members[i];
         if (member != candidate && member->state == MONGO_SECONDARY &&
             mongo_member_is_electable(member)) {
-            mongo_op_freeze(op, member->host, hold_s(view));
+            mongo_op_freeze(op, member->host, mongo_hold_s(&view->facts));
         }
     }
 }
 
 static void promote_member(struct mongo_op *op, const struct mongo_view *view,
                            const struct mongo_member *candidate) {
-    uint64_t hold_ms = UINT64_C(1000) * hold_s(view);
+    uint64_t hold_ms = UINT64_C(1000) * mongo_hold_s(&view->facts);
     bool has_primary = view->primary != NONE_INDEX;
     /* A step-down for a candidate that can't catch up in time would stop the writes in vain. */
     bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
@@ -305,7 +295,7 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
             note_obstacle(op,
                           "%.120s is more than %u s behind the primary, which goes on taking "
                           "writes until that member has caught up",
-                          candidate->host, hold_s(view));
+                          candidate->host, mongo_hold_s(&view->facts));
         }
         give_up(op, RETRY_AFTER_BACK_OFF);
         return;

@@ -35,8 +35,10 @@ static void begin(const struct api_facts *facts, const struct outage *outage,
     outage_say_down(facts, outage, concern->text);
     outage_say_evidence(facts, outage, concern->text);
     outage_say_down(facts, outage, concern->sentence);
-    uint32_t users = course_users_region(&facts->state->services[outage->service]);
-    if (users != outage->region) {
+    const struct service *s = &facts->state->services[outage->service];
+    uint32_t users = course_users_region(s);
+    /* After a released step, a person may have changed the records. */
+    if (users != outage->region && (execution_is_moving(&s->execution) || s->half_moved)) {
         concern_say(concern->sentence, ", and users are still in %s",
                     document_region_name(facts->state, users));
     }

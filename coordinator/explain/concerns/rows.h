@@ -57,5 +57,7 @@ void concern_describe_outage(const struct api_facts *facts, const struct outage 
 
 /* Whether the leader has read each of the service's zones, and its replica set, in this epoch. */
 bool concern_targets_are_read(const struct api_facts *facts, uint32_t service);
+/* Whether the last reading of each zone has succeeded. */
+bool concern_zones_are_readable(const struct api_facts *facts, uint32_t service);
 
 #endif

@@ -41,6 +41,16 @@ bool concern_targets_are_read(const struct api_facts *facts, uint32_t service) {
     return all;
 }
 
+bool concern_zones_are_readable(const struct api_facts *facts, uint32_t service) {
+    bool all = facts->target != NULL;
+    for (uint32_t zone = 0; all && zone < facts->state->spec.services[service].zone_count; zone++) {
+        struct target_facts target;
+        (void)read_place(facts, service, zone, &target);
+        all = target.result != TARGET_UNREADABLE;
+    }
+    return all;
+}
+
 /* Whoever wrote `foreign_change: repair` doesn't expect this page. */
 static void say_why_not_repaired(const struct state *state, uint32_t service,
                                  const struct target_facts *target, struct concern *concern) {

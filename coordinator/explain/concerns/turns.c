@@ -98,7 +98,7 @@ static struct ending find_recent_turn(const struct api_facts *facts, const char 
     return ending_of(state, NULL);
 }
 
-static bool was_given_up(const struct api_facts *facts, uint32_t service, enum ending_kind kind,
+static bool was_given_up(const struct api_facts *facts, uint32_t service, enum move_ending kind,
                          struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];

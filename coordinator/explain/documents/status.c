@@ -119,6 +119,10 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
     if (to == NONE_INDEX) {
         return document_text("stays: no target is fit");
     }
+    if (facts->state->feature_level >= 4 && !spec_has_own_check(spec) &&
+        !spec_promotes(&spec->mongo)) {
+        return document_text("stays: no check would notice");
+    }
     json_t *window = s->suspect.open ? if_window_ends(facts, service) : NULL;
     if (window != NULL) {
         return window;

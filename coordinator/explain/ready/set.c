@@ -8,8 +8,6 @@
 #include "explain/document_mongo.h"
 #include "ready.h"
 
-#define HANDOVER_LAG_MS 10000 /* the longest hold of a promotion: driver/mongo/mongo_elect.c */
-
 static bool has_electable(const struct mongo_facts *facts, uint32_t region) {
     for (uint32_t i = 0; i < facts->member_count; i++) {
         const struct mongo_member *member = &facts->members[i];
@@ -162,24 +160,26 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
     }
 }
 
-/* Of the regions that would not keep the primary, the move's destination, else the first. */
 /* The gate replication_lag may allow more than a handover can wait for. */
 static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
                     const struct mongo_view *view) {
     struct mongo_verdict verdict;
     char lag[DURATION_TEXT_SIZE];
+    uint32_t hold_s = mongo_hold_s(&view->facts);
     mongo_judge(mongo, view, ready->rehearsal->to, &verdict);
     if (verdict.member != NONE_INDEX && verdict.lag_ms != UINT64_MAX &&
-        verdict.lag_ms > HANDOVER_LAG_MS) {
+        verdict.lag_ms > UINT64_C(1000) * hold_s) {
+        char limit[DURATION_TEXT_SIZE];
         ready_add(ready, "mongo lag",
                   document_format("%s lags by %s, so a primary that takes writes doesn't step down "
                                   "for it, and the move would wait",
                                   view->facts.members[verdict.member].host,
                                   document_duration(verdict.lag_ms, lag)),
-                  "10s", READY_WARNING);
+                  document_duration(UINT64_C(1000) * hold_s, limit), READY_WARNING);
     }
 }
 
+/* Of the regions that would not keep the primary, the move's destination, else the first. */
 static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     json_t *warning = NULL;
@@ -213,11 +213,8 @@ static void add_neighbour(struct ready *ready) {
 
 /* With `steer: none`, the check `mongo` doesn't notice the death of a region. */
 static void add_own_checks(struct ready *ready) {
-    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
-    for (uint32_t c = 0; c < spec->check_count; c++) {
-        if (spec_check_vouches(&spec->checks[c])) {
-            return;
-        }
+    if (spec_has_own_check(&ready->facts->state->spec.services[ready->service])) {
+        return;
     }
     ready_add(ready, "checks",
               document_text("with `steer: none`, the replica set doesn't show whether a region is "

@@ -111,6 +111,11 @@ static const struct {
                NUMBER(TURN_UNDO),
                NUMBER(TURN_REDIRECT),
                NUMBER(TURN_TAKEOVER),
+               NUMBER(ENDING_NONE),
+               NUMBER(ENDING_GAVE_WAY),
+               NUMBER(ENDING_ENDED),
+               NUMBER(ENDING_UNDONE),
+               NUMBER(ENDING_REDIRECTED),
 #define X(number, NAME, ...) NUMBER(STEP_##NAME),
 #include "core/steps.def"
 #undef X
@@ -229,6 +234,7 @@ static const struct {
     {&noctua__execution_phase__descriptor, EXECUTION_PHASE_COUNT},
     {&noctua__execution_result__descriptor, EXECUTION_RESULT_COUNT},
     {&noctua__execution_turn__descriptor, EXECUTION_TURN_COUNT},
+    {&noctua__move_ending__descriptor, MOVE_ENDING_COUNT},
     {&noctua__step_kind__descriptor, STEP_KIND_COUNT},
     {&noctua__step_phase__descriptor, STEP_PHASE_COUNT},
     {&noctua__event_kind__descriptor, EVENT_KIND_COUNT},

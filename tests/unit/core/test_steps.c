@@ -308,6 +308,7 @@ static void test_every_row_of_executions(void **state) {
     reached[EXECUTION_RUNNING][ON_WITHDRAW] = true; /* test_repair.c */
     reached[EXECUTION_DECIDED][ON_GIVE_WAY] = true; /* test_stages.c, as the next */
     reached[EXECUTION_RUNNING][ON_GIVE_WAY] = true;
+    reached[EXECUTION_CANCELLING][ON_GIVE_WAY] = true; /* test_repair.c */
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_step(group, COMMAND_SWITCH, &one), CORE_OK);
     for (int i = 0; i < 2; i++) {

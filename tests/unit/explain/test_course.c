@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "core/message.h"
+#include "core/steady.h"
 #include "explain/course.h"
 #include "explain/ending.h"
 #include "shown.h"
@@ -76,6 +77,15 @@ static void begin_step(enum step_kind kind) {
         .epoch = execution->epoch,
         .step = (uint32_t)(execution_find_step(execution, kind) - execution->steps)};
     assert_int_equal(group_step(&group, COMMAND_INTENT, &fields), CORE_OK);
+}
+
+static void end_lease(void) {
+    begin_step(STEP_LEASE);
+    struct command_step lease = {.epoch = 2, .outcome = STEP_DONE};
+    while (group_execution(&group)->steps[lease.step].kind != STEP_LEASE) {
+        lease.step++;
+    }
+    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &lease), CORE_OK);
 }
 
 static void tell_of_program(enum run_step_phase phase) {
@@ -180,12 +190,7 @@ static void test_a_failover_that_waits_for_copies_pages(void **state) {
     open_with(WITH_COPIES);
     begin_failover(east_down);
     begin_step(STEP_CAPACITY);
-    begin_step(STEP_LEASE);
-    struct command_step lease = {.epoch = 2, .outcome = STEP_DONE};
-    while (group_execution(&group)->steps[lease.step].kind != STEP_LEASE) {
-        lease.step++;
-    }
-    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &lease), CORE_OK);
+    end_lease();
     assert_int_not_equal(course_progress(group.state, 0), 0);
     stalled_ms = COURSE_STALLED_MS;
     expect_alarms(HELP);
@@ -325,7 +330,8 @@ static void test_an_undo_asks_nobody_to_mend_the_service(void **state) {
         "MOVE UNDONE",
         "nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the switchover, back to "
         "us-east-1. Epoch 3 is under way: a stopped program of runbook prepare may still run on "
-        "n3. Users are in us-east-1, which is up; no region has the lease. The runbook goes on "
+        "n3. Users are in us-east-1, which is up; no region has the lease; its store may be "
+        "read-only until before_switch has ended. The runbook goes on "
         "when that program ends, or n3 falls silent. The details: noctuactl status nocturnal");
     expect_ending("undone");
     finish_runbook();
@@ -453,6 +459,71 @@ static void test_a_failover_of_a_person_waits(void **state) {
         "lease. The move goes on when us-west-2 is up. Noctua never gives up a person's failover.");
 }
 
+static void expect_course_part(uint32_t node, const char *part) {
+    struct api_facts facts;
+    look(&facts, node);
+    keep(course_document(&facts, 0));
+    if (strstr(json_string_value(at("text")), part) == NULL) {
+        fail_msg("'%s' isn't in: %s", part, json_string_value(at("text")));
+    }
+}
+
+static void test_no_undo_is_promised_for_a_half_moved_service(void **state) {
+    (void)state;
+    open_with(0);
+    begin_switchover(STEP_SWITCH);
+    group_service(&group)->half_moved = true;
+    pass(west_down, 60);
+    expect_course_part(LEADER_PLACE, "Noctua doesn't give this move up by itself");
+    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    expect_course_part(LEADER_PLACE, "us-west-2 is down, and alice paused moves");
+}
+
+static void test_a_step_at_work_does_not_hide_a_dead_destination(void **state) {
+    (void)state;
+    open_with(0);
+    begin_switchover(STEP_DNS);
+    for (int i = 0; i < 3; i++) { /* INTENT, ATTEMPT, ACCEPTED */
+        assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
+    }
+    group.state->services[0].back_ms[WEST] = STEADY_DOWN;
+    expect_course_part(LEADER_PLACE, "not yet in force everywhere, and us-west-2 is down");
+}
+
+static void test_only_the_leader_knows_the_gates_of_a_replica_set(void **state) {
+    (void)state;
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 5);
+    group_service(&group)->down_ms[WEST] = DOWN_FOR_LONG;
+    group.state->spec.services[0].mongo.used = true;
+    expect_course_part(0, "back to us-east-1, unless a gate of the replica set holds that");
+}
+
+static void test_a_cold_standby_gets_the_users_of_a_dead_region(void **state) {
+    (void)state;
+    static const enum opinion_value seen[REGION_MAX] = {OPINION_DOWN};
+    open_with(WITH_COPIES);
+    group.state->spec.services[0].capacity[0].has_standby = true;
+    group.state->spec.services[0].checks[0].standby = STANDBY_SKIP;
+    begin_failover(seen);
+    begin_step(STEP_CAPACITY);
+    pass(seen, 35);
+    end_lease();
+    expect_course_part(LEADER_PLACE,
+                       "After ready_within, the move switches although the checks fail");
+}
+
+static void test_released_records_do_not_play_down_a_later_outage(void **state) {
+    (void)state;
+    open_with(0);
+    begin_switchover(STEP_DNS);
+    assert_int_equal(group_choice(&group, COMMAND_RELEASE, "dns"), CORE_OK);
+    pass(west_down, 8);
+    show(document_status, LEADER_PLACE);
+    assert_true(text_starts_with(json_string_value(at("summary")), "us-west-2 is down. "));
+}
+
 static void test_a_move_below_level_4(void **state) {
     (void)state;
     open_with(0);
@@ -516,7 +587,13 @@ int main(void) {
         SHOWN(test_errors_say_why_a_cold_standby_is_not_tried_again),
         SHOWN(test_records_wait_and_give_way),
         SHOWN(test_a_failover_of_a_person_waits),
+        SHOWN(test_no_undo_is_promised_for_a_half_moved_service),
+        SHOWN(test_a_step_at_work_does_not_hide_a_dead_destination),
+        SHOWN(test_only_the_leader_knows_the_gates_of_a_replica_set),
+        SHOWN(test_a_cold_standby_gets_the_users_of_a_dead_region),
+        SHOWN(test_released_records_do_not_play_down_a_later_outage),
         SHOWN(test_a_move_below_level_4),
+
         SHOWN(test_a_store_that_may_be_writable),
     };
     return cmocka_run_group_tests_name("course", tests, NULL, NULL);

@@ -252,10 +252,20 @@ static void test_a_page_outlasts_an_election(void **state) {
     assert_false(concerns_can_tell(&facts, ALARM_RECORDS_ELSEWHERE, 0));
 }
 
+static void test_a_foreign_change_stays_paged_while_the_zone_is_unreadable(void **state) {
+    (void)state;
+    begin();
+    facts.now_ms += 60000;
+    assert_true(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+    zone.result = TARGET_UNREADABLE;
+    assert_false(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         SHOWN(test_a_preview_warns_of_records_that_cannot_follow),
         SHOWN(test_the_policy_makes_it_a_gate_of_switchovers),
+        SHOWN(test_a_foreign_change_stays_paged_while_the_zone_is_unreadable),
         SHOWN(test_an_armed_latch_opens_the_gate),
         SHOWN(test_one_url_for_two_regions),
         SHOWN(test_health_checks_of_record_sets),

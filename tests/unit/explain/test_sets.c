@@ -119,6 +119,12 @@ static void test_ready_warns_of_a_lag_that_prevents_the_step_down(void **state) 
     set.members[W1].optime = set.members[W2].optime = (struct mongo_optime){7, 986, 1, 986000};
     tell();
     assert_non_null(strstr(ready_row("mongo lag", "warning"), "doesn't step down"));
+    set.members[W1].optime = set.members[W2].optime = (struct mongo_optime){7, 994, 1, 994000};
+    tell();
+    assert_null(ready_row("mongo lag", "warning"));
+    set.election_timeout_ms = 4000;
+    tell();
+    assert_non_null(ready_row("mongo lag", "warning"));
 }
 
 static void test_ready_needs_no_member_with_steer_none(void **state) {
@@ -139,6 +145,8 @@ static void test_ready_wants_a_check_of_its_own_with_steer_none(void **state) {
     assert_null(ready_row("checks", "warning"));
     spec_of_set()->steer = MONGO_STEER_NONE;
     assert_non_null(strstr(ready_row("checks", "warning"), "would stay in a dead region"));
+    show(document_status, LEADER_PLACE);
+    expect_text("services.0.if_active_died", "stays: no check would notice");
     group.state->spec.services[0].checks[0].critical = true;
     assert_null(ready_row("checks", "warning"));
 }

@@ -161,6 +161,18 @@ enum execution_turn {
     EXECUTION_TURN_COUNT
 };
 
+/* How a move ended that neither its own steps nor a person ended. The move's result says only what
+ * remains of it. */
+enum move_ending {
+    ENDING_NONE,
+    ENDING_GAVE_WAY, /* to another operation */
+    /* From here on, Noctua gave the destination up. */
+    ENDING_ENDED,
+    ENDING_UNDONE,
+    ENDING_REDIRECTED,
+    MOVE_ENDING_COUNT
+};
+
 struct execution {
     enum execution_phase phase;
     enum execution_kind kind;

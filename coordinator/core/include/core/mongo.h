@@ -203,6 +203,11 @@ int mongo_optime_compare(const struct mongo_optime *a, const struct mongo_optime
  * 4.2 tell: then it is the most that it can be. */
 uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime *optime);
 
+/* How long a handover keeps members out of elections, and so the largest lag that the new primary
+ * can make up. Nobody may be left to thaw the members, and the requests may arrive late. So the
+ * hold ends before the set would call an election by itself. */
+uint32_t mongo_hold_s(const struct mongo_facts *facts);
+
 /* What is gone when a member becomes primary and the last known head never comes back. UINT64_MAX:
  * unknown. Where a majority of the voters elects it, a majority acknowledged none of that. */
 struct mongo_loss {

@@ -36,6 +36,8 @@ enum move_way_out {
 };
 
 enum move_way_out move_way_out_of(const struct state *state, uint32_t service);
+/* Whether Noctua may end, undo or redirect the open move at all. */
+bool move_may_be_given_up(const struct service *service);
 
 /* Whether the way out of the open move is a TURN, and may lead to this region. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);

@@ -331,6 +331,15 @@ struct spec_service {
 /* The check's place in the service; NONE_INDEX: it has none of that name. */
 uint32_t spec_find_check(const struct spec_service *service, const char *name);
 
+/* Whether a check besides the replica set's can show that a region is up. */
+static inline bool spec_has_own_check(const struct spec_service *service) {
+    bool has = false;
+    for (uint32_t i = 0; i < service->check_count; i++) {
+        has = has || spec_check_vouches(&service->checks[i]);
+    }
+    return has;
+}
+
 struct spec {
     struct spec_region regions[REGION_MAX];
     uint32_t region_count;

@@ -297,6 +297,7 @@ struct move {
     enum mongo_case set_case; /* what the promotion came to; NONE: nothing was promoted */
     enum execution_kind kind;
     enum execution_result result;
+    enum move_ending ending;
     bool would_have;
     bool wrote_alone;       /* a w:1 write was to prove the new primary (mongo_writes_alone) */
     char actor[ACTOR_SIZE]; /* "auto" or a person */

@@ -1,21 +1,11 @@
-/* How a move ended that neither its own steps nor a person ended. A move's result says only what
- * stands of it: `cancelled` or `half-moved`. */
+/* The words for a move that Noctua gave up, or that gave way to another operation. */
 #ifndef EXPLAIN_ENDING_H
 #define EXPLAIN_ENDING_H
 
 #include "explain/concerns.h"
 
-enum ending_kind {
-    ENDING_NONE,
-    ENDING_GAVE_WAY, /* to another operation */
-    /* From here on, Noctua gave the destination up. */
-    ENDING_ENDED,
-    ENDING_UNDONE,
-    ENDING_REDIRECTED
-};
-
 struct ending {
-    enum ending_kind kind;
+    enum move_ending kind;
     const struct move *move;
     const char *next_to; /* the destination of the operation that took its place; else "" */
 };
@@ -26,7 +16,7 @@ struct ending ending_of(const struct state *state, const struct move *move);
 struct ending ending_of_epoch(const struct state *state, const char *service, uint64_t epoch);
 
 /* "undone"; NULL for ENDING_NONE. */
-const char *ending_word(enum ending_kind kind);
+const char *ending_word(enum move_ending kind);
 /* Appends "us-west-2 was down, so Noctua undid the failover: epoch 9 goes back to us-east-1". */
 void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]);
 
