@@ -283,7 +283,8 @@ static int follow(struct run *run) {
         if (!look(run, &status)) {
             return status;
         }
-        /* It ends suspicion, so no service may need that any more. */
+        /* Maintenance ends suspicions of the region and bars the way back to it, so it waits
+         * until the users of every service have left. */
         if (evacuation_is_empty(&run->evacuation) && !run->evacuation.in_maintenance &&
             run->maintenance < 0 && !set_maintenance(run, &status)) {
             return status;

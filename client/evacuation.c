@@ -247,8 +247,9 @@ static void take_left(struct evacuee *evacuee, const json_t *move, const json_t 
         return;
     }
     /* One that only raises or lowers capacity has nothing left that users wait for. */
-    bool follows = is_open(move) && !text_equal(field_text(move, "phase"), "raising") &&
-                   !text_equal(field_text(move, "phase"), "lowering");
+    bool follows =
+        evacuee->has_users || (is_open(move) && !text_equal(field_text(move, "phase"), "raising") &&
+                               !text_equal(field_text(move, "phase"), "lowering"));
     evacuee->state = follows ? EVACUEE_SWITCHED : EVACUEE_MOVED;
     (void)TEXT_COPY(evacuee->to, field_text(row, "active"));
     if (!follows && text_equal(field_text(row, "state"), "half-moved")) {
@@ -279,10 +280,14 @@ static void take_there(struct evacuee *evacuee, const json_t *move, const json_t
 static void take_row(const struct evacuation *evacuation, struct evacuee *evacuee,
                      const json_t *row, const json_t *status) {
     const json_t *move = move_out(evacuation, row);
+    const json_t *course = json_object_get(row, "course");
     evacuee->is_there = text_equal(field_text(row, "active"), evacuation->region);
+    evacuee->has_users = text_equal(field_text(course, "users_in"), evacuation->region);
     if (evacuee->is_there) {
         take_there(evacuee, move, row, status);
     } else {
+        /* A failover that has taken the move's place begins in another region. */
+        move = evacuee->has_users ? json_object_get(row, "move") : move;
         take_left(evacuee, move, row, status);
     }
     if (evacuee->state < EVACUEE_MOVING) {
@@ -292,7 +297,8 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
     evacuee->took_ms = field_u64(move, "took_ms");
     (void)TEXT_COPY(evacuee->step, field_text(move, "step"));
     if (is_open(move) && !skip_stopped(evacuee, status)) {
-        const json_t *waits = find_concern(status, "STEP WAITS", evacuee->name);
+        const json_t *waits =
+            field_true(course, "held") ? course : find_concern(status, "STEP WAITS", evacuee->name);
         explain(evacuee, field_text(waits, "text"), field_text(waits, "command"));
     } else if (!is_open(move)) {
         explain(evacuee, "", "");
@@ -341,7 +347,7 @@ uint32_t evacuation_count(const struct evacuation *evacuation, enum evacuee_stat
 static uint32_t count_there(const struct evacuation *evacuation) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < evacuation->count; i++) {
-        count += evacuation->evacuees[i].is_there;
+        count += evacuation->evacuees[i].is_there || evacuation->evacuees[i].has_users;
     }
     return count;
 }

@@ -28,6 +28,7 @@ struct evacuee {
     enum evacuee_state state;
     uint64_t rto_ms; /* UINT64_MAX: none */
     bool is_there;   /* the region serves it */
+    bool has_users;  /* the records of an open move still send its users to the region */
     bool fails_over; /* the group votes that the region is down for it; else it switches over */
     uint32_t place, tries;
     uint64_t epoch, took_ms; /* of the move out of the region; 0: none yet */
@@ -66,7 +67,7 @@ void evacuation_take_answer(struct evacuee *evacuee, const struct evacuation_ans
 struct evacuee *evacuation_next(const struct evacuation *evacuation);
 
 uint32_t evacuation_count(const struct evacuation *evacuation, enum evacuee_state state);
-/* No service is active in the region any more, as far as it is known. */
+/* No service is active in the region any more, or has its users there, as far as it is known. */
 bool evacuation_is_empty(const struct evacuation *evacuation);
 /* Nothing more will come of it by itself. */
 bool evacuation_is_over(const struct evacuation *evacuation);

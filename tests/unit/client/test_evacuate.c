@@ -460,6 +460,43 @@ static void test_questions(void **state) {
     assert_string_equal(ran.said, EAST " serves nothing, and is in maintenance already\n");
 }
 
+/* One look at a service that has left the east, whose open move is given. */
+static void look_at(struct evacuation *evacuation, const char *active, const char *from,
+                    const char *to, bool is_held) {
+    json_t *status = json_pack(
+        "{s:[{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:b, s:s, s:s}}]}", "services", "name",
+        "shop", "active", active, "state", "moving", "move", "kind", "failover", "phase", "running",
+        "from", from, "to", to, "course", "users_in", EAST, "held", is_held, "text",
+        "The move waits", "command", "noctuactl explain shop");
+    assert_true(evacuation_take_status(evacuation, status));
+    json_decref(status);
+}
+
+static void test_a_region_is_not_empty_while_its_records_wait(void **state) {
+    static const char *const next[] = {"ca-central-1", EAST};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LENGTH(next); i++) {
+        struct evacuation evacuation;
+        evacuation_init(&evacuation, EAST);
+        look_at(&evacuation, WEST, EAST, WEST, false);
+        assert_false(evacuation_is_empty(&evacuation));
+        look_at(&evacuation, WEST, WEST, next[i], false); /* the west has died */
+        assert_false(evacuation_is_empty(&evacuation));
+        assert_false(evacuation_is_over(&evacuation));
+        evacuation_finish(&evacuation);
+    }
+}
+
+static void test_a_held_move_is_explained(void **state) {
+    struct evacuation evacuation;
+    (void)state;
+    evacuation_init(&evacuation, EAST);
+    look_at(&evacuation, EAST, EAST, WEST, true);
+    assert_string_equal(evacuation.evacuees[0].why, "The move waits");
+    assert_string_equal(evacuation.evacuees[0].command, "noctuactl explain shop");
+    evacuation_finish(&evacuation);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         PLAYED(test_shortest_rto_first),
@@ -473,6 +510,8 @@ int main(void) {
         PLAYED(test_nobody_answers),
         PLAYED(test_interrupted),
         PLAYED(test_questions),
+        PLAYED(test_a_region_is_not_empty_while_its_records_wait),
+        PLAYED(test_a_held_move_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
