@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/move.h"
 #include "core/steady.h"
 #include "attempt.h"
 #include "target.h"
@@ -382,10 +383,12 @@ void task_await_capacity(struct task *task, uint32_t service) {
                        used == 0 ? "" : "; ", state->spec.regions[execution->to].name);
         rising += !late;
     }
+    bool users_never_left = execution->turn == TURN_UNDO &&
+                            move_users_region(&state->services[service]) == execution->to;
     task_begin(task);
     if (prepares && hopeless > 0) {
         task_propose_outcome(task, service, STEP_REFUSED, missing);
-    } else if (rising > 0 && execution->turn != TURN_UNDO) { /* an undo's users never left */
+    } else if (rising > 0 && !users_never_left) {
         (void)TEXT_COPY(task->trouble, missing);
         task_end(task, TASK_WAIT_MS);
     } else {

@@ -518,9 +518,16 @@ static bool complete_choice(struct api_request *request, const struct api_facts 
                          ADVICE(cancel, s->name), ADVICE(explain, s->name));
         return false;
     }
+    struct course course;
+    bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
+    if (request->command->kind == COMMAND_REJECT && turns) {
+        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_SUSPECTED",
+                         "only a proposed failover can be rejected. To hold the undo or the "
+                         "redirection: %s. To end the move: %s",
+                         ADVICE(veto, s->name), ADVICE(cancel, s->name));
+        return false;
+    }
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
-        struct course course;
-        bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
         uint32_t to = turns ? course.turn_to : preview_choose_target(facts, service);
         if (to == NONE_INDEX) {
             api_request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",

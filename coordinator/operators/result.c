@@ -164,11 +164,10 @@ static void say_override(const struct api_facts *facts, const Noctua__OverrideRe
     bool sent = service != NONE_INDEX &&
                 execution_is_open(&facts->state->services[service].execution) &&
                 facts->state->services[service].execution.begun_index != 0;
-    const char *effect =
-        !sent ? " Nothing was sent."
-        : held->kind == OVERRIDE_PAUSE
-            ? " The open move starts no further step."
-            : " The open move goes on, but Noctua begins no undo, redirection or failover.";
+    static const char *const on_open_move[] = {
+        " The open move goes on, but Noctua begins no undo, redirection or failover.",
+        " The open move starts no further step.", " The open move goes on."};
+    const char *effect = sent ? on_open_move[held->kind] : " Nothing was sent.";
     if (held->until_ms != 0) {
         (void)document_clock_or_date(facts, held->until_ms, until);
     }

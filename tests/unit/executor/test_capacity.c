@@ -135,6 +135,18 @@ static void test_an_old_obstacle_is_no_verdict(void **state) {
     assert_true(waits(scene));
 }
 
+static void test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere(void **state) {
+    struct scene *scene = *state;
+    const struct driver_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
+    begin_failover(scene);
+    group_service(&scene->group)->execution.turn = TURN_UNDO;
+    play_api(scene, 3000, &seen, DRIVER_REPLY_ACCEPTED);
+    assert_true(waits(scene));
+    group_service(&scene->group)->users_behind = 1u << WEST;
+    play_api(scene, 3000, &seen, DRIVER_REPLY_ACCEPTED);
+    assert_false(waits(scene));
+}
+
 /* A quota has room for 11 of 12. */
 static void test_copies_that_come_are_waited_for(void **state) {
     struct scene *scene = *state;
@@ -302,6 +314,7 @@ int main(void) {
         SCALED(test_a_persons_move_begins_when_it_is_asked_for),
         SCALED(test_a_move_that_is_committed_late_waits_too),
         SCALED(test_an_old_obstacle_is_no_verdict),
+        SCALED(test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere),
         SCALED(test_copies_that_come_are_waited_for),
         SCALED(test_copies_come_without_the_right_to_write),
         SCALED(test_a_number_is_raised_again_three_times),

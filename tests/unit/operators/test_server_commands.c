@@ -356,6 +356,30 @@ static void test_a_move_that_gives_way_can_be_vetoed(void **state) {
     const Noctua__Reply *reply = ask(&tester, &request);
     expect(reply, 0, "");
     assert_non_null(strstr(reply->message, "The open move goes on, but Noctua begins no undo"));
+    make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE, 0);
+    override.region = (char *)"us-west-2";
+    reply = ask(&tester, &request);
+    expect(reply, 0, "");
+    assert_non_null(strstr(reply->message, "The open move goes on."));
+    leave(&tester);
+}
+
+static void test_reject_says_how_to_hold_an_undo(void **state) {
+    (void)state;
+    static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+    static struct tester tester;
+    open_as(&tester, OPERATOR);
+    node.group.state->spec.services[0].mode = MODE_ADVISE;
+    assert_int_equal(group_move(&node.group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    struct execution *move = &node.group.state->services[0].execution;
+    move->phase = EXECUTION_RUNNING;
+    move->begun_index = 1;
+    move->steps[move->step_count++] =
+        (struct step){.kind = STEP_PROMOTE, .phase = STEP_DONE, .attempts = 1};
+    (void)group_run(&node.group, EVERYBODY, west_down, 40, 1000, NULL);
+    const Noctua__Reply *reply = ask_choice(&tester, NOCTUA__CHOICE_REQUEST__KIND__REJECT, "");
+    expect(reply, 3, "NOT_SUSPECTED");
+    assert_non_null(strstr(reply->message, "noctuactl veto nocturnal"));
     leave(&tester);
 }
 
@@ -559,6 +583,7 @@ int main(void) {
         CASE(test_veto_too_late),
         CASE(test_a_preparing_switchover_can_be_vetoed),
         CASE(test_a_move_that_gives_way_can_be_vetoed),
+        CASE(test_reject_says_how_to_hold_an_undo),
         CASE(test_choices),
         CASE(test_spec),
         CASE(test_spec_of_a_later_level),
