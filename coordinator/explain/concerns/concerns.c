@@ -73,7 +73,8 @@ static const struct row rows[] = {
         "The records are right, but name servers answer with another region (alarm after "
         "30 s).", NULL),
     ROW("FOREIGN CHANGE",      SERVICE,  NOW,  FOREIGN_CHANGE,    foreign_change,    "has a record or a fence that somebody else changed",
-        "Somebody else changed a record or a fence.", NULL),
+        "Somebody else changed a record or a fence. The alarm stays open while a zone can't be "
+        "read.", NULL),
     ROW("RECORDS REPAIRED",    SERVICE,  NOW,  RECORDS_REPAIRED,  records_repaired,  "had DNS records that somebody pointed to a region that is down",
         "Somebody pointed records to a dead region, and Noctua rewrites them. The alarm "
         "clears after 5 minutes.", NULL),
@@ -254,6 +255,8 @@ static bool is_pending(const struct api_facts *facts, enum alarm alarm, uint32_t
         return !concern_targets_are_read(facts, service) ||
                dns_find_facts(facts, service).answers.result == ANSWERS_NOT_YET;
     case ALARM_FOREIGN_CHANGE:
+        return !concern_targets_are_read(facts, service) ||
+               !concern_zones_are_readable(facts, service);
     case ALARM_NOT_READY:
         return !concern_targets_are_read(facts, service);
     case ALARM_MOVE_STOPPED:
