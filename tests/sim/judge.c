@@ -1,5 +1,6 @@
-/* What must hold (docs/protocol.md, "Invariants"), after every applied command of every node and at
- * every effect at the target. Judged from what is seen here, not from what a node says of itself.
+/* What must hold (docs/internals/protocol.md, "Invariants"), after every applied command of every
+ * node and at every effect at the target. Judged from what is seen here, not from what a node says
+ * of itself.
  */
 #include "judge_private.h"
 

@@ -47,7 +47,7 @@ void judge_forgotten(struct sim *sim, uint32_t zone, const char *was, const char
  * may do so again. */
 void judge_deletion_forgotten(struct sim *sim, uint32_t zone, const char *comment);
 /* A person has deleted the fence of that service: what an adoption wrote can't be told from what it
- * hasn't written (docs/limits.md), and the chain begins anew. */
+ * hasn't written (docs/reference/limits.md), and the chain begins anew. */
 void judge_edited(struct sim *sim, uint32_t zone, const char *service);
 
 /* --- of clusters (clusters.h) --- */
@@ -102,11 +102,11 @@ void judge_set_fence(struct sim *sim, const char *before, const char *after, boo
 /* A member has carried out a forced config with this fence; the places in `out` were left out by
  * it. A forced config is the word of a person about just those, and is carried out once. True: its
  * step had ended as unknown by then. Nothing can refuse it; a person should have restarted the
- * member (docs/mongodb-recovery.md, "If force ends as unknown"). */
+ * member (docs/topics/mongodb-recovery.md, "If force ends as unknown"). */
 bool judge_set_forced(struct sim *sim, const char *fence, const char *const *out,
                       uint32_t out_count);
 /* Another side has imposed its config, by an election in a term that nobody of the one in force had
- * heard of: a limit (docs/mongodb-recovery.md, "Bring members back"). */
+ * heard of: a limit (docs/topics/mongodb-recovery.md, "Bring members back"). */
 void judge_set_undone(struct sim *sim);
 /* The last thing that anybody did to its service was to adopt it, and the config is of that. */
 bool judge_set_is_adopted(struct sim *sim, const char *fence);

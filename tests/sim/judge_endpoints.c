@@ -54,7 +54,8 @@ static void judge_repeated(struct sim_node *node, const struct view *view) {
         sim_count(node->sim, SIM_ROUTES_REPEATED);
         why = why != NULL ? why : why_not_repeated(node, given);
     }
-    /* A directory from a copy can't know what was given after the copy (docs/limits.md). */
+    /* A directory from a copy can't know what was given after the copy (docs/reference/limits.md).
+     */
     if (why != NULL && !node->has_lost_storage) {
         sim_broken(node->sim, REPEATED, "%s repeats answers, but %s", node->name, why);
     }

@@ -112,7 +112,7 @@ static struct sim_node *note_witnesses(struct sim *sim, const struct state *stat
 
 /* --- what people have learnt --- */
 
-/* Any page will do for an outage that a person has decided about (docs/alarms.md). */
+/* Any page will do for an outage that a person has decided about (docs/reference/alarms.md). */
 static bool was_paged(const struct sim *sim, const struct state *state, uint32_t s) {
     const struct sim_outage *outage = &sim->outages[s];
     uint64_t enough = CALLS_FOR_HELP;

@@ -44,7 +44,7 @@ struct effect {
     char fence[FENCE_SIZE], eid[EID_SIZE];
     bool deletes, may_repeat, forgotten;
     bool from_nothing; /* an adoption's, where there was no fence: nothing refuses it again once
-                        * there is none (docs/limits.md) */
+                        * there is none (docs/reference/limits.md) */
 };
 
 /* A step that has an ATTEMPT and writes records, and what they say then. */

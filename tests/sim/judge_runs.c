@@ -1,5 +1,5 @@
-/* Runs of runbooks (docs/runbooks.md): each program once for each time that it was committed, steps
- * in their order, none while the service moves, and no end that isn't so. */
+/* Runs of runbooks (docs/topics/runbooks.md): each program once for each time that it was
+ * committed, steps in their order, none while the service moves, and no end that isn't so. */
 #include <string.h>
 
 #include "base/shell_words.h"

@@ -8,7 +8,7 @@
 
 #define CLOCKS_APART_MS 5000     /* that still agree */
 #define DEALT_WITHIN_MS 30000    /* with everything well */
-#define SLOT_LATE_MOST_MS 600000 /* docs/runbooks.md */
+#define SLOT_LATE_MOST_MS 600000 /* docs/topics/runbooks.md */
 
 static bool is_slot(const struct spec_schedule *schedule, uint64_t slot_ms) {
     time_t seconds = (time_t)(slot_ms / 1000);

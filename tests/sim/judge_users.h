@@ -13,7 +13,7 @@
 
 #define USERS_LEVEL 4
 
-/* X(NAME, "word"): the limits in docs/limits.md that the judge accepts. */
+/* X(NAME, "word"): the limits in docs/reference/limits.md that the judge accepts. */
 #define USERS_EXCUSE_TABLE(X)                                                                      \
     X(VOTES_MISSING, "votes-missing")                                                              \
     X(CLOCKS_JUMPED, "clocks-jumped")                                                              \

@@ -34,7 +34,8 @@
  * since: somebody has released it (driver/mongo/mongo_promote.c). */
 #define FROZEN_SLACK_MS 120000
 #define ARMED_US (180 * SIM_SECOND) /* a switchover that waits for copies comes first */
-#define END_SLACK_MS 120000 /* changes in sync; prefer, with a silent member (docs/mongodb.md) */
+#define END_SLACK_MS                                                                               \
+    120000 /* changes in sync; prefer, with a silent member (docs/topics/mongodb.md) */
 #define PAGED_BEFORE_END_US (60 * SIM_SECOND)
 
 /* What the leader makes of its services. */

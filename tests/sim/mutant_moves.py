@@ -1,4 +1,4 @@
-"""One deliberate bug for each rule of a move (docs/protocol.md). Each removes its rule, and nothing else."""
+"""One deliberate bug for each rule of a move (docs/internals/protocol.md). Each removes its rule, and nothing else."""
 
 from mutant import CORE, Mutant
 

@@ -611,9 +611,9 @@ MUTANTS = MOVE_MUTANTS | {
     "long-step-down": Mutant(
         "a handover keeps members out of elections for a minute",
         ["a step-down costs one election at most (35)"],
-        [("coordinator/driver/mongo/mongo_elect.c", '"replSetStepDown", (int32_t)hold_s(&view));',
+        [("coordinator/driver/mongo/mongo_elect.c", '"replSetStepDown", (int32_t)mongo_hold_s(&view.facts));',
           '"replSetStepDown", 60);'),
-         ("coordinator/driver/mongo/mongo_elect.c", "member->host, hold_s(view));", "member->host, 60);")],
+         ("coordinator/driver/mongo/mongo_elect.c", "member->host, mongo_hold_s(&view->facts));", "member->host, 60);")],
         world=(118, 150),
         options=("--set",),
     ),

@@ -164,8 +164,8 @@ const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
     return "";
 }
 
-/* Limits (docs/alarms.md): nobody ends what only a node that is gone for good has seen; and a
- * leader tells nodes of an older version nothing. */
+/* Limits (docs/reference/alarms.md): nobody ends what only a node that is gone for good has seen;
+ * and a leader tells nodes of an older version nothing. */
 static bool may_stay_open(const struct sim *sim, const struct received *received) {
     bool has_sender = false;
     for (uint32_t n = 0; n < sim->node_count; n++) {

@@ -66,8 +66,8 @@ static const char *field(const json_t *row, const char *key) {
     return text == NULL ? "" : text;
 }
 
-/* A warning takes back only what its row says (docs/ready.md). Any other warning means a slower or
- * an untold move, which must still end whole. */
+/* A warning takes back only what its row says (docs/reference/ready.md). Any other warning means a
+ * slower or an untold move, which must still end whole. */
 static enum promise promise_despite(const struct sim *sim, const json_t *warning) {
     static const struct {
         const char *what, *words; /* the row's name begins so, and its value has these */
@@ -131,7 +131,8 @@ static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s
                            field(row, "value"));
         }
     }
-    /* A limit (docs/mongodb.md): `ready` sees the lag of one moment, and may miss such a member. */
+    /* A limit (docs/topics/mongodb.md): `ready` sees the lag of one moment, and may miss such a
+     * member. */
     if (s == 0 && sim->set != NULL && set_is_too_slow_for_handover(sim->set, preview.to)) {
         sim_say(sim, "ready", "svc1: excused: its standby's members are too slow for a handover");
         ret->promise = PROMISE_NOTHING;

@@ -166,7 +166,7 @@ static void wipe(struct sim_set *set, uint32_t place) {
 }
 
 /* The only survivor of an earlier forced config, left out by a later one: it hears of nobody, and
- * takes writes as soon as it runs (docs/mongodb-recovery.md, "Bring members back"). */
+ * takes writes as soon as it runs (docs/topics/mongodb-recovery.md, "Bring members back"). */
 static bool is_set_of_its_own(const struct sim_set *set, const struct set_member *member) {
     return member->unaware && member->config != NULL &&
            set_voters(set, member->config) == 1u << (member - set->members);

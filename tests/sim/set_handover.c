@@ -54,7 +54,7 @@ bool set_note_request(struct sim_set *set, const bson_t *command) {
             sim_at(set->sim, set_now_us(set), on_busy_write, set);
         }
     }
-    /* A late freeze of a rival is a limit of the protocol (docs/mongodb.md, "Limits"). */
+    /* A late freeze of a rival is a limit of the protocol (docs/topics/mongodb.md, "Limits"). */
     return (freezes && bson_iter_as_int64(&iter) <= 10) || steps_up ||
            bson_has_field(command, "replSetAbortPrimaryCatchUp");
 }

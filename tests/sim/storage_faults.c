@@ -54,7 +54,8 @@ static uint32_t count_machines(const struct sim *sim) {
 static void on_look(void *context) {
     struct sim_node *node = context;
     struct sim *sim = node->sim;
-    /* A node that has joined since has never heard from it, and takes it in (docs/limits.md). */
+    /* A node that has joined since has never heard from it, and takes it in
+     * (docs/reference/limits.md). */
     bool has_newcomer = sim->counts[SIM_PUT_BACK] > 0 && count_machines(sim) > machines_at_loss;
     if (!node->wanted || has_newcomer) {
         return;
@@ -104,7 +105,7 @@ bool storage_lose_log(struct sim *sim) {
 }
 
 /* Who votes has heard from it that it has more than the copy, and remembers it. One that hasn't
- * could make an old quorum with it: that a group can't know (docs/limits.md). */
+ * could make an old quorum with it: that a group can't know (docs/reference/limits.md). */
 static bool all_know_better(const struct sim_node *node) {
     struct sim *sim = node->sim;
     for (uint32_t i = 0; i < sim->node_count; i++) {
