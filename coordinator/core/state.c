@@ -60,20 +60,40 @@ const struct client *state_find_client(const struct state *state, const uint8_t 
     return NULL;
 }
 
+static bool override_applies(const struct state *state, const struct override *held,
+                             enum override_kind kind, const char *service, const char *region) {
+    bool over = held->until_ms != 0 && state->time_ms >= held->until_ms;
+    bool covers_service =
+        held->service[0] == '\0' || (service != NULL && text_equal(held->service, service));
+    bool covers_region =
+        held->region[0] == '\0' || (region != NULL && text_equal(held->region, region));
+    return held->kind == kind && !over && covers_service && covers_region;
+}
+
 const struct override *state_override(const struct state *state, enum override_kind kind,
                                       const char *service, const char *region) {
     for (uint32_t i = 0; i < state->override_count; i++) {
-        const struct override *held = &state->overrides[i];
-        bool over = held->until_ms != 0 && state->time_ms >= held->until_ms;
-        bool covers_service =
-            held->service[0] == '\0' || (service != NULL && text_equal(held->service, service));
-        bool covers_region =
-            held->region[0] == '\0' || (region != NULL && text_equal(held->region, region));
-        if (held->kind == kind && !over && covers_service && covers_region) {
-            return held;
+        if (override_applies(state, &state->overrides[i], kind, service, region)) {
+            return &state->overrides[i];
         }
     }
     return NULL;
+}
+
+bool override_is_of_run(const struct state *state, const struct override *held) {
+    const struct run *run = state_find_run(state, held->index);
+    return run != NULL && run_is_open(run);
+}
+
+bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index) {
+    bool has = false;
+    for (uint32_t i = 0; i < state->override_count; i++) {
+        const struct override *held = &state->overrides[i];
+        has = has ||
+              (held->index > index && override_applies(state, held, OVERRIDE_VETO, service, NULL) &&
+               !override_is_of_run(state, held));
+    }
+    return has;
 }
 
 static const char *execution_broken_invariant(const struct state *state,

@@ -160,9 +160,8 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
 
 bool outage_is_declined(const struct api_facts *facts, const struct outage *outage) {
     const struct service *s = &facts->state->services[outage->service];
-    const struct override *veto = state_override(facts->state, OVERRIDE_VETO, s->name, NULL);
     return (s->suspect.open && s->suspect.rejected) ||
-           (veto != NULL && veto->index > outage->since_index);
+           state_has_persons_veto_after(facts->state, s->name, outage->since_index);
 }
 
 /* --- in words --- */

@@ -236,12 +236,6 @@ void override_drop(struct apply *a, uint64_t index) {
     }
 }
 
-/* A veto that an open run of a runbook has put for itself. */
-static bool is_of_run(const struct state *state, const struct override *held) {
-    const struct run *run = state_find_run(state, held->index);
-    return run != NULL && run_is_open(run);
-}
-
 static bool is_meant(const struct override *held, const struct command_override *c) {
     return held->kind == c->kind && text_equal(held->service, c->service) &&
            text_equal(held->region, c->region);
@@ -259,12 +253,12 @@ enum core_error apply_override_end(struct apply *a) {
     bool any_of_people = false;
     for (uint32_t i = 0; i < count; i++) {
         const struct override *held = &state->overrides[i];
-        any_of_people = any_of_people || (is_meant(held, c) && !is_of_run(state, held));
+        any_of_people = any_of_people || (is_meant(held, c) && !override_is_of_run(state, held));
     }
     for (uint32_t i = 0; i < count; i++) {
         struct override *held = &state->overrides[i];
         /* That of a run ends only when it is the one that is left. */
-        if (!is_meant(held, c) || (any_of_people && is_of_run(state, held))) {
+        if (!is_meant(held, c) || (any_of_people && override_is_of_run(state, held))) {
             if (kept != i) {
                 state->overrides[kept] = *held;
             }

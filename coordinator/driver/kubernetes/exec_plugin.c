@@ -17,7 +17,8 @@ enum {
     PLUGIN_MAX = 1024,
     ENVIRONMENT_MAX = 1024,   /* variables that a program gets */
     RUN_AGAIN_MS = 10 * 1000, /* for an API that refuses whatever comes */
-    EARLY_MS = 2 * 60 * 1000, /* it may need somebody who is dead when the time has come */
+    /* A token is renewed early: the service that issues it may be down when it expires. */
+    EARLY_MS = 2 * 60 * 1000,
 };
 
 struct waiter {

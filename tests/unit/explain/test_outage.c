@@ -223,6 +223,23 @@ static void test_a_veto_of_tonight_is_told_once(void **state) {
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_BLOCKED));
 }
 
+/* A run with `moves: hold` sets a veto, but nobody has decided about the outage. */
+static void test_the_veto_of_a_run_silences_nothing(void **state) {
+    (void)state;
+    let_east_die(5000);
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    pass_seconds(WITHOUT_EAST, east_down, 40);
+    group.state->runs[group.state->run_count++] =
+        (struct run){.number = group.state->overrides[0].index,
+                     .phase = RUN_OPEN,
+                     .service = "nocturnal",
+                     .step_count = 1};
+    expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_BLOCKED));
+    group.state->overrides[1] = group.state->overrides[0];
+    group.state->overrides[group.state->override_count++].index++; /* a person's */
+    expect_alarms(EU, 0);
+}
+
 /* The veto makes the decided move lapse, and a new window opens. */
 static void test_a_veto_in_the_last_moment(void **state) {
     (void)state;
@@ -432,6 +449,7 @@ int main(void) {
         SHOWN(test_without_a_quorum),
         SHOWN(test_an_old_veto_silences_nothing),
         SHOWN(test_a_veto_of_tonight_is_told_once),
+        SHOWN(test_the_veto_of_a_run_silences_nothing),
         SHOWN(test_a_veto_in_the_last_moment),
         SHOWN(test_a_pause),
         SHOWN(test_a_forgotten_maintenance),

@@ -398,6 +398,10 @@ const struct spec_revision *state_find_revision(const struct state *state, uint6
  * n/a) now, or NULL. Ends are compared with committed time: none ends early. */
 const struct override *state_override(const struct state *state, enum override_kind kind,
                                       const char *service, const char *region);
+/* Whether the override is the veto that an open run with `moves: hold` has set for itself. */
+bool override_is_of_run(const struct state *state, const struct override *held);
+/* Whether a veto is in force for the service that a person gave after the entry with this index. */
+bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index);
 
 /* Invariants of one node's state (docs/internals/protocol.md): NULL, or the broken one in words. */
 const char *state_broken_invariant(const struct state *state);
