@@ -420,11 +420,14 @@ static enum sim_fault open_world(struct sim *sim) {
     if (!sim->is_calm) {
         return SIM_FAULT_COUNT;
     }
+    if (sim->setback_course != SETBACKS_BY_CHANCE) {
+        return SIM_REGION_DOWN;
+    }
     if (sim->every_us[SIM_REGION_SICK] > 0 && world_with(sim, WITH_ERRORS)) {
         return SIM_REGION_SICK;
     }
     if (chance_below(&sim->chance, 2) == 0) {
-        people_plan_switchover(sim);
+        people_plan_switchover(sim, 0, 0);
         return SIM_FAULT_COUNT;
     }
     return SIM_REGION_DOWN;

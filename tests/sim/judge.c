@@ -1,5 +1,6 @@
-/* What must hold (docs/protocol.md, "Invariants"), after every applied command of every node and at
- * every effect at the target. Judged from what is seen here, not from what a node says of itself.
+/* What must hold (docs/internals/protocol.md, "Invariants"), after every applied command of every
+ * node and at every effect at the target. Judged from what is seen here, not from what a node says
+ * of itself.
  */
 #include "judge_private.h"
 
@@ -220,6 +221,7 @@ static void judge_open(struct sim *sim, const struct state *state, uint32_t s) {
     if (kept->open_index != 0 && !open && !replaced && execution_kind_moves(execution->kind) &&
         execution->result == RESULT_DONE) {
         regions_at_end_of_move(sim, s, execution->from);
+        setbacks_at_end_of_move(sim, s, execution);
     }
     kept->open_index = open ? execution->decide_index : 0;
     kept->open.yielding = judged_yielding(execution);
@@ -288,7 +290,8 @@ static void judge_steps(struct sim *sim, const struct state *state, uint32_t s) 
         char eid[EID_SIZE];
         if (judged->services[s].phases[i] != step->phase) {
             if (judged->services[s].phases[i] == STEP_WAITING && step->phase <= STEP_DONE &&
-                execution_kind_moves(execution->kind)) {
+                execution_kind_moves(execution->kind) &&
+                !setbacks_at_step(sim, &state->services[s], step->kind)) {
                 regions_at_step(sim, s, step->kind, execution->to);
             }
             judged->services[s].phases[i] = step->phase;

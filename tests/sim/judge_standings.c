@@ -122,7 +122,8 @@ void judge_living_destination(struct sim *sim, const struct state *state, uint32
         return;
     }
     bool is_cold = state->spec.services[s].checks[0].standby == STANDBY_SKIP;
-    if (!is_cold && standing_of(state, s, to) == STANDING_RETURNED) {
+    if (!(is_cold && execution->turn != TURN_UNDO) &&
+        standing_of(state, s, to) == STANDING_RETURNED) {
         if (step->kind == STEP_BEFORE_SWITCH || step->kind == STEP_SWITCH) {
             sim_broken(sim, QUESTION, "svc%u: %s starts, although %s has only just come back",
                        s + 1, step->name, world_regions[to]);

@@ -40,8 +40,9 @@ static bool is_free(const struct moment *m, enum step_kind kind) {
     }
     bool may_seem_sick = sim->truth.regions[m->s][execution->to].trouble_us != 0 &&
                          fine_us < ERRORS_US + sim->truth.memory_us[m->s];
-    return fine_us >= (m->is_cold ? m->notice_us : settled_us) && open_us >= m->notice_us &&
-           (!may_seem_sick || is_origin_dead || m->move->has_promoted);
+    bool is_standby = execution->to != m->state->services[m->s].active;
+    return fine_us >= (m->is_cold && is_standby ? m->notice_us : settled_us) &&
+           open_us >= m->notice_us && (!may_seem_sick || is_origin_dead || m->move->has_promoted);
 }
 
 /* Whether the step needs nothing but the leader. Before a switch, the leader looks at the replica

@@ -479,8 +479,8 @@ void people_follow_up(struct sim *sim, const char *service_name) {
     }
 }
 
-void people_plan_switchover(struct sim *sim) {
-    act_later(sim, WISH_SWITCHOVER, 0, 10 * SIM_SECOND);
+void people_plan_switchover(struct sim *sim, uint32_t service, uint64_t after_us) {
+    act_between(sim, WISH_SWITCHOVER, service, after_us, after_us + 10 * SIM_SECOND);
 }
 
 void people_first_spec(struct sim *sim) {

@@ -146,7 +146,7 @@ static uint32_t active_or_any(struct sim *sim) {
     return adopted && chance_below(&sim->chance, 4) != 0 ? state->services[0].active : region;
 }
 
-static void fail_in_part(struct sim *sim, uint32_t region, uint32_t percent, uint64_t until_us) {
+void regions_fail_in_part(struct sim *sim, uint32_t region, uint32_t percent, uint64_t until_us) {
     sim->sick_percent[region] = percent;
     sim->region_sick_since_us[region] = sim->now_us;
     sim->region_sick_until_us[region] = until_us;
@@ -170,8 +170,8 @@ bool regions_sicken_one(struct sim *sim) {
     if (regions_failing_percent(sim, region) > 0) {
         return false;
     }
-    fail_in_part(sim, region, (uint32_t)chance_between(&sim->chance, 20, 55),
-                 later_us(sim, 30000, 200000));
+    regions_fail_in_part(sim, region, (uint32_t)chance_between(&sim->chance, 20, 55),
+                         later_us(sim, 30000, 200000));
     return true;
 }
 
@@ -179,7 +179,7 @@ bool regions_sicken_one(struct sim *sim) {
 bool regions_break_standby(struct sim *sim) {
     const struct state *state = world_newest_state(sim);
     uint32_t active = state != NULL && state->services[0].adopted ? state->services[0].active : 0;
-    fail_in_part(sim, world_draw_other(sim, active), 100, later_us(sim, 20000, 150000));
+    regions_fail_in_part(sim, world_draw_other(sim, active), 100, later_us(sim, 20000, 150000));
     return true;
 }
 
@@ -221,11 +221,13 @@ static void on_destination_fails(void *context) {
         return;
     }
     if (draw < (world_with(sim, WITH_ERRORS) ? 2 : 1) && world_has(sim, SIM_REGION_SICK)) {
-        fail_in_part(sim, later.region, (uint32_t)chance_between(&sim->chance, 35, 55), until_us);
+        regions_fail_in_part(sim, later.region, (uint32_t)chance_between(&sim->chance, 35, 55),
+                             until_us);
     } else if (draw == 2) {
-        fail_in_part(sim, later.region, 100, later_us(sim, notice_ms * 3 / 4, notice_ms * 3 / 2));
+        regions_fail_in_part(sim, later.region, 100,
+                             later_us(sim, notice_ms * 3 / 4, notice_ms * 3 / 2));
     } else if (draw < 5) {
-        fail_in_part(sim, later.region, 100, until_us);
+        regions_fail_in_part(sim, later.region, 100, until_us);
     } else {
         region_falls(sim, later.region, draw_fall(sim), until_us);
     }
@@ -255,7 +257,7 @@ static void on_old_region_fails(void *context) {
     struct later later = *(struct later *)context;
     free(context);
     if (regions_have_moments(later.sim) && world_has(later.sim, SIM_REGION_DOWN)) {
-        fail_in_part(later.sim, later.region, 100, later_us(later.sim, 3000, 60000));
+        regions_fail_in_part(later.sim, later.region, 100, later_us(later.sim, 3000, 60000));
     }
 }
 
@@ -289,7 +291,7 @@ bool regions_kill_one(struct sim *sim) {
         until_us += chance_below(&sim->set_chance, 60 * SIM_SECOND); /* a set takes its time */
     }
     if (sim->is_calm && chance_below(&sim->chance, 3) == 0) {
-        fail_in_part(sim, region, 100, until_us);
+        regions_fail_in_part(sim, region, 100, until_us);
     } else {
         region_falls(sim, region, how, until_us);
     }

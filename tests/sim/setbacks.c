@@ -3,8 +3,31 @@
  * hold them, or must not. */
 #include <stdlib.h>
 
+#include "judge_private.h"
 #include "set.h"
-#include "world.h"
+
+#define FAILS_FOR_US (120 * SIM_SECOND)
+
+/* Other failures of regions, and people's moves, would disturb such a course. */
+static void draw_course(struct sim *sim) {
+    enum setback_course course =
+        (enum setback_course)chance_below(&sim->chance, SETBACK_COURSE_COUNT);
+    if (course == SETBACKS_BY_CHANCE || sim->has_rarities ||
+        (course == SETBACKS_WANDER && !world_with(sim, WITH_THIRD_REGION)) ||
+        (course == SETBACKS_SICKEN && !world_with(sim, WITH_ERRORS))) {
+        return;
+    }
+    sim->setback_course = course;
+    sim->every_us[SIM_REGION_DOWN] = 120 * SIM_SECOND;
+    sim->every_us[SIM_OPERATOR] = 60 * SIM_SECOND;
+    sim->every_us[SIM_REGION_SICK] = 0;
+    sim->every_us[SIM_REGION_FLAP] = 0;
+    sim->every_us[SIM_STANDBY_BROKEN] = 0;
+    sim->falls_often = false;
+    if (course == SETBACKS_WAY_HOME) {
+        sim->cooldown_ms = 300000;
+    }
+}
 
 void setbacks_draw(struct sim *sim) {
     struct chance *chance = &sim->chance;
@@ -26,6 +49,7 @@ void setbacks_draw(struct sim *sim) {
     if (chance_below(chance, 2) == 0) {
         sim->max_moves = 1;
     }
+    draw_course(sim);
 }
 
 struct recovery {
@@ -58,6 +82,44 @@ static void recover_soon(struct sim *sim, uint32_t region) {
     sim_at(sim, sim->now_us + chance_below(&sim->chance, 3 * SIM_SECOND), on_recovery, recovery);
 }
 
+static void wander(struct sim *sim, uint32_t active, uint32_t to) {
+    regions_fail_in_part(sim, to, 100, sim->now_us + FAILS_FOR_US);
+    for (uint32_t r = 0; r < world_serving_count(sim); r++) {
+        if (r == active && chance_below(&sim->chance, 6) != 0) {
+            regions_prolong(sim, r, sim->now_us + FAILS_FOR_US);
+        } else if (r != to) {
+            recover_soon(sim, r);
+        }
+    }
+}
+
+bool setbacks_at_step(struct sim *sim, const struct service *service, enum step_kind kind) {
+    uint32_t to = service->execution.to;
+    if (sim->setback_course == SETBACKS_BY_CHANCE || !service->execution.automatic) {
+        return false;
+    }
+    if (sim->setback_course == SETBACKS_WAY_HOME || !judged_is_of_cut_over(kind) ||
+        !regions_have_moments(sim) || !world_has(sim, SIM_DIES_IN_CUT_OVER) ||
+        to == service->active || !judge_is_up(sim, to) || regions_failing_percent(sim, to) > 0) {
+        return true;
+    }
+    sim_count(sim, SIM_DIES_IN_CUT_OVER);
+    if (sim->setback_course == SETBACKS_WANDER) {
+        wander(sim, service->active, to);
+    } else {
+        regions_fail_in_part(sim, to, 50, sim->now_us + FAILS_FOR_US);
+        recover_soon(sim, service->active);
+    }
+    return true;
+}
+
+void setbacks_at_end_of_move(struct sim *sim, uint32_t service, const struct execution *execution) {
+    if (sim->setback_course == SETBACKS_WAY_HOME && execution->automatic && sim->faults_on) {
+        recover_soon(sim, execution->from);
+        people_plan_switchover(sim, service, 6 * SIM_SECOND);
+    }
+}
+
 void setbacks_follow(struct sim *sim, uint32_t service, uint32_t destination, uint64_t until_us) {
     struct chance *chance = &sim->chance;
     for (uint32_t r = 0; r < world_serving_count(sim); r++) {
@@ -75,6 +137,8 @@ void setbacks_follow(struct sim *sim, uint32_t service, uint32_t destination, ui
     }
     if (sim->faults_on && sim->set != NULL && world_has(sim, SIM_MEMBER_LAGS) &&
         chance_below(chance, 3) == 0) {
-        set_lag_outside(sim->set, destination);
+        set_lag_outside(sim->set, chance_below(chance, 2) == 0
+                                      ? destination
+                                      : world_draw_other(sim, destination));
     }
 }

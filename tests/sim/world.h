@@ -112,6 +112,15 @@ struct sim_recovery {
     uint32_t tries;
 };
 
+/* What becomes of the moves in a calm world with `setbacks`: setbacks.c. */
+enum setback_course {
+    SETBACKS_BY_CHANCE,
+    SETBACKS_WANDER, /* the origin stays dead, and each destination dies as the last one recovers */
+    SETBACKS_SICKEN, /* the origin recovers, and the destination gets errors */
+    SETBACKS_WAY_HOME, /* failovers succeed, and people switch back during the cooldown */
+    SETBACK_COURSE_COUNT
+};
+
 struct sim {
     struct sim_options options;
     struct chance chance;
@@ -163,6 +172,7 @@ struct sim {
     bool has_old_records[WORLD_SERVICE_MAX]; /* somebody has pointed them to another region */
     bool falls_often;                        /* the active region does */
     bool has_lost_storage;                   /* a node has, once */
+    enum setback_course setback_course;
     enum mongo_steer set_steer;
     bool has_set, set_checks_writes; /* write_check of its spec */
     struct chance set_chance;        /* of what is decided about it: other worlds draw as before */
@@ -304,6 +314,8 @@ bool regions_slow_one(struct sim *sim);
 void regions_fall_in_move(struct sim *sim);
 bool regions_sicken_one(struct sim *sim);
 bool regions_break_standby(struct sim *sim);
+/* Its machines and members stay well. */
+void regions_fail_in_part(struct sim *sim, uint32_t region, uint32_t percent, uint64_t until_us);
 /* If the region fails, it goes on failing until then. */
 void regions_prolong(struct sim *sim, uint32_t region, uint64_t until_us);
 /* Whether the faults that wait for a moment of a move may still come. */
@@ -315,6 +327,10 @@ void regions_at_end_of_move(struct sim *sim, uint32_t service, uint32_t from);
 
 /* setbacks.c */
 void setbacks_draw(struct sim *sim);
+/* A step of the service's move has just begun. Returns whether the world's course has decided what
+ * becomes of the move; otherwise chance does. */
+bool setbacks_at_step(struct sim *sim, const struct service *service, enum step_kind kind);
+void setbacks_at_end_of_move(struct sim *sim, uint32_t service, const struct execution *execution);
 /* The destination of the service's move has just begun to fail, until then. */
 void setbacks_follow(struct sim *sim, uint32_t service, uint32_t destination, uint64_t until_us);
 
@@ -380,8 +396,8 @@ void people_ask_for(struct sim *sim, enum people_wish wish, uint32_t service);
 /* Of service 0's move. */
 void people_cancel(struct sim *sim);
 void people_release_step(struct sim *sim);
-/* Somebody soon asks for a switchover of the first service. */
-void people_plan_switchover(struct sim *sim);
+/* Somebody asks for a switchover of the service, up to 10 s later than after_us from now. */
+void people_plan_switchover(struct sim *sim, uint32_t service, uint64_t after_us);
 void people_first_spec(struct sim *sim);
 bool people_change_spec(struct sim *sim);
 /* Somebody adopts it, having made what is there agree. */

@@ -1,6 +1,7 @@
 /* The rule for an open move: whether a step may go ahead, and what becomes of the move when its
- * destination is dead (docs/protocol.md, "One rule for a move"; tests/model/stages.pml). All of it
- * follows from committed state, so apply, the executor and `status` get the same answers. */
+ * destination is dead (docs/internals/protocol.md, "One rule for a move"; tests/model/stages.pml).
+ * All of it follows from committed state, so apply, the executor and `status` get the same answers.
+ */
 #ifndef CORE_MOVE_H
 #define CORE_MOVE_H
 
@@ -36,6 +37,8 @@ enum move_way_out {
 };
 
 enum move_way_out move_way_out_of(const struct state *state, uint32_t service);
+/* Whether Noctua may end, undo or redirect the open move at all. */
+bool move_may_be_given_up(const struct service *service);
 
 /* Whether the way out of the open move is a TURN, and may lead to this region. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
