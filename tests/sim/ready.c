@@ -131,15 +131,6 @@ static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s
                            field(row, "value"));
         }
     }
-<<<<<<< HEAD
-=======
-    /* A limit (docs/topics/mongodb.md): `ready` sees the lag of one moment, and may miss such a
-     * member. */
-    if (s == 0 && sim->set != NULL && set_is_too_slow_for_handover(sim->set, preview.to)) {
-        sim_say(sim, "ready", "svc1: excused: its standby's members are too slow for a handover");
-        ret->promise = PROMISE_NOTHING;
-    }
->>>>>>> main
     json_decref(document);
 }
 
@@ -227,8 +218,8 @@ static const char *missing_of_move(struct sim *sim, uint32_t s, uint32_t lost,
     return service->execution.result == RESULT_DONE ? NULL : "the move has ended, but not as done";
 }
 
-/* A limit (docs/mongodb.md): `ready` sees the lag of one moment, and may miss members that are too
- * slow to take over from a primary elsewhere. The move must page then. */
+/* A limit (docs/topics/mongodb.md): `ready` sees the lag of one moment, and may miss members that
+ * are too slow to take over from a primary elsewhere. The move must page then. */
 static bool is_excused(struct sim *sim, uint32_t s, uint32_t to) {
     uint64_t alarms = pages_about(sim->pages, world_services[s], sim->now_us);
     bool is = s == 0 && sim->set != NULL && set_is_too_slow_for_handover(sim->set, to) &&

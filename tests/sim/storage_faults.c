@@ -56,16 +56,10 @@ static uint32_t find_members(struct sim *sim) {
 static void on_look(void *context) {
     struct sim_node *node = context;
     struct sim *sim = node->sim;
-<<<<<<< HEAD
     /* A member that joined after the loss never heard the node's newer numbers, and accepts the old
-     * copy (docs/limits.md). */
+     * copy (docs/reference/limits.md). */
     bool has_newcomer =
         sim->counts[SIM_PUT_BACK] > 0 && (find_members(sim) & ~members_at_loss) != 0;
-=======
-    /* A node that has joined since has never heard from it, and takes it in
-     * (docs/reference/limits.md). */
-    bool has_newcomer = sim->counts[SIM_PUT_BACK] > 0 && count_machines(sim) > machines_at_loss;
->>>>>>> main
     if (!node->wanted || has_newcomer) {
         return;
     }
