@@ -421,7 +421,8 @@ static enum sim_fault open_world(struct sim *sim) {
         return SIM_FAULT_COUNT;
     }
     if (sim->setback_course != SETBACKS_BY_CHANCE) {
-        return SIM_REGION_DOWN;
+        setbacks_open(sim);
+        return SIM_FAULT_COUNT;
     }
     if (sim->every_us[SIM_REGION_SICK] > 0 && world_with(sim, WITH_ERRORS)) {
         return SIM_REGION_SICK;

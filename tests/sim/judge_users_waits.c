@@ -157,12 +157,14 @@ static bool may_await_program(const struct moment *m) {
     return node != NONE_INDEX && !m->state->nodes[node].expired;
 }
 
-/* No region's health holds a run that has begun. */
+/* No region's health holds a run that has begun. A new leader waits for the nodes' reports before
+ * it chooses a node for a program. */
 static void judge_idle_run(const struct moment *m, uint64_t look_us) {
     const struct run *run = judged_find_run_of_move(m->state, m->s);
     bool is_idle = run != NULL && run->phase == RUN_OPEN &&
                    run->steps[run->step].phase == RUN_STEP_WAITING && !is_paused(m) &&
-                   !may_await_program(m) && truth_observed_us(m->sim, NONE_INDEX) > 0;
+                   !may_await_program(m) &&
+                   truth_observed_us(m->sim, NONE_INDEX) > REPORT_EXPIRE_MS * SIM_MS;
     m->move->run_idle_us = is_idle ? m->move->run_idle_us + look_us : 0;
     if (is_idle && m->move->run_idle_us > step_within_us(m)) {
         sim_broken(m->sim, WAITS, "svc%u: step %u of run %llu has waited for %.0f s", m->s + 1,

@@ -273,7 +273,7 @@ static void on_old_records(void *context) {
     target_edit_record(sim->target, (uint32_t)chance_below(&sim->chance, sim->zone_count),
                        world_services[later.service], world_addresses[later.region]);
     if (world_with(sim, WITH_REPAIR) && chance_below(&sim->chance, 2) == 0) {
-        at_later(later, 30 * SIM_SECOND, on_old_region_fails);
+        at_later(later, 40 * SIM_SECOND, on_old_region_fails);
     }
 }
 

@@ -10,15 +10,18 @@
 
 /* Other failures of regions, and people's moves, would disturb such a course. */
 static void draw_course(struct sim *sim) {
-    enum setback_course course =
-        (enum setback_course)chance_below(&sim->chance, SETBACK_COURSE_COUNT);
-    if (course == SETBACKS_BY_CHANCE || sim->has_rarities ||
-        (course == SETBACKS_WANDER && !world_with(sim, WITH_THIRD_REGION)) ||
-        (course == SETBACKS_SICKEN && !world_with(sim, WITH_ERRORS))) {
+    static const uint32_t needs[SETBACK_COURSE_COUNT] = {[SETBACKS_WANDER] = WITH(THIRD_REGION),
+                                                         [SETBACKS_SICKEN] = WITH(ERRORS),
+                                                         [SETBACKS_RELAPSE] = WITH(REPAIR)};
+    enum setback_course course;
+    do {
+        course = (enum setback_course)chance_below(&sim->chance, SETBACK_COURSE_COUNT);
+    } while ((needs[course] & ~sim->features) != 0);
+    if (course == SETBACKS_BY_CHANCE || sim->has_rarities) {
         return;
     }
     sim->setback_course = course;
-    sim->every_us[SIM_REGION_DOWN] = 120 * SIM_SECOND;
+    sim->every_us[SIM_REGION_DOWN] = 200 * SIM_SECOND;
     sim->every_us[SIM_OPERATOR] = 60 * SIM_SECOND;
     sim->every_us[SIM_REGION_SICK] = 0;
     sim->every_us[SIM_REGION_FLAP] = 0;
@@ -50,6 +53,13 @@ void setbacks_draw(struct sim *sim) {
         sim->max_moves = 1;
     }
     draw_course(sim);
+}
+
+void setbacks_open(struct sim *sim) {
+    if (world_has(sim, SIM_REGION_DOWN)) {
+        sim_count(sim, SIM_REGION_DOWN);
+        regions_fail_in_part(sim, 0, 100, sim->now_us + FAILS_FOR_US);
+    }
 }
 
 struct recovery {
@@ -98,9 +108,11 @@ bool setbacks_at_step(struct sim *sim, const struct service *service, enum step_
     if (sim->setback_course == SETBACKS_BY_CHANCE || !service->execution.automatic) {
         return false;
     }
-    if (sim->setback_course == SETBACKS_WAY_HOME || !judged_is_of_cut_over(kind) ||
-        !regions_have_moments(sim) || !world_has(sim, SIM_DIES_IN_CUT_OVER) ||
-        to == service->active || !judge_is_up(sim, to) || regions_failing_percent(sim, to) > 0) {
+    bool is_spared =
+        sim->setback_course == SETBACKS_WAY_HOME || sim->setback_course == SETBACKS_RELAPSE;
+    if (is_spared || !judged_is_of_cut_over(kind) || !regions_have_moments(sim) ||
+        !world_has(sim, SIM_DIES_IN_CUT_OVER) || to == service->active || !judge_is_up(sim, to) ||
+        regions_failing_percent(sim, to) > 0) {
         return true;
     }
     sim_count(sim, SIM_DIES_IN_CUT_OVER);
@@ -114,8 +126,11 @@ bool setbacks_at_step(struct sim *sim, const struct service *service, enum step_
 }
 
 void setbacks_at_end_of_move(struct sim *sim, uint32_t service, const struct execution *execution) {
-    if (sim->setback_course == SETBACKS_WAY_HOME && execution->automatic && sim->faults_on) {
-        recover_soon(sim, execution->from);
+    if (sim->setback_course == SETBACKS_BY_CHANCE || !execution->automatic || !sim->faults_on) {
+        return;
+    }
+    recover_soon(sim, execution->from);
+    if (sim->setback_course == SETBACKS_WAY_HOME) {
         people_plan_switchover(sim, service, 6 * SIM_SECOND);
     }
 }

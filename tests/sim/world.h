@@ -118,6 +118,7 @@ enum setback_course {
     SETBACKS_WANDER, /* the origin stays dead, and each destination dies as the last one recovers */
     SETBACKS_SICKEN, /* the origin recovers, and the destination gets errors */
     SETBACKS_WAY_HOME, /* failovers succeed, and people switch back during the cooldown */
+    SETBACKS_RELAPSE,  /* failovers succeed, the origin recovers, and its records come back */
     SETBACK_COURSE_COUNT
 };
 
@@ -327,6 +328,8 @@ void regions_at_end_of_move(struct sim *sim, uint32_t service, uint32_t from);
 
 /* setbacks.c */
 void setbacks_draw(struct sim *sim);
+/* A world with a course begins with an outage at home. */
+void setbacks_open(struct sim *sim);
 /* A step of the service's move has just begun. Returns whether the world's course has decided what
  * becomes of the move; otherwise chance does. */
 bool setbacks_at_step(struct sim *sim, const struct service *service, enum step_kind kind);
