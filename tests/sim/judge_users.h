@@ -12,6 +12,7 @@
 #include "judge.h"
 
 #define USERS_LEVEL 4
+#define NOT_EDITED (NONE_INDEX - 1)
 
 /* X(NAME, "word"): the limits in docs/reference/limits.md that the judge accepts. */
 #define USERS_EXCUSE_TABLE(X)                                                                      \
@@ -24,6 +25,7 @@
     X(COLD_LEFT, "only-cold-left")                                                                 \
     X(LAPSED_TAKEOVER, "lapsed-takeover")                                                          \
     X(LATE_RECORDS, "late-records")                                                                \
+    X(FOREIGN_RECORDS, "foreign-records")                                                          \
     X(ZONE_UNREAD, "zone-unread")                                                                  \
     X(RUNBOOK_FAILED, "runbook-failed")                                                            \
     X(SILENT_PROGRAM, "silent-program")                                                            \
@@ -97,7 +99,8 @@ struct users_service {
     uint64_t failed_start_ms[WORLD_SERVING_MAX]; /* of a cold standby, by committed time */
     uint64_t store_us;                           /* its store was as it should be, or paged */
     uint32_t regions[WORLD_ZONE_MAX];            /* that DNS named at the last look */
-    uint32_t edited[WORLD_ZONE_MAX]; /* the region that somebody else last wrote there */
+    uint32_t edited[WORLD_ZONE_MAX]; /* the region that somebody else wrote there; NOT_EDITED:
+                                        Noctua has written since */
     bool is_left_to_people; /* a person, or a target's refusal, has ended its last move halfway */
     bool is_store_paged;
 };

@@ -171,6 +171,18 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
     }
 }
 
+/* Noctua judges by the region to which it has sent the users itself. */
+static void judge_redirect(const struct moment *m, const struct step *step) {
+    uint32_t zone = step_is_latch(step) ? 0 : step->zone;
+    uint32_t users = truth_users_region(m->sim, m->s, zone);
+    if (users == m->sim->users.services[m->s].edited[zone] && users != m->execution->from &&
+        is_known_down(m, m->execution->to) && is_known_fine(m, users)) {
+        judge_users_excuse(m->sim, m->s, EXCUSE_FOREIGN_RECORDS);
+    } else {
+        judge_direction(m, SENT, step, users);
+    }
+}
+
 static void judge_steps(const struct moment *m) {
     for (uint32_t i = 0; i < m->execution->step_count; i++) {
         const struct step *step = &m->execution->steps[i];
@@ -186,8 +198,7 @@ static void judge_steps(const struct moment *m) {
             step->phase == STEP_ATTEMPTED) {
             truth_look(m->sim, m->state);
             judge_question(m->sim, m->state, m->s, step);
-            uint32_t zone = step_is_latch(step) ? 0 : step->zone;
-            judge_direction(m, SENT, step, truth_users_region(m->sim, m->s, zone));
+            judge_redirect(m, step);
         }
         m->move->attempts[i] = step->attempts;
     }
@@ -263,6 +274,7 @@ void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32
                               uint64_t look_us) {
     struct moment m = moment_of(sim, state, s);
     uint32_t *regions = sim->users.services[s].regions;
+    uint32_t *edited = sim->users.services[s].edited;
     note_votes(&m);
     if (m.move->is_judged && m.move->is_open) {
         judge_cost(&m, look_us);
@@ -276,6 +288,9 @@ void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32
             is_known_fine(&m, regions[z]) &&
             (m.execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0) {
             judge_users_excuse(sim, s, EXCUSE_LATE_RECORDS);
+        }
+        if (region != regions[z] && region != edited[z]) {
+            edited[z] = NOT_EDITED;
         }
         regions[z] = region;
     }

@@ -191,7 +191,8 @@ void judge_users_run_lapsed(struct sim *sim, const struct state *state, const st
     uint64_t worked_us = sim->now_us - m.move->run_begun_us - m.move->held_us;
     bool are_clocks_right = sim->counts[SIM_CLOCK_JUMP] == 0 ||
                             truth_observed_us(sim, NONE_INDEX) > sim->now_us - m.move->run_begun_us;
-    if (m.move->is_judged && are_clocks_right && worked_us + m.notice_us < run->timeout_ms * 995 &&
+    if (m.move->is_judged && are_clocks_right &&
+        worked_us + 2 * LOOK_SLACK_US + 20 * sim->disk_most_us < run->timeout_ms * 995 &&
         m.move->held_us > 0) {
         sim_broken(sim, TIMED, "%s: run %llu is timed out after %.0f s of work and %.0f s of pause",
                    run->service, (unsigned long long)run->number, seconds(worked_us),

@@ -24,6 +24,7 @@ struct received {
     bool is_open;
     uint32_t senders;  /* bits of the nodes that have sent its beginning since it was last closed */
     uint64_t begun_us; /* when the last beginning arrived; 0: none has */
+    uint64_t ended_us; /* when the end of an open incident last arrived; 0: none has */
     uint64_t held_us;  /* when a node last held its alarm, or faults were on */
 };
 
@@ -95,6 +96,7 @@ static void receive(struct sim_pages *pages, const struct sim_node *node, const 
     }
     sim_say(sim, "pages", "%s %s: %s", text_of(body, "action"), received->key,
             text_of(body, "summary"));
+    received->ended_us = received->is_open && !begins ? sim->now_us : received->ended_us;
     received->is_open = begins;
     received->senders = begins ? received->senders | UINT32_C(1) << node->place : 0;
     received->begun_us = begins ? sim->now_us : received->begun_us;
@@ -148,7 +150,7 @@ uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_
     uint64_t alarms = 0;
     for (uint32_t i = 0; i < pages->count; i++) {
         const struct received *received = &pages->received[i];
-        bool is_recent = received->begun_us != 0 && received->begun_us >= since_us;
+        bool is_recent = received->ended_us > since_us;
         if (text_equal(received->service, service) && (received->is_open || is_recent)) {
             alarms |= ALARM_BIT(received->alarm);
         }

@@ -20,7 +20,7 @@ void pages_destroy(struct sim_pages *pages);
 void pages_send(struct sim_pages *pages, struct sim_node *node, const struct sim_request *request,
                 sim_reply_function function, void *context);
 bool pages_are_reached(const struct sim_node *node);
-/* The alarms about the service whose incidents are open, or were begun since then, as bits. */
+/* The alarms about the service whose incidents have been open at some time since then, as bits. */
 uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_t since_us);
 /* When the last page of that alarm arrived; 0: none has. */
 uint64_t pages_last_us(const struct sim_pages *pages, const char *service, enum alarm alarm);
