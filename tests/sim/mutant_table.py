@@ -18,6 +18,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["a failure is followed by a move (22)"],
         [(CORE + "verdict/policy.c", "    if (failing == 0) {\n        propose_decide(",
           "    if (failing == UINT32_MAX) {\n        propose_decide(")],
+        world=(1, 100),
     ),
     "dead-votes-rehearsed": Mutant(
         "`ready` rehearses with the votes of the region that is to die",
@@ -31,6 +32,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["leadership doesn't circle"],
         [("coordinator/executor/route_watch.c", "tested->owed_passes = ROUTE_PASSES_AFTER_FAILURE;",
           "tested->owed_passes = 1;")],
+        world=(4, 100),
         options=("--ready",),
     ),
     "evidence-uncited": Mutant(
@@ -38,6 +40,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["a decision is made again from its evidence (21)"],
         [(CORE + "verdict/policy.c", "    c->cited_count = citations->count;\n",
           "    c->cited_count = citations->count - (citations->count > 2);\n")],
+        world=(1, 100),
     ),
     "evidence-of-another-set": Mutant(
         "of a replica set a decision says something else than it rests on",
@@ -45,6 +48,7 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "verdict/policy.c", "    policy_view_set(r->state, r->input, s, &c->mongo);\n",
           "    policy_view_set(r->state, r->input, s, &c->mongo);\n"
           "    c->mongo.facts.members[0].optime.seconds = 0;\n")],
+        world=(8, 100),
     ),
     "attempt-uncommitted": Mutant(
         "a request is sent whose ATTEMPT isn't known to be committed",
@@ -63,6 +67,7 @@ MUTANTS = MOVE_MUTANTS | {
          ("coordinator/executor/task.c",
           "    if (!executor->leads || executor->closing || executor->term != task->term) {",
           "    if (executor->closing) {")],
+        world=(6, 100),
     ),
     "commit-on-minority": Mutant(
         "an entry counts as committed on one node less than a majority",
@@ -78,6 +83,7 @@ MUTANTS = MOVE_MUTANTS | {
           "    return raft->state == RAFT_LEADER && count > 2 ? count - 2 : count;\n"
           "}\n\n"
           "static struct replica *of_io(")],
+        world=(1, 100),
     ),
     "stale-reads": Mutant(
         "a read, or a lease, without a round through the group",
@@ -97,17 +103,20 @@ MUTANTS = MOVE_MUTANTS | {
         ["steps in their order (15)"],
         [(CORE + "execution.c", "        if (needed && !step_satisfies(&execution->steps[i])) {",
           "        if (false && needed && !step_satisfies(&execution->steps[i])) {")],
+        world=(1, 100),
     ),
     "settling-passed-over": Mutant(
         "a step starts before the debts that it needs are settled",
         ["steps in their order (15)"],
         [(CORE + "execution.c", "        if (needed && !step_satisfies(&execution->steps[i])) {",
           "        if (needed && !step_is(execution->steps[i].kind, CLASS_BURN) && !step_satisfies(&execution->steps[i])) {")],
+        world=(2, 100),
     ),
     "failure-passed-over": Mutant(
         "a step starts although one that it needs has failed, and the plan doesn't go on then",
         ["steps in their order (15)"],
         [(CORE + "execution.c", "(failed && step->continue_on_failure);", "failed;")],
+        world=(1, 100),
     ),
     "cooldown-from-start": Mutant(
         "the cooldown counts from the beginning of the last move",
@@ -120,6 +129,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
         [(CORE + "verdict/recent.c", "return execution->automatic && execution_kind_moves(",
           "return execution_kind_moves(")],
+        world=(4, 100),
     ),
     "max-moves-ignored": Mutant(
         "a service moves by itself as often as it likes",
@@ -157,6 +167,7 @@ MUTANTS = MOVE_MUTANTS | {
          ("coordinator/replica/leadership.c",
           "    replica->leadership.phase = LEADERSHIP_PROPOSED;\n",
           "    replica->leadership.phase = LEADERSHIP_APPLIED;\n")],
+        world=(1, 100),
     ),
     "no-vote-lent": Mutant(
         "a node that doesn't know yet that it has a vote casts none (libraft 0.22.1)",
