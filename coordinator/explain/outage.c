@@ -8,6 +8,7 @@
 #include "core/pending.h"
 #include "concerns/rows.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "core/steady.h"
 #include "documents/checks.h"
 #include "documents/errors.h"
@@ -143,6 +144,11 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
         return false;
     }
     gather(facts, service, s->active, ret);
+    uint32_t users = move_users_region(s);
+    bool records_wait = users != s->active && (execution_is_moving(&s->execution) || s->half_moved);
+    if (is_alone(facts) && records_wait && !looks_down(ret)) {
+        gather(facts, service, users, ret); /* without a quorum, the records stay as they are */
+    }
     ret->of_errors = !ret->is_alone && errors_are_the_reason(facts->state, service);
     ret->stage = stage_of(ret, &s->suspect);
     if (ret->stage == OUTAGE_NONE) {

@@ -10,6 +10,7 @@
 #include "incidents.h"
 #include "last_word.h"
 #include "receivers.h"
+#include "probing.h"
 #include "restart.h"
 
 #define READINESS_EVERY_MS 5000 /* at most; each look costs a rehearsal for each service */
@@ -197,6 +198,10 @@ void node_alarm_facts(struct noctuad *node, struct api_facts *ret) {
     node_facts(node, ret);
     if (!ret->was_caught_up && ret->now_ms - node->began_ms >= HEARS_LEADER_MS) {
         node_shown_facts(node, ret); /* the snapshot may name a region that was left since */
+        if (ret->leader_id == 0 && !node->stopping &&
+            ret->state->spec_index != replica_state(node->replica)->spec_index) {
+            node_probe_by_disk(node, ret->state);
+        }
     }
 }
 

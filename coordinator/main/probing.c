@@ -200,6 +200,7 @@ void node_configure_probes(struct noctuad *node) {
 
 void node_configure_checks(struct noctuad *node) {
     const struct state *state = replica_state(node->replica);
+    node->probing->is_from_disk = false;
     uint32_t count = fill_targets(node, state, NULL);
     struct probe_target *targets = calloc(count == 0 ? 1 : count, sizeof *targets);
     struct error error = {ERROR_NO_MEMORY, "out of memory"};
@@ -230,4 +231,28 @@ void node_configure_checks(struct noctuad *node) {
         node->probing->active[s] = state->services[s].active;
         node->probing->cold[s] = capacity_probed_regions(state, s);
     }
+}
+
+void node_probe_by_disk(struct noctuad *node, const struct state *on_disk) {
+    if (node->probing->is_from_disk) {
+        return;
+    }
+    uint32_t count = fill_targets(node, on_disk, NULL);
+    struct probe_target *targets = calloc(count + 1, sizeof *targets);
+    if (targets == NULL) {
+        return;
+    }
+    (void)fill_targets(node, on_disk, targets);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        /* The watchers of replica sets and of CloudWatch go by the applied spec. */
+        if (targets[i].type != PROBE_TYPE_FED) {
+            targets[kept++] = targets[i];
+        }
+    }
+    struct error error;
+    node->probing->spec_index = UINT64_MAX;
+    node->probing->is_from_disk =
+        probe_engine_configure(node->probes, targets, kept, &error) == ERROR_OK;
+    free(targets);
 }

@@ -10,6 +10,7 @@ struct probing {
     uint32_t active[SERVICE_MAX]; /* the region, as it was then */
     uint32_t cold[SERVICE_MAX];   /* likewise: capacity_probed_regions() */
     uint32_t feature_level;       /* likewise */
+    bool is_from_disk;            /* node_probe_by_disk has configured the probes */
 };
 
 /* The probes count as not configured. */
@@ -18,5 +19,10 @@ void node_init_probing(struct noctuad *node);
 void node_configure_probes(struct noctuad *node);
 /* ... when other regions than before have members of a replica set. */
 void node_configure_checks(struct noctuad *node);
+/* A node that starts without a quorum applies nothing after its snapshot, so its log may hold a
+ * newer spec. This points the HTTP and TCP probes at that spec's addresses until the next entry is
+ * applied. The spec may be uncommitted, so the probes count as not configured, and the node casts
+ * no vote. */
+void node_probe_by_disk(struct noctuad *node, const struct state *on_disk);
 
 #endif

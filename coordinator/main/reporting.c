@@ -128,6 +128,23 @@ static void compare_regions(const struct state *state, uint32_t service,
     }
 }
 
+/* What the probes have found, without the evidence that a decision needs. */
+static void fill_finding(const struct noctuad *node, const struct probe_opinion *opinion,
+                         struct report_opinion *ret) {
+    uint64_t now_ms = clock_boottime_ms(node->clock);
+    bool failing = opinion->failing_since_ms != 0 && opinion->failing_since_ms < now_ms;
+    uint64_t failing_ms = failing ? now_ms - opinion->failing_since_ms : 0;
+    ret->value = opinion->value;
+    ret->failing_ms = (uint32_t)(failing_ms < UINT32_MAX ? failing_ms : UINT32_MAX);
+    (void)TEXT_COPY(ret->worst_check, opinion->worst_check);
+    (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s",
+                   opinion->worst_check[0] == '\0' ? "" : probe_result_text(opinion->worst_code));
+    if (opinion->worst_code == PROBE_STATUS) { /* a firewall's 403 is not the service's 503 */
+        (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s %u",
+                       probe_result_text(PROBE_STATUS), opinion->worst_http_status);
+    }
+}
+
 static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region,
                          struct report_opinion *ret) {
     struct probe_opinion opinion;
@@ -135,7 +152,7 @@ static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region
     if (!probe_engine_opinion(node->probes, service, region, &opinion)) {
         return;
     }
-    ret->value = opinion.value;
+    fill_finding(node, &opinion, ret);
     ret->first_index = opinion.first_start_index;
     ret->last_index = failure_stands(node, &opinion) ? replica_state(node->replica)->applied_index
                                                      : opinion.last_start_index;
@@ -143,17 +160,6 @@ static void fill_opinion(struct noctuad *node, uint32_t service, uint32_t region
         ret->first_index = ret->last_index = 0;
     }
     fill_errors(node, service, &opinion, ret);
-    uint64_t now_ms = clock_boottime_ms(node->clock);
-    bool failing = opinion.failing_since_ms != 0 && opinion.failing_since_ms < now_ms;
-    uint64_t failing_ms = failing ? now_ms - opinion.failing_since_ms : 0;
-    ret->failing_ms = (uint32_t)(failing_ms < UINT32_MAX ? failing_ms : UINT32_MAX);
-    (void)TEXT_COPY(ret->worst_check, opinion.worst_check);
-    (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s",
-                   opinion.worst_check[0] == '\0' ? "" : probe_result_text(opinion.worst_code));
-    if (opinion.worst_code == PROBE_STATUS) { /* a firewall's 403 is not the service's 503 */
-        (void)snprintf(ret->worst_code, sizeof ret->worst_code, "%s %u",
-                       probe_result_text(PROBE_STATUS), opinion.worst_http_status);
-    }
 }
 
 static enum source_silence silence_of(const struct probe_debounce *source) {
@@ -264,4 +270,28 @@ void node_build_report(struct noctuad *node) {
     if (state->feature_level >= 3 && node->probing->spec_index == state->spec_index) {
         probe_engine_each(node->probes, note_check, node);
     }
+}
+
+bool node_report_by_disk(struct noctuad *node, const struct state *on_disk, struct report *ret) {
+    const struct report *sent = &node->reporting->report;
+    if (!node->probing->is_from_disk) {
+        return false;
+    }
+    report_clear(ret);
+    ret->node_id = sent->node_id;
+    ret->spec_index = on_disk->spec_index;
+    ret->control_reachable = sent->control_reachable;
+    ret->control_total = sent->control_total;
+    ret->certificate_days = sent->certificate_days;
+    ret->service_count = on_disk->spec.service_count;
+    ret->region_count = on_disk->spec.region_count;
+    for (uint32_t s = 0; s < ret->service_count && probe_control_reaches(node->control); s++) {
+        for (uint32_t r = 0; r < ret->region_count; r++) {
+            struct probe_opinion opinion;
+            if (probe_engine_opinion(node->probes, s, r, &opinion)) {
+                fill_finding(node, &opinion, &ret->opinions[s][r]);
+            }
+        }
+    }
+    return true;
 }

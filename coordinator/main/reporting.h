@@ -21,6 +21,9 @@ struct reporting {
 };
 
 void node_build_report(struct noctuad *node);
+/* What the probes of node_probe_by_disk have found. This report is for people, and is never sent.
+ * False: the probes go by the applied spec. */
+bool node_report_by_disk(struct noctuad *node, const struct state *on_disk, struct report *ret);
 /* A SUSPECT (or a restored state with one) is seen: its stopwatch starts. */
 void node_note_windows(struct noctuad *node);
 /* Call it for each applied command, and with NULL for a snapshot. */

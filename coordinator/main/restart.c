@@ -14,10 +14,10 @@
 #include "base/text.h"
 #include "facts.h"
 #include "replica/background_file.h"
+#include "reporting.h"
 
-#define STORE_EVERY_MS                                                                             \
-    5000 /* without a change: the time in the file tells how long it was away                      \
-          */
+/* Also without a change: the time in the file tells how long the node was away. */
+#define STORE_EVERY_MS 5000
 
 struct restart {
     struct background_file *file;
@@ -27,7 +27,8 @@ struct restart {
     struct buffer content;
     struct routes_record before;
     bool has_before;
-    struct state *loaded; /* NULL: not read, or the replica's own state is as new */
+    struct state *loaded;  /* NULL: not read, or the replica's own state is as new */
+    struct report *report; /* by the spec of `loaded`; NULL: none was needed */
     bool has_read, is_unreadable;
     bool has_decided; /* whether to repeat the answers */
 
@@ -93,6 +94,16 @@ static uint64_t disk_age_ms(const struct restart *restart, const struct api_fact
     return last_ms == 0 || last_ms > facts->wall_ms ? UINT64_MAX : facts->wall_ms - last_ms;
 }
 
+/* NULL: nothing is probed by that state's spec. */
+static const struct report *report_by_disk(struct noctuad *node, const struct state *on_disk) {
+    struct restart *restart = node->restart;
+    if (restart->report == NULL) {
+        restart->report = calloc(1, sizeof *restart->report);
+    }
+    bool is_made = restart->report != NULL && node_report_by_disk(node, on_disk, restart->report);
+    return is_made ? restart->report : NULL;
+}
+
 void node_shown_facts(struct noctuad *node, struct api_facts *ret) {
     node_facts(node, ret);
     if (ret->was_caught_up) {
@@ -101,9 +112,9 @@ void node_shown_facts(struct noctuad *node, struct api_facts *ret) {
     node_facts_of(node, state_on_disk(node), ret);
     ret->is_from_disk = true;
     ret->disk_age_ms = disk_age_ms(node->restart, ret);
-    /* These go by the places of the applied spec, which may be an older one. */
+    /* The report and the primaries go by the places of the applied spec, which may be older. */
     if (ret->own_report != NULL && ret->own_report->spec_index != ret->state->spec_index) {
-        ret->own_report = NULL;
+        ret->own_report = report_by_disk(node, ret->state);
     }
     for (uint32_t s = 0; s < ret->state->spec.service_count; s++) {
         ret->primaries[s] = (struct primary_facts){
@@ -141,6 +152,8 @@ void node_endpoint_facts(struct noctuad *node, struct api_facts *ret) {
     if (ret->was_caught_up) {
         free(restart->loaded);
         restart->loaded = NULL;
+        free(restart->report);
+        restart->report = NULL;
         node->known->repeats_routes = ret->repeats_routes = false;
         return;
     }
@@ -222,6 +235,7 @@ void node_close_restart(struct noctuad *node) {
     buffer_finish(&restart->newest);
     buffer_finish(&restart->next);
     free(restart->loaded);
+    free(restart->report);
     free(restart);
     node->restart = NULL;
 }

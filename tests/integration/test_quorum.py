@@ -68,6 +68,24 @@ def test_minority_holds_its_answers_and_does_nothing(group, world):
 
 @pytest.mark.slow
 @pytest.mark.sanitizers
+def test_a_node_that_starts_alone_probes_by_the_spec_in_its_log(group, world):
+    """The group is too young for a snapshot, so the restarted node has applied no spec."""
+    last = group.wait_for_leader()
+    for node in group.nodes.values():
+        node.kill()
+    world.region(DEAD, "refuse")
+    last.start()
+
+    def status():
+        return group.ctl("status", "--timeout", "2s", nodes=[last.name], check=False).stdout
+
+    noctua.wait_until(lambda: f"{DEAD} looks down" in status(), 30, "the node sees the outage")
+    group.revive()
+    group.wait_for_active(NEW, 60)
+
+
+@pytest.mark.slow
+@pytest.mark.sanitizers
 def test_rejoins_by_snapshot(tmp_path, world):
     with running_group(tmp_path / "group", world, threshold=64) as group:
         serve(group)

@@ -197,6 +197,19 @@ static void test_without_a_quorum(void **state) {
     expect_text("level", "now");
 }
 
+/* The service has switched to the west, but the records still name the east. */
+static void test_without_a_quorum_the_region_of_the_users_counts(void **state) {
+    (void)state;
+    struct api_facts facts;
+    group_service(&group)->active = WEST;
+    group_service(&group)->users_behind = BIT(EAST);
+    group_service(&group)->half_moved = true;
+    group_report(&group, BIT(EU), east_down);
+    scene_facts(&group, EU, &facts);
+    facts.quorum_contact_ms = facts.now_ms - 15000;
+    assert_int_not_equal(heard_of(&facts).alarms & ALARM_BIT(ALARM_DOWN), 0);
+}
+
 static void test_an_old_veto_silences_nothing(void **state) {
     (void)state;
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
@@ -447,6 +460,7 @@ int main(void) {
         SHOWN(test_nothing_is_committed),
         SHOWN(test_nodes_disagree),
         SHOWN(test_without_a_quorum),
+        SHOWN(test_without_a_quorum_the_region_of_the_users_counts),
         SHOWN(test_an_old_veto_silences_nothing),
         SHOWN(test_a_veto_of_tonight_is_told_once),
         SHOWN(test_the_veto_of_a_run_silences_nothing),

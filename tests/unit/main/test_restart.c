@@ -10,6 +10,7 @@
 #include "endpoints/routes.h"
 #include "facts.h"
 #include "replica/background_file.h"
+#include "reporting.h"
 #include "restart.h"
 
 static struct state empty_state;
@@ -50,6 +51,11 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
 
 void node_facts(struct noctuad *node, struct api_facts *ret) {
     node_facts_of(node, &empty_state, ret);
+}
+
+bool node_report_by_disk(struct noctuad *node, const struct state *on_disk, struct report *ret) {
+    (void)node, (void)on_disk, (void)ret;
+    return false;
 }
 
 enum error_code background_file_create(const char *directory, const char *name,
