@@ -52,6 +52,7 @@ void store_follow(struct sim *sim, const struct state *state, uint32_t s) {
                         state->spec.services[s].before_switch[0] != '\0' &&
                         !execution_is_open(execution) && !service->half_moved;
         store->writable = UINT32_MAX;
+        store->skip_number = state->applied_index; /* older runs have not changed this store */
         if (store->exists) {
             put_right(sim, s, service->active);
         }
