@@ -77,7 +77,8 @@ struct users_move {
     uint32_t attempts[STEP_MAX];    /* of its steps */
     uint64_t run_us;                /* for which its runbook has worked since it was last begun */
     uint64_t run_begun_us, held_us; /* that runbook; for how long pauses have held it */
-    uint64_t idle_us;               /* for which a step has waited without a reason */
+    uint32_t idle_step;             /* that waits without a reason; NONE_INDEX: none does */
+    uint64_t idle_us;               /* for which that step has waited so */
     uint64_t run_idle_us;           /* likewise, a step of its runbook */
     uint64_t turn_idle_us;          /* likewise, its undo or redirection */
     uint64_t cost_us;               /* for which it has kept the lease from a living region */

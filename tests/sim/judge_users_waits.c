@@ -87,7 +87,9 @@ static uint64_t step_within_us(const struct moment *m) {
 
 static void judge_idle_step(const struct moment *m, uint64_t look_us) {
     const struct step *step = find_idle_step(m);
-    m->move->idle_us = step == NULL ? 0 : m->move->idle_us + look_us;
+    uint32_t place = step == NULL ? NONE_INDEX : (uint32_t)(step - m->execution->steps);
+    m->move->idle_us = look_us + (place == m->move->idle_step ? m->move->idle_us : 0);
+    m->move->idle_step = place;
     if (step != NULL &&
         m->move->idle_us > step_within_us(m) + (has_no_target(m->execution, step) ? 0 : READ_US)) {
         sim_broken(m->sim, WAITS, "svc%u: %s of epoch %llu has waited for %.0f s", m->s + 1,
