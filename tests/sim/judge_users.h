@@ -81,6 +81,7 @@ struct users_move {
     uint64_t idle_us;               /* for which that step has waited so */
     uint64_t run_idle_us;           /* likewise, a step of its runbook */
     uint64_t turn_idle_us;          /* likewise, its undo or redirection */
+    uint64_t unsuspected_us;        /* for which it has held up a suspicion */
     uint64_t cost_us;               /* for which it has kept the lease from a living region */
 };
 
@@ -102,6 +103,7 @@ struct users_service {
     uint32_t regions[WORLD_ZONE_MAX];            /* that DNS named at the last look */
     uint32_t edited[WORLD_ZONE_MAX]; /* the region that somebody else wrote there; NOT_EDITED:
                                         Noctua has written since */
+    uint32_t in_doubt; /* bits of the regions in which Noctua holds that a store may be writable */
     bool is_left_to_people; /* a person, or a target's refusal, has ended its last move halfway */
     bool is_store_paged;
 };

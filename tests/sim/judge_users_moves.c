@@ -163,6 +163,9 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
     } else if (judged_is_of_cut_over(step->kind) && !raises_by_hand) {
         judge_direction(m, TAKEN, step, execution->from);
     }
+    if (step->kind == STEP_BEFORE_SWITCH) {
+        judge_runbook_origin(m);
+    }
     /* While the origin is dead, the runbook may start for a destination that still seems down. */
     if (step->kind == STEP_BEFORE_SWITCH &&
         (is_known_fine(m, execution->from) ||
@@ -452,6 +455,19 @@ static void judge_end_of_move(const struct moment *m) {
     }
 }
 
+/* A replica set that the service doesn't steer is no reason to suspect a region. */
+static void judge_suspicion(const struct moment *m) {
+    const struct service *service = &m->state->services[m->s];
+    uint64_t so_long_us = 2 * m->notice_us;
+    if (m->s == 0 && m->sim->set_steer == MONGO_STEER_NONE && service->suspect.open &&
+        service->suspect.index == m->state->applied_index && !service->suspect.of_errors &&
+        m->sim->truth.regions[0][service->active].trouble_us + so_long_us < m->sim->now_us &&
+        truth_observed_us(m->sim, NONE_INDEX) > so_long_us) {
+        sim_broken(m->sim, LASTING, "svc1: %s is suspected, and none of its own checks has failed",
+                   world_regions[service->active]);
+    }
+}
+
 void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     struct users_service *kept = &sim->users.services[s];
@@ -462,6 +478,7 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
         }
     }
     note_votes(&m);
+    judge_suspicion(&m);
     if (m.execution->decide_index != m.move->index) {
         judge_opening(&m);
     }
@@ -473,6 +490,7 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
             judge_end_of_move(&m);
         }
     }
+    kept->in_doubt = service->writable;
     m.move->is_open = is_open;
     m.move->awaits_copies = judged_is_open_step(m.execution, STEP_CAPACITY);
     m.move->has_promoted = judged_may_have_promoted(service) || m.execution->to == service->active;

@@ -32,5 +32,7 @@ static inline double seconds(uint64_t time_us) {
 
 /* judge_users_waits.c: at each look; look_us has passed since the last one. */
 void judge_waits(const struct moment *m, uint64_t look_us);
+/* The move's `before_switch` has just begun. */
+void judge_runbook_origin(const struct moment *m);
 
 #endif

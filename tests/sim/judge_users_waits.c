@@ -123,6 +123,29 @@ static void judge_idle_turn(const struct moment *m, uint64_t look_us) {
     }
 }
 
+/* A move to the active region gives way when that region is down, unless a person has ordered the
+ * failover or skipped `target_healthy`. */
+static bool is_suspicion_due(const struct moment *m) {
+    const struct service *service = &m->state->services[m->s];
+    const struct execution *execution = m->execution;
+    bool gives_way = execution->to == service->active && execution->phase == EXECUTION_RUNNING &&
+                     (execution->automatic || execution->kind == EXECUTION_SWITCHOVER) &&
+                     (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0 &&
+                     !judged_is_open_step(execution, STEP_FORCE) && debts_count(service) < DEBT_MAX;
+    return gives_way && !service->suspect.open && m->state->override_count == 0 &&
+           truth_down_us(m->sim, m->s, service->active) >= m->notice_us &&
+           truth_observed_us(m->sim, service->active) >= m->notice_us &&
+           m->sim->now_us - m->move->opened_us >= m->notice_us;
+}
+
+static void judge_giving_way(const struct moment *m, uint64_t look_us) {
+    m->move->unsuspected_us = is_suspicion_due(m) ? m->move->unsuspected_us + look_us : 0;
+    if (m->move->unsuspected_us > step_within_us(m)) {
+        sim_broken(m->sim, WAITS, "svc%u: epoch %llu holds up the suspicion of %s", m->s + 1,
+                   (unsigned long long)m->execution->epoch, world_regions[m->execution->to]);
+    }
+}
+
 static void judge_turn_is_paged(const struct moment *m) {
     uint64_t *turned_us = &m->sim->users.services[m->s].turned_us;
     uint64_t alarms = pages_about(m->sim->pages, world_services[m->s], *turned_us);
@@ -180,6 +203,7 @@ void judge_waits(const struct moment *m, uint64_t look_us) {
     }
     if (m->move->is_judged && m->move->is_open) {
         judge_idle_turn(m, look_us);
+        judge_giving_way(m, look_us);
         judge_idle_run(m, look_us);
         judge_time_of_run(m, look_us);
     }
@@ -199,6 +223,17 @@ void judge_users_run_lapsed(struct sim *sim, const struct state *state, const st
         sim_broken(sim, TIMED, "%s: run %llu is timed out after %.0f s of work and %.0f s of pause",
                    run->service, (unsigned long long)run->number, seconds(worked_us),
                    seconds(m.move->held_us));
+    }
+}
+
+void judge_runbook_origin(const struct moment *m) {
+    const struct run *run = judged_find_run_of_move(m->state, m->s);
+    uint32_t others = m->sim->users.services[m->s].in_doubt & ~(UINT32_C(1) << m->execution->to);
+    uint32_t from = run == NULL ? NONE_INDEX : world_region_named(run->from);
+    if (run != NULL && others != 0 && (from == NONE_INDEX || (others >> from & 1) == 0)) {
+        sim_broken(m->sim, "before_switch is told the other region (41)",
+                   "%s: run %llu is from %s, and another region may be writable", run->service,
+                   (unsigned long long)run->number, run->from);
     }
 }
 
