@@ -361,8 +361,8 @@ DEAD_DESTINATION = {
         "a move whose records wait for a dead region holds up the next failover",
         IDLE,
         [(MOVE, "return execution->phase == EXECUTION_RUNNING && is_judged", "return false && is_judged")],
-        world=(121, 60),
-        options=("--with", "before-switch,long-programs,lease,third-region,repair"),
+        world=(9, 100),
+        options=("--with", "setbacks,latch"),
     ),
     "gives-way-without-debts": Mutant(
         "a move that gives way leaves no debt for what it has sent",
@@ -451,6 +451,7 @@ TURNS = {
         "a move is undone or redirected under a pause",
         ["no DECIDE under an override (8)"],
         turn_ignores("GATE_PAUSED"),
+        world=(116, 100),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-under-maintenance": Mutant(
@@ -478,8 +479,8 @@ TURNS = {
         "a person's failover gives way to an automatic one",
         [TURNED, "an execution is never lost (16)"],
         [(MOVE, "               !is_failover_by_person(execution);", "true;")],
-        world=(9, 60),
-        options=("--with", "cold,errors,lease,repair"),
+        world=(101, 100),
+        options=("--with", "latch"),
     ),
     "switchover-redirected": Mutant(
         "a switchover is redirected",
@@ -542,7 +543,8 @@ MEMORY = {
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
          (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
-        options=("--with", "setbacks,before-switch,lease,third-region"),
+        world=(15, 100),
+        options=("--with", "before-switch,capacity,third-region,two-services"),
     ),
     "writable-forgotten": Mutant(
         "a region is forgotten although the runbook hasn't succeeded",
@@ -607,8 +609,8 @@ CAUSES = {
         "with `steer: none`, a replica set without a primary votes the active region down",
         [LASTING],
         [("coordinator/main/probing.c", "state->feature_level >= 4 && !spec_promotes(mongo);", "false;")],
-        world=(13, 60),
-        options=("--with", "steer-none"),
+        world=(1, 100),
+        options=("--set", "--with", "steer-none"),
     ),
     "unsteered-set-unpaged": Mutant(
         "with `steer: none`, a replica set without a primary pages nobody",
