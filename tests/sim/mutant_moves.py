@@ -287,7 +287,8 @@ QUESTION = {
     "alarm-without-reason": Mutant(
         "the alarm of a held move doesn't give the reason that `status` gives",
         [WORDS],
-        [(CONCERNS + "turns.c", '"the move %sto %s waits: %s", back, to, words);', '"the move %sto %s waits", back, to);')],
+        [(CONCERNS + "turns.c", '"the move %sto %s waits: %s", back, to, words);',
+          '"the move %sto %s waits", back, to);')],
         world=(2, 100),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),

@@ -97,6 +97,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["intent first (11)"],
         [(CORE + "pending.c", "    if (!closing) {\n        *why = cancelled",
           "    if (at->attempts == 0) {\n        *why = cancelled")],
+        world=(13, 100),
+        options=("--wild",),
     ),
     "needs-ignored": Mutant(
         "a step starts before those that it needs",
@@ -149,6 +151,8 @@ MUTANTS = MOVE_MUTANTS | {
           "    service->suspect.approved_to = was.approved_to;\n"),
          (CORE + "apply/facts.c", "    memset(&s->suspect, 0, sizeof s->suspect);\n",
           "    s->suspect.open = false;\n")],
+        world=(11, 100),
+        options=("--with", "advise"),
     ),
     "approval-of-old-epoch": Mutant(
         "an approval that was given for an earlier move counts for this one",
@@ -175,6 +179,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/replica/guards.c",
           "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role != RAFT_VOTER;\n",
           "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role == RAFT_SPARE + 99;\n")],
+        world=(9, 100),
+        options=("--wild",),
     ),
     "snapshot-forgets": Mutant(
         "a restored snapshot lacks when the last move ended",
@@ -182,6 +188,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/replica/machine.c", "        replica->has_digest = false;\n",
           "        replica->has_digest = false;\n"
           "        replica->state->services[0].last_move_end_ms = 0;\n")],
+        world=(3, 100),
+        options=("--wild",),
     ),
     "snapshot-lowers-epoch": Mutant(
         "a restored snapshot lacks the last epoch, which is used again",
@@ -193,6 +201,8 @@ MUTANTS = MOVE_MUTANTS | {
           "            service->epoch--;\n"
           "            service->execution.epoch--;\n"
           "        }\n")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "digest-skips": Mutant(
         "what a snapshot forgets is in no digest either",
@@ -205,6 +215,8 @@ MUTANTS = MOVE_MUTANTS | {
           "        for (size_t s = 0; !check && s < snapshot->state->n_services; s++) {\n"
           "            snapshot->state->services[s]->last_move_end_ms = 0;\n"
           "        }\n")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "lease-from-reply": Mutant(
         "a lease counts from the answer instead of from the question",
@@ -224,17 +236,23 @@ MUTANTS = MOVE_MUTANTS | {
         ["ended by a signal", "log matching"],
         [("coordinator/replica/guards.c", "    skip_compacted(replica, message);\n",
           "    (void)skip_compacted;\n")],
+        world=(6, 100),
+        options=("--wild",),
     ),
     "change-misplaced": Mutant(
         "a change of the members comes behind another entry (libraft 0.22.1)",
         ["an applied change of the members counts"],
         [("coordinator/replica/guards.c", "        more = split_at_change(message, &rest);\n",
           "        more = 0 * sizeof(split_at_change(message, &rest));\n")],
+        world=(2, 100),
+        options=("--wild",),
     ),
     "second-change": Mutant(
         "a second change of the members comes before the first counts (libraft 0.22.1)",
         ["an applied change of the members counts"],
         [("coordinator/replica/guards.c", "first != 0 &&", "first == 77777777 &&")],
+        world=(9, 100),
+        options=("--wild",),
     ),
     "confirm-by-clock": Mutant(
         "`confirm` is measured by wall clocks",
@@ -257,6 +275,7 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/replica/machine.c",
           "    if (replica->raft.configuration_committed_index > log_index) {",
           "    if (replica->raft.configuration_committed_index > log_index && log_index == 0) {")],
+        world=(6, 100),
         options=("--staged", "snapshots"),
     ),
     "no-read": Mutant(
@@ -266,6 +285,8 @@ MUTANTS = MOVE_MUTANTS | {
           "    case STEP_ATTEMPTED:\n        return EFFECT_ATTEMPT;\n    case STEP_ACCEPTED:"),
          (CORE + "pending.c", "    if (!closing && !cancelled && as_before) {",
           "    if (!closing && !cancelled) {")],
+        world=(7, 100),
+        options=("--wild",),
     ),
     "refusal-counts": Mutant(
         "a refused reply is taken as the outcome",
@@ -280,6 +301,8 @@ MUTANTS = MOVE_MUTANTS | {
           '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,',
           '    {STEP_ATTEMPTED, ON_REFUSED, STEP_REFUSED, ANY, NULL, "mutant"},\n'
           '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,')],
+        world=(8, 100),
+        options=("--wild",),
     ),
     "no-burn": Mutant(
         "a cancel after an attempt ends the step without a burn",
@@ -288,6 +311,8 @@ MUTANTS = MOVE_MUTANTS | {
           "    return ACTION_BURN;",
           "    *why = \"mutant\";\n    return ACTION_REFUSED;"),
          (CORE + "apply/step.c", "return void_there || unsent;", "return true;")],
+        world=(13, 100),
+        options=("--wild",),
     ),
     "debt-forgotten": Mutant(
         "a released step leaves no debt",
@@ -314,6 +339,8 @@ MUTANTS = MOVE_MUTANTS | {
           'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"'),
          ("coordinator/driver/route53/route53_wire.c",
           'write_items(&body, "CREATE"', 'write_items(&body, "UPSERT"')],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "fence-not-compared": Mutant(
         "a batch compares the records, and goes over whatever fence is there",
@@ -326,6 +353,8 @@ MUTANTS = MOVE_MUTANTS | {
           "    }\n"),
          ("coordinator/driver/route53/route53_wire.c",
           'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"')],
+        world=(5, 100),
+        options=("--wild",),
     ),
     "fence-unchecked": Mutant(
         "a move begins whatever fence is there",
@@ -359,6 +388,8 @@ MUTANTS = MOVE_MUTANTS | {
           "        change.state_after = &blobs[1];\n"
           "    }\n"
           "    task->sending = action;\n")],
+        world=(13, 100),
+        options=("--wild",),
     ),
     "fence-apart": Mutant(
         "a fence is written in a batch of its own, before its records",
@@ -366,6 +397,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/driver/route53/route53_wire.c", '    write_items(&body, "DELETE", before);\n', ""),
          ("coordinator/driver/route53/route53_wire.c", '    write_items(&body, "CREATE", after);\n',
           "    (void)write_items;\n")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "records-apart": Mutant(
         "records are written in a batch of their own, before their fence",
@@ -374,6 +407,8 @@ MUTANTS = MOVE_MUTANTS | {
           "    code = before != NULL ? ERROR_OK : delete_fence(&body, target, change, error);"),
          ("coordinator/driver/route53/route53_wire.c", "target, change->fence_after, error);",
           "target, before != NULL ? NULL : change->fence_after, error);")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "veto-ignored": Mutant(
         "a veto doesn't hold a decision",
@@ -382,6 +417,8 @@ MUTANTS = MOVE_MUTANTS | {
           "state_override(state, OVERRIDE_VETO, name, NULL) == (const void *)1) {"),
          (CORE + "verdict/gates.c", "OVERRIDE_VETO", "OVERRIDE_KIND_COUNT"),
          (CORE + "state.c", "bool waits = execution->automatic &&", "bool waits = false &&")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "veto-tie-lost": Mutant(
         "a veto that comes between decision and beginning holds nothing",
@@ -397,34 +434,44 @@ MUTANTS = MOVE_MUTANTS | {
         ["none ends early (8)"],
         [(CORE + "apply/facts.c", "held->until_ms > state->time_ms) {",
           "held->until_ms > state->time_ms + 10000) {")],
+        world=(2, 100),
+        options=("--wild",),
     ),
     "owner-unchecked": Mutant(
         "an operator commands services of other owners",
         ["who may ask (17)"],
         [(CORE + "apply/apply.c", "!text_equal(by->owner, owner)) {",
           "owner == NULL) {")],
+        world=(7, 100),
+        options=("--wild",),
     ),
     "old-probes": Mutant(
         "probes that began before SUSPECT count as evidence",
         ["verdict (5)"],
         [(CORE + "apply/decide.c", "cited->first_index >= suspect->index &&", ""),
          (CORE + "verdict/policy.c", "first_index", "last_index")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "failure-stands-for-ever": Mutant(
         "a failed probe is evidence although the next result is overdue",
         ["verdict (5)"],
         [("coordinator/main/reporting.c", "<= opinion->evidence_until_ms;", "<= opinion->evidence_until_ms + 600000;")],
+        world=(4, 100),
         options=("--story", "third"),
     ),
     "failure-from-before-rejoining": Mutant(
         "a probe that failed before the election, or while its node was silent, is evidence",
         ["verdict (5)"],
         [("coordinator/main/reporting.c", "opinion->last_start_index >= node->reporting->rejoined_index &&", "")],
+        world=(11, 100),
+        options=("--wild",),
     ),
     "failure-from-own-outage": Mutant(
         "a probe that failed while its node didn't reach its control hosts is evidence afterwards",
         ["verdict (5)"],
         [("coordinator/main/reporting.c", "reporting->unmasked_ms = now_ms;", "(void)now_ms;")],
+        world=(2, 100),
         options=("--story", "way-out"),
     ),
     "slow-probes-never-count": Mutant(
@@ -432,6 +479,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["status keeps its promise (34)"],
         [("coordinator/main/reporting.c", "feature_level >= 4 && opinion->has_evidence",
           "feature_level >= 99 && opinion->has_evidence")],
+        world=(6, 100),
         options=("--story", "paces"),
     ),
     "promise-without-time-outs": Mutant(
@@ -439,11 +487,12 @@ MUTANTS = MOVE_MUTANTS | {
         ["status keeps its promise (34)"],
         [(CORE + "verdict/pace.c", "pace_results_ms(check->interval_ms, check->timeout_ms, check->fall)",
           "pace_results_ms(check->interval_ms, 0, check->fall) + check->timeout_ms")],
+        world=(6, 100),
         options=("--story", "paces"),
     ),
     "silence-is-down": Mutant(
         "a region that says nothing votes down",
-        ["verdict (5)"],
+        ["verdict (5)", "the question is asked (38)"],
         [(CORE + "verdict/votes.c", "tally_of(&voters, saying[OPINION_DOWN])",
           "tally_of(&voters, saying[OPINION_DOWN] | saying[OPINION_UNKNOWN])"),
          (CORE + "apply/decide.c", "votes_tally(state, c->from, down)", "votes_tally(state, c->from, down | ~0U)"),
@@ -459,17 +508,23 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "apply/decide.c", "suspect_age_ms >= confirm_ms;", "suspect_age_ms >= confirm_ms / 2;"),
          (CORE + "verdict/steady.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
           "confirm_ms = state->spec.services[service].policy.confirm_ms / 2;")],
+        world=(2, 100),
+        options=("--wild",),
     ),
     "one-clock": Mutant(
         "one clock moves committed time",
         ["committed time (18)"],
         [(CORE + "apply/facts.c", "sorted[majority(c->count) - 1]", "sorted[0]")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "not-idempotent": Mutant(
         "a command that comes twice is applied twice",
         ["commands are idempotent (17)"],
         [(CORE + "apply/apply.c", "        return origin->sequence == client->sequence  ? CORE_DUPLICATE\n",
           "        return origin->sequence == client->sequence  ? CORE_OK\n")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "answers-forgotten": Mutant(
         "a command whose answer is forgotten is applied again",
@@ -477,6 +532,8 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "apply/apply.c", "    if (oldest->index > state->client_floor) {\n",
           "    if (oldest->index == UINT64_MAX) {\n")],
         small_limits=True,
+        world=(1, 100),
+        options=("--wild",),
     ),
     "window-off-by-one": Mutant(
         "the window of remembered answers begins one entry too early",
@@ -489,17 +546,23 @@ MUTANTS = MOVE_MUTANTS | {
         "the old region is granted a lease while it is left",
         ["liveness (16, 22)"],
         [(CORE + "lease.c", "&& execution->to != s->active &&", "&& false &&")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "lease-after-promotion": Mutant(
         "the old region is granted a lease although a primary may be elsewhere",
         ["no lease beside a promotion (36)"],
         [(CORE + "lease.c", " && !leaves &&\n                   !s->promoted_away;", " && !leaves;")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "lease-not-outlasted": Mutant(
         "a move doesn't wait for the lease that was granted",
         ["one holder of a lease (2)"],
         [("coordinator/main/leasing.c", "    return leases_wait_ms(&node->leases,",
           "    (void)service;\n    return 0 * leases_wait_ms(&node->leases,")],
+        world=(7, 100),
+        options=("--wild",),
     ),
     "epoch-reused": Mutant(
         "a move takes the epoch of the last one",
@@ -508,12 +571,16 @@ MUTANTS = MOVE_MUTANTS | {
           "    s->epoch += epoch > 0 && s->epoch % 3 != 2;\n    execution->epoch = s->epoch;\n"),
          (CORE + "apply/decide.c", "!epoch_is_right(state, s, c)) {",
           "(c->epoch == s->epoch + 99 && !epoch_is_right(state, s, c))) {")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "state-differs": Mutant(
         "one node's memory decides what a command does",
         ["one state a command (19)"],
         [(CORE + "apply/facts.c", "    state->tick_index = a->index;\n",
           "    static uint64_t memory;\n    state->tick_index = a->index - (++memory % 97 == 0);\n")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "snapshot-term": Mutant(
         "a snapshot goes with another one's term (libraft 0.22.1)",
@@ -525,6 +592,8 @@ MUTANTS = MOVE_MUTANTS | {
         "a candidate of an older term isn't told of the newer one (libraft 0.22.1)",
         ["who is refused hears of the newer term"],
         [("coordinator/replica/raft_io.c", "    tell_term(replica, &corrected);\n", "    (void)tell_term;\n")],
+        world=(2, 100),
+        options=("--wild",),
     ),
     "snapshots-cross": Mutant(
         "a snapshot comes while one's own is written (libraft 0.22.1)",
@@ -538,6 +607,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["ended by a signal"],
         [("coordinator/replica/guards.c", "        keep_commit_index(replica, message);\n",
           "        (void)keep_commit_index;\n")],
+        world=(6, 100),
+        options=("--wild",),
     ),
     "state-after-close": Mutant(
         "the inspector looks at a state that is gone",
@@ -551,12 +622,15 @@ MUTANTS = MOVE_MUTANTS | {
         ["endpoints say what is committed (20)"],
         [("coordinator/endpoints/view.c", "    view->has_state = facts_give_routes(facts) && state->spec_index != 0;",
           "    view->has_state = state->spec_index != 0;")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "repeated-after-long": Mutant(
         "a node that was away for long repeats its routing answers",
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/routes.c", "started) >= ROUTES_AWAY_MAX_MS) {",
           "started) >= 10 * ROUTES_AWAY_MAX_MS) {")],
+        world=(14, 100),
         options=("--staged", "restarts-alone"),
     ),
     "repeated-at-once": Mutant(
@@ -564,6 +638,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/main/restart.c", "node->began_ms < ROUTES_ALONE_MS) {",
           "node->began_ms < ROUTES_ALONE_MS / 5) {")],
+        world=(1, 100),
         options=("--staged", "restarts-alone"),
     ),
     "repeated-from-log": Mutant(
@@ -571,6 +646,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/routes.c", "    if (!text_equal(record->answers, logged)) {",
           "    if (logged == NULL) {")],
+        world=(3, 100),
         options=("--staged", "restarts-alone"),
     ),
     "shown-before-stored": Mutant(
@@ -578,6 +654,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/main/restart.c", "    if (status.durable_log_index < restart->newest_log_index) {",
           "    if (status.last_log_index < restart->newest_log_index) {")],
+        world=(2, 100),
         options=("--staged", "restarts-alone"),
     ),
     "silent-without-quorum": Mutant(
@@ -585,6 +662,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["endpoints say what is committed (20)"],
         [("coordinator/endpoints/paths.c", "    if (view == NULL || !view->has_state) {",
           "    if (view == NULL || !view->has_state || !age_is_recent(scene)) {")],
+        world=(2, 100),
+        options=("--wild",),
     ),
     "shown-too-early": Mutant(
         "endpoints show where a service will be once it is moved",
@@ -592,6 +671,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/endpoints/view.c", "    to->active = service->adopted ? service->active : NONE_INDEX;",
           "    bool moves = execution_is_open(&service->execution);\n"
           "    to->active = !service->adopted ? NONE_INDEX : moves ? service->execution.to : service->active;")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "switch-unverified": Mutant(
         "the switch doesn't wait for a write that a majority of the replica set has",
@@ -602,12 +683,15 @@ MUTANTS = MOVE_MUTANTS | {
           "                        seen->holds || task_step(task, service)->kind == STEP_WRITE, &why);"),
          ("coordinator/executor/set_steps.c", "    if (error != NULL || !seen->holds) {",
           "    if (error != NULL) {")],
+        world=(5, 100),
+        options=("--set",),
     ),
     "none-promotes": Mutant(
         "a service with `steer: none` promotes a member while the set has no primary",
         ["steers no more than the spec says (32)"],
         [("coordinator/driver/mongo/mongo_promote.c", "    } else if (spec_promotes(&op->target.set)) {",
           "    } else if (op->target.set.used) {")],
+        world=(3, 100),
         options=("--set", "--with", "steer-none"),
     ),
     "step-up-alone": Mutant(
@@ -635,6 +719,8 @@ MUTANTS = MOVE_MUTANTS | {
           "    bool has_majority = most.have > 0;"),
          ("coordinator/driver/mongo/mongo_scan.c", "    if (found != NULL && most.safe < mongo_vote_majority(voters)) {",
           "    if (found != NULL && most.safe > voters) {")],
+        world=(13, 100),
+        options=("--set",),
     ),
     "older-term-config": Mutant(
         "a config that a majority has is safe whatever newer terms they know of",
@@ -650,6 +736,7 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/driver/mongo/mongo_promote.c",
           "    if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {",
           "    if (op->target.set.write_check[0] == '\\0' && !scan_commits_in_its_term(primary)) {")],
+        world=(2, 100),
         options=("--staged", "write-inherited"),
     ),
     "forced-config": Mutant(
@@ -659,6 +746,8 @@ MUTANTS = MOVE_MUTANTS | {
           '    BSON_APPEND_DOCUMENT(&command, "replSetReconfig", &config);\n',
           '    BSON_APPEND_DOCUMENT(&command, "replSetReconfig", &config);\n'
           '    BSON_APPEND_BOOL(&command, "force", true);\n')],
+        world=(1, 100),
+        options=("--set",),
     ),
     "force-twice": Mutant(
         "a forced config that doesn't show is sent again",
@@ -672,12 +761,15 @@ MUTANTS = MOVE_MUTANTS | {
         "a silent member that nobody has declared dead doesn't count",
         ["nothing is forced but by a person's word"],
         [(CORE + "mongo/judge.c", "    return silent == view->dead;", "    return (view->dead & ~silent) == 0;")],
+        world=(9, 100),
+        options=("--set",),
     ),
     "force-while-dead-answers": Mutant(
         "a config is forced although a member answers that was declared dead",
         ["nobody is left out who answers"],
         [("coordinator/driver/mongo/mongo_force.c", "        if (answers(op, host) == left_out) {",
           "        if (!left_out && !answers(op, host)) {")],
+        world=(4, 100),
         options=("--staged", "dead-answers"),
     ),
     "force-below": Mutant(
@@ -687,6 +779,7 @@ MUTANTS = MOVE_MUTANTS | {
           "    (void)least;\n    return next;"),
          (CORE + "apply/step.c", "    if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {",
           "    (void)earlier;\n    if (c->forced_version == 0) {")],
+        world=(4, 100),
         options=("--staged", "forced-dies"),
     ),
     "force-released": Mutant(
@@ -694,6 +787,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["one voter changes at a time", "a forced config is not undone (13)", "chain of fences (13)"],
         [(CORE + "execution.c", "    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, NOT(CLASS_ONCE), NULL,",
           "    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, ANY, NULL,")],
+        world=(11, 100),
         options=("--staged", "late-released"),
     ),
     "terms-mixed": Mutant(
@@ -701,6 +795,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["no vote before it has caught up", "nothing is lost that was acknowledged (37)"],
         [("coordinator/driver/mongo/mongo_force.c", "    } else if (has_data && member->oplog_term >= term) {",
           "    } else if (has_data && member->oplog_term > primary->answer.status.term) {")],
+        world=(1, 100),
         options=("--staged", "term-shared"),
     ),
     "readmit-burn-refused": Mutant(
@@ -729,18 +824,24 @@ MUTANTS = MOVE_MUTANTS | {
         "a newer version's rule holds before the group is at its level",
         ["one state a command (19)"],
         [(CORE + "apply/people.c", "    if (state->feature_level >= FEATURE_LEVEL_NEWEST &&\n", "    if (\n")],
+        world=(2, 100),
+        options=("--wild",),
     ),
     "role-unchecked": Mutant(
         "anybody may command",
         ["who may ask (17)"],
         [(CORE + "apply/apply.c", "error = origin->role != ROLE_NODE && origin->role >= command_least_role(a->command->kind)",
           "error = origin->role >= ROLE_NONE")],
+        world=(1, 100),
+        options=("--wild",),
     ),
     "minor-check": Mutant(
         "a check that isn't critical votes down",
         ["verdict (5)"],
         [("coordinator/probe/debounce.c", "    return check->critical && !check->is_common;",
           "    return !check->is_common;")],
+        world=(9, 100),
+        options=("--wild",),
     ),
     "lost-log": Mutant(
         "a node goes on whose log is shorter than what it acknowledged",
@@ -785,25 +886,28 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "plan.c", "before | lease | capacity;", "before | lease;"),
          (CORE + "plan.c", "    return !must || needs_all(needs, facts->steps[STEP_CAPACITY]);",
           "    return true || !must || needs_all(needs, facts->steps[STEP_CAPACITY]);")],
+        world=(9, 100),
         options=("--with", "capacity"),
     ),
     "lease-while-preparing": Mutant(
         "a switchover that waits for capacity stops leases",
         ["a preparation holds up nothing (39)", "a move between living regions costs its stated time (39)"],
         [(CORE + "lease.c", "    return execution_is_preparing(execution) || (", "    return execution->of_errors && (")],
-        world=(2, 60),
+        world=(4, 100),
         options=("--with", "capacity,lease"),
     ),
     "begins-suspected": Mutant(
         "a switchover that waited for capacity begins although its region is suspected meanwhile",
         ["a preparation holds up nothing (39)"],
         [(CORE + "capacity.c", "    if (s->suspect.open) {", "    if (false) {")],
+        world=(3, 100),
         options=("--with", "capacity"),
     ),
     "cold-unprobed": Mutant(
         "a move to a cold standby doesn't wait for its checks",
         ["a cold standby passes its checks first (24)"],
         [(CORE + "capacity.c", "    return region != NONE_INDEX && (skip", "    return false && region != NONE_INDEX && (skip")],
+        world=(1, 100),
         options=("--with", "cold"),
     ),
     "preparation-stays": Mutant(
@@ -811,6 +915,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["a failure is followed by a move (22)"],
         [(CORE + "execution.c", "    return others && execution_is_open(execution) && !execution_is_preparing(execution);",
           "    return others && execution_is_open(execution);")],
+        world=(6, 100),
         options=("--with", "capacity"),
     ),
     "dead-cluster-awaited": Mutant(
@@ -818,12 +923,14 @@ MUTANTS = MOVE_MUTANTS | {
         ["a failure is followed by a move (22)"],
         [("coordinator/executor/capacity_steps.c", "    return !prepares && (silent || refused) ?",
           "    return !prepares && silent && refused && heard_ms == 0 ?")],
+        world=(13, 100),
         options=("--with", "capacity"),
     ),
     "cancel-awaits-copies": Mutant(
         "a cancelled move goes on waiting for its copies",
         ["a cancel waits for no copies (24)"],
         [(CORE + "apply/end.c", "    return execution->phase == EXECUTION_CANCELLING;\n}", "    return false;\n}")],
+        world=(2, 100),
         options=("--with", "capacity"),
     ),
     "standby-where-active": Mutant(
@@ -831,6 +938,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["capacity is lowered at rest, and elsewhere (23)"],
         [(CORE + "execution.c", "    case TO_STANDBY:\n        return to != active;",
           "    case TO_STANDBY:\n        return true;")],
+        world=(6, 100),
         options=("--with", "capacity"),
     ),
     "raise-lowers": Mutant(
@@ -838,6 +946,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["moves lower no capacity (23)"],
         [("coordinator/driver/kubernetes/want.c", "DRIVER_RAISED && replicas < number",
           "DRIVER_RAISED && replicas != number")],
+        world=(6, 100),
         options=("--with", "capacity"),
     ),
     "late-lowering": Mutant(
@@ -854,24 +963,28 @@ MUTANTS = MOVE_MUTANTS | {
         ["a failure is followed by a move (22)"],
         [(CORE + "plan.c", "add_latch(spec, STEP_DNS, needs, kind, plan);",
           "add_latch(spec, STEP_DNS, needs | bit_of(plan->count - 1), kind, plan);")],
+        world=(2, 100),
         options=("--with", "latch"),
     ),
     "program-again": Mutant(
         "a node that has restarted starts the program that its earlier process was to start",
         ["a program starts where the log says (26)", "a program starts once (26)"],
         [("coordinator/main/programs.c", " && step->boot == status.boot && !step->has_begun &&", " &&")],
+        world=(1, 100),
         options=("--with", "runbooks"),
     ),
     "program-anywhere": Mutant(
         "a program runs on any node, whatever `on` says",
         ["a program starts where the spec says (26)"],
         [(CORE + "run_nodes.c", "    return named != NONE_INDEX ? named == node :", "    return named != NONE_INDEX ? true :")],
+        world=(3, 100),
         options=("--with", "runbooks"),
     ),
     "run-in-move": Mutant(
         "a run goes on while its service moves",
         ["no step starts while the service moves (27)"],
         [(CORE + "pending.c", "    return holds && execution_is_moving(execution);", "    return holds && run_moves && execution_is_moving(execution);")],
+        world=(1, 100),
         options=("--with", "runbooks"),
     ),
     "run-holds-move": Mutant(
@@ -887,12 +1000,15 @@ MUTANTS = MOVE_MUTANTS | {
         "an outage that the group can't confirm pages nobody",
         ["no silent outage (30)"],
         [("coordinator/explain/concerns/concerns.c", "NOW,  DOWN, ", "NOW,  NONE, ")],
+        world=(5, 100),
+        options=("--wild",),
     ),
     "slot-again": Mutant(
         "a slot whose run has ended begins another one",
         ["each slot begins one run (29)"],
         [(CORE + "run_slots.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
          (CORE + "schedule.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
+        world=(1, 100),
         options=("--with", "runbooks"),
     ),
     "runbook-before-lease": Mutant(
@@ -901,18 +1017,21 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "plan.c", "add_before_switch(kind, before | lease, ret)", "add_before_switch(kind, before, ret)"),
          (CORE + "plan.c", "if (stage == STAGE_DATA && !needs_all(",
           "if (stage == STAGE_DATA && plan->steps[i].kind != STEP_BEFORE_SWITCH && !needs_all(")],
+        world=(1, 100),
         options=("--with", "before-switch,lease"),
     ),
     "errors-ignored": Mutant(
         "a region over its `errors` is never left",
         ["users are served"],
         [(CORE + "verdict/errors.c", "    return has_better;", "    return false && has_better;")],
+        world=(1, 100),
         options=("--story", "third"),
     ),
     "errors-anywhere": Mutant(
         "errors move a service to a region that fails just as often",
         ["users are served"],
         [(CORE + "include/core/errors.h", "#define ERRORS_BETTER_FACTOR 3", "#define ERRORS_BETTER_FACTOR 0")],
+        world=(1, 100),
         options=("--story", "both"),
     ),
     "errors-bar-the-way": Mutant(
@@ -926,6 +1045,7 @@ MUTANTS = MOVE_MUTANTS | {
         "errors move a service although no probe has failed after `confirm`",
         ["verdict (5)"],
         [("coordinator/main/reporting.c", "        ret->first_index = ret->last_index = 0;\n", "")],
+        world=(1, 100),
         options=("--story", "third"),
     ),
     "blink-gets-users": Mutant(
@@ -939,6 +1059,7 @@ MUTANTS = MOVE_MUTANTS | {
         "records that point to a healthy region are repaired",
         ["no repair against a person (33)"],
         [(CORE + "apply/repair.c", "    if (!steady_is_voted_down(state, service, region)) {", "    if (false) {")],
+        world=(9, 100),
         options=("--staged", "old-records"),
     ),
     "repair-unread": Mutant(
@@ -946,17 +1067,19 @@ MUTANTS = MOVE_MUTANTS | {
         ["no repair against a person (33)"],
         [("coordinator/executor/intents.c", "    return !execution_is_own_repair(&s->execution) ||",
           "    return true ||")],
+        world=(2, 100),
         options=("--staged", "old-records"),
     ),
     "repair-unlimited": Mutant(
         "records are repaired a fourth time within an hour",
         ["three repairs an hour (33)"],
         [(CORE + "apply/repair.c", "oldest_ms + REPAIR_WINDOW_MS;", "oldest_ms;")],
+        world=(2, 100),
         options=("--staged", "old-records"),
     ),
     "false-alarms-stop": Mutant(
         "five false alarms keep a service in a region that dies afterwards",
-        ["users are served"],
+        ["users are served", "users are brought to a region that can serve them (22)"],
         [(CORE + "verdict/steady.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
         options=("--story", "then-dead"),
     ),
