@@ -1036,7 +1036,7 @@ MUTANTS = MOVE_MUTANTS | {
     ),
     "errors-bar-the-way": Mutant(
         "a standby with errors gets no users from a dead region",
-        ["users are served"],
+        ["users are served", "the question is asked (38)"],
         [(CORE + "verdict/steady.c", "    return votes.down + (votes.own == OPINION_DOWN) >= votes.need;",
           "    return votes.down + votes.degraded + (votes.own >= OPINION_DEGRADED) >= votes.need;")],
         options=("--story", "sick-standby"),
