@@ -140,6 +140,8 @@ MUTANTS = MOVE_MUTANTS | {
           "service_recent_moves(state, c->service) >= spec->policy.max_moves + 99"),
          (CORE + "verdict/gates.c", "    return reading(moves < limit, moves, limit);",
           "    return reading(moves < limit + 99, moves, limit);")],
+        world=(29, 100),
+        options=("--with", "setbacks,repair"),
     ),
     "approval-kept": Mutant(
         "an approval holds for the next window as well",
@@ -160,8 +162,8 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "apply/people.c",
           "    if (c->epoch != s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =",
           "    if (c->epoch > s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =")],
-        world=(5, 60),
-        options=("--with", "before-switch,lease,third-region,two-services"),
+        world=(15, 100),
+        options=("--with", "advise"),
     ),
     "barrier-skipped": Mutant(
         "a leader acts before it has applied all that was committed before it",
@@ -370,6 +372,8 @@ MUTANTS = MOVE_MUTANTS | {
          ("coordinator/executor/intents.c",
           "    if (!ours || !text_equal(there.service, name)) {",
           "    if (step->kind == STEP_KIND_COUNT) {")],
+        world=(25, 100),
+        options=("--wild",),
     ),
     "burn-with-records": Mutant(
         "a burn writes the records as well",
@@ -501,6 +505,7 @@ MUTANTS = MOVE_MUTANTS | {
           "votes_tally(state, region, down_but_tick | ~0U)"),
          (CORE + "apply/decide.c", "return down_since && fresh ? CORE_OK : CORE_EVIDENCE;",
           "return down_since && fresh ? CORE_OK : CORE_OK;")],
+        world=(15, 100),
     ),
     "half-confirm": Mutant(
         "half of `confirm` is enough",
@@ -616,6 +621,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/executor/inspector.c",
           "    if (inspector->closing) { /* and with it perhaps the state */",
           "    if (inspector->closing && inspector->options.every_ms == 0) {")],
+        world=(18, 100),
+        options=("--wild",),
     ),
     "words-too-early": Mutant(
         "a node says KEEP and EVICT before it knows how far it is behind",
@@ -756,6 +763,8 @@ MUTANTS = MOVE_MUTANTS | {
           '    {STEP_ATTEMPTED, ON_ATTEMPT, STEP_ATTEMPTED, ANY, NULL,'),
          (CORE + "pending.c", "    return reading->late ? ACTION_UNKNOWN : ACTION_WAIT;",
           "    return ACTION_ATTEMPT;")],
+        world=(40, 100),
+        options=("--set", "--with", "steer-config"),
     ),
     "force-undeclared": Mutant(
         "a silent member that nobody has declared dead doesn't count",
@@ -812,6 +821,8 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "mongo/judge.c", "    if (!member->answers || member->state != MONGO_SECONDARY) {",
           "    if (view->facts.member_count == 0) {"),
          (CORE + "mongo/judge.c", '        return "it is behind by more than max_lag: it has to catch up first";', "        return NULL;")],
+        world=(33, 100),
+        options=("--set", "--with", "steer-config"),
     ),
     "lag-unchecked": Mutant(
         "the member to promote may lag as it likes",
@@ -819,6 +830,8 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "mongo/judge.c",
           "    bool pass = verdict->lag_ms <= mongo->max_lag_ms && verdict->age_ms <= mongo->max_lag_age_ms;",
           "    bool pass = verdict->lag_ms <= UINT64_MAX;")],
+        world=(18, 100),
+        options=("--set", "--with", "steer-config"),
     ),
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
@@ -879,6 +892,8 @@ MUTANTS = MOVE_MUTANTS | {
         "a primary in any region is the promotion that was wanted",
         ["switched after a majority write (15)"],
         [("coordinator/driver/mongo/mongo_promote.c", "    return is_there;", "    return true;")],
+        world=(17, 100),
+        options=("--set", "--with", "steer-config"),
     ),
     "switch-without-copies": Mutant(
         "a service switches without waiting for capacity",
@@ -1039,6 +1054,7 @@ MUTANTS = MOVE_MUTANTS | {
         ["users are served", "the question is asked (38)"],
         [(CORE + "verdict/steady.c", "    return votes.down + (votes.own == OPINION_DOWN) >= votes.need;",
           "    return votes.down + votes.degraded + (votes.own >= OPINION_DEGRADED) >= votes.need;")],
+        world=(15, 100),
         options=("--story", "sick-standby"),
     ),
     "errors-before-confirm": Mutant(
@@ -1081,6 +1097,7 @@ MUTANTS = MOVE_MUTANTS | {
         "five false alarms keep a service in a region that dies afterwards",
         ["users are served", "users are brought to a region that can serve them (22)"],
         [(CORE + "verdict/steady.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
+        world=(15, 100),
         options=("--story", "then-dead"),
     ),
 }
