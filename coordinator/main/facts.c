@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "explain/course.h"
 #include "backup_watch.h"
 #include "incidents.h"
 #include "latching.h"
@@ -145,14 +144,7 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct api_f
     ret->leases = node->leasing->held;
     node_primaries(node, ret->primaries);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        const struct waiting_step *waiting = &node->waiting_steps->of_service[s];
-        bool is_known = waiting->epoch != 0 && waiting->epoch == state->services[s].execution.epoch;
-        const struct stalled_move *move = &node->waiting_steps->moves[s];
-        bool is_stalled = move->progress != 0 && s < state->spec.service_count &&
-                          move->progress == course_progress(state, s);
-        ret->waiting[s] =
-            (struct waiting_facts){waiting->step, is_known ? ret->now_ms - waiting->since_ms : 0,
-                                   is_stalled ? ret->now_ms - move->since_ms : 0};
+        ret->waiting[s] = node_waiting_facts(node, ret, s);
     }
     ret->last_log_index = status.last_log_index;
     ret->dropped_line_count = log_dropped_count();

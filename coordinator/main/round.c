@@ -85,9 +85,7 @@ static void tell_people(uv_timer_t *timer) {
     struct api_facts facts;
     node_alarm_facts(node, &facts);
     node_look_at_alarms(node, &facts);
-    if (facts.was_caught_up) {
-        node_note_waiting_steps(node, &facts);
-    }
+    node_note_waiting_steps(node, &facts);
     node_look_at_messages(node, &facts);
 }
 

@@ -51,3 +51,22 @@ void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts
         }
     }
 }
+
+struct waiting_facts node_waiting_facts(const struct noctuad *node, const struct api_facts *facts,
+                                        uint32_t service) {
+    const struct state *state = facts->state;
+    const struct waiting_step *waiting = &node->waiting_steps->of_service[service];
+    const struct stalled_move *move = &node->waiting_steps->moves[service];
+    struct waiting_facts ret = {.step = waiting->step};
+    if (!facts->was_caught_up || service >= state->spec.service_count) {
+        return ret;
+    }
+    if (waiting->epoch != 0 && waiting->epoch == state->services[service].execution.epoch &&
+        waiting->step == find_waiting(state, service)) {
+        ret.for_ms = facts->now_ms - waiting->since_ms;
+    }
+    if (move->progress != 0 && move->progress == course_progress(state, service)) {
+        ret.stalled_ms = facts->now_ms - move->since_ms;
+    }
+    return ret;
+}

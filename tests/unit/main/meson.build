@@ -23,3 +23,15 @@ test(
   ),
   suite: 'unit',
 )
+
+test(
+  'main-waiting-steps',
+  executable(
+    'test-main-waiting-steps',
+    'test_waiting_steps.c',
+    '../../../coordinator/main/waiting_steps.c',
+    include_directories: include_directories('../../../coordinator/main'),
+    dependencies: [noctuad_headers, explain_dep, cmocka_dep],
+  ),
+  suite: 'unit',
+)
