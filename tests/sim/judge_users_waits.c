@@ -4,6 +4,7 @@
 #include "core/before_switch.h"
 #include "core/debts.h"
 #include "core/move.h"
+#include "core/policy.h"
 #include "judge_users_private.h"
 
 #define TIMED "before_switch has its time, and no more (40)"
@@ -107,6 +108,11 @@ static bool is_turn_due(const struct moment *m) {
     uint32_t to = move_turn_target(m->state, m->s);
     if (to == NONE_INDEX || spec->mode != MODE_AUTO || spec->mongo.used ||
         m->state->override_count > 0 || debts_count(service) >= DEBT_MAX) {
+        return false;
+    }
+    /* A region that fails in part may fail `fall` probes in a row, and cost an observer's vote. If
+     * no majority sees the region alive then, the gate `target_healthy` is closed. */
+    if (truth_fine_us(m->sim, m->s, to) < m->notice_us && !votes_say_alive(m->state, m->s, to)) {
         return false;
     }
     bool redirects_again = m->execution->turn == TURN_REDIRECT && to != service->active;
