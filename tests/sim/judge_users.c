@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "core/debts.h"
 #include "judge_private.h"
 #include "set.h"
 
@@ -260,6 +261,23 @@ static uint64_t plain_us(const struct look *look, uint32_t region) {
                   judge_users_alive_us(look->sim, look->s, region));
 }
 
+/* A step has begun that must read or change the replica set's config, and members have different
+ * configs of one version. */
+static bool awaits_split_config(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step->phase == STEP_WAITING || step_is_ended(step->phase)) {
+            continue;
+        }
+        if (step->kind == STEP_PREFER ||
+            (step->kind == STEP_SETTLE && debts_place(look->service, step->debt) == DEBT_AT_SET)) {
+            return set_is_split(look->sim->set);
+        }
+    }
+    return false;
+}
+
 /* EXCUSE_COUNT: there is none. */
 static enum users_excuse find_excuse(const struct look *look) {
     const struct execution *execution = &look->service->execution;
@@ -297,6 +315,9 @@ static enum users_excuse find_excuse(const struct look *look) {
     if (execution->turn == TURN_TAKEOVER && execution->result == RESULT_LAPSED &&
         truth_down_us(look->sim, look->s, look->service->active) == 0) {
         return EXCUSE_LAPSED_TAKEOVER;
+    }
+    if (is_open && !judged_has_switched(execution) && awaits_split_config(look)) {
+        return EXCUSE_SPLIT_CONFIG;
     }
     return EXCUSE_COUNT;
 }

@@ -29,6 +29,7 @@
     X(ZONE_UNREAD, "zone-unread")                                                                  \
     X(RUNBOOK_FAILED, "runbook-failed")                                                            \
     X(SILENT_PROGRAM, "silent-program")                                                            \
+    X(SPLIT_CONFIG, "split-config")                                                                \
     X(SLOW_MEMBERS, "slow-members")
 
 enum users_excuse {
