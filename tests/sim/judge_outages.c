@@ -140,13 +140,13 @@ static bool shows_outage(const json_t *status, const struct service *service, ui
     return is_named && !text_equal(text_of(row, "state"), "ok");
 }
 
-/* Inside the node that is asked. */
+/* Inside the node that is asked. Until a node has caught up, it answers from its whole log. */
 static void on_status(void *context) {
     struct sim_node *node = sim_current();
     struct sim_outage *outage = context;
     uint32_t s = (uint32_t)(outage - node->sim->outages);
     struct api_facts facts;
-    node->api->calls.facts(node->api->calls.context, &facts);
+    node->api->calls.shown_facts(node->api->calls.context, &facts);
     if (s >= facts.state->spec.service_count) {
         return;
     }
