@@ -253,16 +253,36 @@ void task_change_capacity(struct task *task, uint32_t service) {
 
 /* --- waiting --- */
 
-/* Earlier leaders may have waited, too: since the wait was committed, which a group without a
- * quorum may have done long after somebody asked for the move. Committed time and this leader's
- * clock must both say so: a clock may be wrong, and committed time jumps when a node with a wrong
- * clock comes or goes. It stands while a switchover prepares, and may have stood for days before
- * the move. TICK_IN_WINDOW_MS is more than two clocks that agree may differ. */
+void executor_note_waits(struct executor *executor) {
+    const struct state *state = executor_state(executor);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct step *step = execution_find_step(&state->services[s].execution, STEP_CAPACITY);
+        if (step != NULL && step->start_index != executor->waits[s].start_index) {
+            executor->waits[s] = (struct seen_wait){step->start_index, executor_now(executor)};
+        }
+    }
+}
+
+/* By this node's stopwatch, which needs no clock to be right. */
+static uint64_t time_seen_ms(struct task *task, uint32_t service) {
+    uint64_t led_ms = tried_ms(task);
+    const struct seen_wait *wait = &task->executor->waits[service];
+    bool is_seen =
+        wait->start_index != 0 && wait->start_index == task_step(task, service)->start_index;
+    return is_seen ? executor_now(task->executor) - wait->since_ms : led_ms;
+}
+
+/* A node may have started since the wait began. Then the clocks tell more: the time since the wait
+ * was committed, which a group without a quorum may have done long after somebody asked for the
+ * move. Committed time and this leader's clock must both say so: a clock may be wrong, and
+ * committed time jumps when a node with a wrong clock comes or goes. It stands while a switchover
+ * prepares, and may have stood for days before the move. TICK_IN_WINDOW_MS is more than two clocks
+ * that agree may differ. */
 static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct state *state = executor_state(executor);
     const struct execution *execution = &state->services[service].execution;
-    uint64_t own_ms = tried_ms(task);
+    uint64_t own_ms = time_seen_ms(task, service);
     uint64_t from_ms = task_step(task, service)->started_wall_ms;
     uint64_t now_ms = clock_wall_ms(executor->options.clock);
     if (execution->start_ms > from_ms) {

@@ -7,6 +7,8 @@
 void task_look_at_capacity(struct task *task, uint32_t service);
 /* ATTEMPT was applied: sends. */
 void task_change_capacity(struct task *task, uint32_t service);
+/* Starts this node's stopwatch for each wait that has begun. Followers call it, too. */
+void executor_note_waits(struct executor *executor);
 /* Until enough is ready, or waiting is of no use. */
 void task_await_capacity(struct task *task, uint32_t service);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "capacity_steps.h"
 #include "intents.h"
 #include "steps.h"
 
@@ -107,7 +108,11 @@ static void on_timer(uv_timer_t *timer) {
 }
 
 void executor_poke(struct executor *executor) {
-    if (executor->leads && !executor->closing) {
+    if (executor->closing) {
+        return;
+    }
+    executor_note_waits(executor);
+    if (executor->leads) {
         uv_timer_start(&executor->timer, on_timer, 0, 0);
     }
 }

@@ -77,6 +77,12 @@ struct task {
     uint64_t stuck_ms;           /* since when no more copies come, after the raise; 0: they may */
 };
 
+/* When this node, as a leader or a follower, first saw that a move waits for capacity. */
+struct seen_wait {
+    uint64_t start_index; /* of the step `capacity`; 0: none */
+    uint64_t since_ms;
+};
+
 struct executor {
     struct executor_options options;
     uv_timer_t timer;
@@ -85,6 +91,7 @@ struct executor {
     uint32_t busy_count;
     uint32_t task_count; /* of `tasks`, that were used once: places beyond are never looked at */
     struct task tasks[TASK_MAX];
+    struct seen_wait waits[SERVICE_MAX]; /* by place */
     void (*on_task_ended)(struct executor *executor);
     void (*on_closed)(void *context);
     void *closed_context;

@@ -62,6 +62,23 @@ static void test_an_earlier_leader_has_waited_too(void **state) {
     assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
 }
 
+/* After most clocks were ahead, committed time stands still, and tells a new leader nothing. */
+static void test_the_wait_as_a_follower_counts(void **state) {
+    struct scene *scene = *state;
+    begin_failover(scene);
+    executor_lead(scene->executor, false, scene->group.term);
+    executor_poke(scene->executor);
+    scene->group.now_ms += READY_WITHIN_MS - 1000;
+    assert_int_equal(group_leader(&scene->group, scene->group.state->leader_id), CORE_OK);
+    executor_lead(scene->executor, true, scene->group.term);
+    scene_turn(scene);
+    assert_int_equal(scene->proposal_count, 0);
+    scene->group.now_ms += 1000;
+    scene_turn(scene);
+    scene_commit(scene, COMMAND_OUTCOME);
+    assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
+}
+
 /* Committed time had stood since yesterday when the move was asked for. */
 static void test_a_persons_move_begins_when_it_is_asked_for(void **state) {
     struct scene *scene = *state;
@@ -311,6 +328,7 @@ static void test_pods_in_excess_are_no_peak(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         SCALED(test_an_earlier_leader_has_waited_too),
+        SCALED(test_the_wait_as_a_follower_counts),
         SCALED(test_a_persons_move_begins_when_it_is_asked_for),
         SCALED(test_a_move_that_is_committed_late_waits_too),
         SCALED(test_an_old_obstacle_is_no_verdict),
