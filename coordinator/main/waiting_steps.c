@@ -61,9 +61,11 @@ struct waiting_facts node_waiting_facts(const struct noctuad *node, const struct
     if (!facts->was_caught_up || service >= state->spec.service_count) {
         return ret;
     }
-    if (waiting->epoch != 0 && waiting->epoch == state->services[service].execution.epoch &&
-        waiting->step == find_waiting(state, service)) {
-        ret.for_ms = facts->now_ms - waiting->since_ms;
+    if (waiting->epoch != 0 && waiting->epoch == state->services[service].execution.epoch) {
+        /* A step that came up since the last look has just begun to wait. A time of 0 would mean
+         * that no step waits, and would end the alarm. */
+        bool is_same = waiting->step == find_waiting(state, service);
+        ret.for_ms = is_same ? facts->now_ms - waiting->since_ms : 1;
     }
     if (move->progress != 0 && move->progress == course_progress(state, service)) {
         ret.stalled_ms = facts->now_ms - move->since_ms;

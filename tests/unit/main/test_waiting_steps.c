@@ -53,10 +53,10 @@ static void test_no_time_counts_before_the_node_has_caught_up(void **context) {
     assert_int_equal(look_later(false).stalled_ms, 0);
 }
 
-static void test_no_time_counts_if_the_move_has_gone_on(void **context) {
+static void test_the_time_begins_anew_if_the_move_has_gone_on(void **context) {
     (void)context;
     state.services[0].execution.steps[0].phase = STEP_DONE;
-    assert_int_equal(look_later(true).for_ms, 0);
+    assert_int_equal(look_later(true).for_ms, 1);
     assert_int_equal(look_later(true).stalled_ms, 0);
 }
 
@@ -64,7 +64,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_the_time_without_a_quorum_counts, start_alone),
         cmocka_unit_test_setup(test_no_time_counts_before_the_node_has_caught_up, start_alone),
-        cmocka_unit_test_setup(test_no_time_counts_if_the_move_has_gone_on, start_alone),
+        cmocka_unit_test_setup(test_the_time_begins_anew_if_the_move_has_gone_on, start_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
