@@ -83,16 +83,28 @@ bool concern_records_wait(const struct api_facts *facts, uint32_t service,
 
 /* --- a move that Noctua gave up --- */
 
+/* A move that began by a clock that was ahead seems to have taken no time. Then only the event of
+ * its end has the time of the end. */
+static uint64_t ended_wall_ms(const struct state *state, const struct move *move) {
+    for (uint64_t number = state->event_count; move->took_ms == 0; number--) {
+        const struct event *event = document_find_event(state, number);
+        if (event == NULL || event->index < move->index) {
+            break;
+        }
+        if (event->index == move->index) {
+            return event->wall_ms;
+        }
+    }
+    return move->wall_ms + move->took_ms;
+}
+
 static struct ending find_recent_turn(const struct api_facts *facts, const char *service) {
     const struct state *state = facts->state;
     for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
-        if (is_recent(facts, move->wall_ms + move->took_ms, TURN_TOLD_MS) &&
-            text_equal(move->service, service)) {
-            struct ending ending = ending_of(state, move);
-            if (ending.kind >= ENDING_ENDED) {
-                return ending;
-            }
+        if (move->ending >= ENDING_ENDED && text_equal(move->service, service) &&
+            is_recent(facts, ended_wall_ms(state, move), TURN_TOLD_MS)) {
+            return ending_of(state, move);
         }
     }
     return ending_of(state, NULL);
@@ -108,7 +120,7 @@ static bool was_given_up(const struct api_facts *facts, uint32_t service, enum m
         return false;
     }
     concern->region = spec_find_region(&state->spec, ending.move->to);
-    concern->since_wall_ms = ending.move->wall_ms + ending.move->took_ms;
+    concern->since_wall_ms = ended_wall_ms(state, ending.move);
     concern->news = ending.move->epoch;
     ending_say(&ending, concern->text);
     if (course_judge(facts, service, &course)) {

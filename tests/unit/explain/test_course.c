@@ -269,6 +269,18 @@ static void test_a_switchover_waits_and_is_ended(void **state) {
     expect_alarms(0);
 }
 
+/* The leader's clock was an hour ahead when the move began. */
+static void test_the_end_of_a_move_pages_whenever_the_move_began(void **state) {
+    (void)state;
+    open_with(0);
+    begin_switchover(STEP_SWITCH);
+    group.state->services[0].execution.start_wall_ms += 3600000;
+    pass(west_down, 35);
+    expect_alarms(TURNED);
+    pass(all_up, 300);
+    expect_alarms(0);
+}
+
 static void test_a_cancel_is_no_ending(void **state) {
     (void)state;
     open_with(0);
@@ -577,6 +589,7 @@ int main(void) {
         SHOWN(test_a_move_that_only_prepares_pages_nobody),
         SHOWN(test_a_pause_inside_the_runbook),
         SHOWN(test_a_switchover_waits_and_is_ended),
+        SHOWN(test_the_end_of_a_move_pages_whenever_the_move_began),
         SHOWN(test_a_cancel_is_no_ending),
         SHOWN(test_a_destination_may_fail_during_the_runbook),
         SHOWN(test_a_destination_that_has_returned_or_is_sick),
