@@ -18,6 +18,9 @@
 /* Another node may have ended an inherited incident meanwhile, so its beginning is sent again. Not
  * at once: a node with a full disk starts every few seconds. */
 #define INHERITED_AGAIN_MS 12000
+/* Followers end an incident when they hear that the leader has none. If the leader begins it again
+ * within this time, a follower's end may arrive last, so the beginning is sent once more. */
+#define ECHO_MS 10000
 
 static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook"};
 
@@ -52,6 +55,7 @@ struct pager {
     TAILQ_HEAD(, page) pages; /* oldest first */
     uint32_t page_count;
     uint32_t sending_count[INCIDENT_RECEIVER_COUNT];
+    uint64_t echo_until_ms[ALARM_COUNT]; /* after this node has ended such an alarm */
     bool well, beating;
     uint64_t beat_ms; /* next */
     struct delivery_end end;
@@ -331,6 +335,9 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     page->services = services == NULL ? NULL : strdup(services);
     page->edition++;
     page->incident.holds = true;
+    if (now_of(pager) < pager->echo_until_ms[key->alarm]) {
+        page->again_ms = now_of(pager) + INHERITED_AGAIN_MS;
+    }
     LOG_EVENT(ALARM, LOG_TEXT("alarm", alarm_word(key->alarm)), LOG_TEXT("service", key->subject),
               LOG_TEXT("detail", page->detail));
 }
@@ -363,6 +370,9 @@ void pager_end(struct pager *pager, const struct incident_key *key) {
     struct page *page = find_page(pager, key);
     if (page != NULL && page->incident.holds) {
         page->incident.holds = false;
+        if (alarm_judge(key->alarm) == ALARM_BY_LEADER) {
+            pager->echo_until_ms[key->alarm] = now_of(pager) + ECHO_MS;
+        }
         LOG_EVENT(ALARM_OVER, LOG_TEXT("alarm", alarm_word(key->alarm)),
                   LOG_TEXT("service", key->subject));
     }

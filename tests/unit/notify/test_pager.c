@@ -88,9 +88,68 @@ static void a_long_detail_is_cut_between_characters(void **state) {
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
+static bool count_request(void *context, const struct stub_request *request, struct buffer *reply) {
+    (void)request;
+    ++*(unsigned *)context;
+    stub_reply(reply, 202, "{}");
+    return true;
+}
+
+static uint64_t read_clock(void *context) {
+    return *(const uint64_t *)context;
+}
+
+static void send_all(uv_loop_t *loop, struct pager *pager) {
+    pager_send(pager);
+    while (!pager_is_told(pager)) {
+        (void)uv_run(loop, UV_RUN_ONCE);
+    }
+}
+
+/* A follower may send its end of the first incident after the leader has begun the second. */
+static void a_beginning_soon_after_an_end_is_sent_twice(void **state) {
+    (void)state;
+    const struct incident_key key = {ALARM_FOREIGN_CHANGE, "shop"};
+    uint64_t now_ms = 1000000;
+    const struct clock clock = {
+        .wall_ms = read_clock, .boottime_ms = read_clock, .context = &now_ms};
+    uv_loop_t loop;
+    struct stub_server server;
+    unsigned count = 0;
+    bool closed = false;
+    struct pager *pager = NULL;
+    struct pager_receivers receivers = {0};
+    assert_int_equal(uv_loop_init(&loop), 0);
+    stub_server_start(&server, &loop, count_request, &count);
+    (void)TEXT_COPY(receivers.webhook_url, server.url);
+    assert_int_equal(pager_create(&loop, &clock, "test", "n1", &pager, NULL), ERROR_OK);
+    pager_configure(pager, &receivers);
+    pager_begin(pager, &key, "zone", NULL);
+    send_all(&loop, pager);
+    now_ms += 60000;
+    send_all(&loop, pager);
+    assert_int_equal(count, 1);
+    pager_end(pager, &key);
+    send_all(&loop, pager);
+    pager_send(pager);
+    now_ms += 500;
+    pager_begin(pager, &key, "latch", NULL);
+    send_all(&loop, pager);
+    assert_int_equal(count, 3);
+    now_ms += 60000;
+    send_all(&loop, pager);
+    assert_int_equal(count, 4);
+    pager_close(pager, on_closed, &closed);
+    run_until(&loop, &closed);
+    stub_server_stop(&server);
+    assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_long_detail_is_cut_between_characters),
+        cmocka_unit_test(a_beginning_soon_after_an_end_is_sent_twice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
