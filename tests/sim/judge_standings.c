@@ -25,7 +25,8 @@ static bool says_better(const struct opinion *opinion) {
     return opinion->is_better;
 }
 
-/* Whether a majority of the regions with nodes says that of the region. */
+/* Whether a majority of the regions with nodes says that of the region. A new node whose region
+ * isn't known yet counts as a region that doesn't vote. */
 static bool is_voted(const struct state *state, uint32_t s, uint32_t region, opinion_test *says) {
     uint32_t nodes[WORLD_SERVING_MAX] = {0};
     uint32_t saying[WORLD_SERVING_MAX] = {0};
@@ -33,6 +34,7 @@ static bool is_voted(const struct state *state, uint32_t s, uint32_t region, opi
     uint32_t votes = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         uint32_t r = world_region_named(state->nodes[n].region);
+        regions += r == NONE_INDEX;
         if (r != NONE_INDEX) {
             nodes[r]++;
             saying[r] += says(&state->services[s].opinions[region][n]);
