@@ -55,12 +55,14 @@ static void judge_chain(struct sim *sim, uint32_t zone, const struct fence *fenc
 /* Invariants 13 and 16: a newer epoch has made sure of every older one, also of what was released,
  * before anything of its own could be seen. But a target that has forgotten the newer fence can't
  * refuse an old adoption, which expects that there is none, nor an old `unmark`, whose fence is
- * there again; they change no record. */
-static void judge_age(struct sim *sim, const struct fence *fence, const char *text,
+ * there again; they change no record. No switch waits for a debt at the latch. */
+static void judge_age(struct sim *sim, uint32_t zone, const struct fence *fence, const char *text,
                       bool on_nothing) {
     uint32_t s = (uint32_t)(fence->service[3] - '1'); /* svc1, svc2 */
     const struct judged_service *kept = &sim->judged->services[s];
-    if (!fence->burnt && !on_nothing && fence->epoch < kept->switched_epoch) {
+    bool is_owed = zone == PLACE_OF_OBJECT && kept->latch_debt_epoch != 0 &&
+                   fence->epoch >= kept->latch_debt_epoch;
+    if (!fence->burnt && !on_nothing && !is_owed && fence->epoch < kept->switched_epoch) {
         sim_broken(sim, "nothing of an older epoch (13, 16)", "%s after epoch %llu had switched",
                    text, (unsigned long long)kept->switched_epoch);
     }
@@ -126,7 +128,7 @@ void judge_fence(struct sim *sim, uint32_t zone, const char *before, const char 
     bool lost = !chain_of(judged, zone, fence.service)->known;
     judge_chain(sim, zone, &fence, text);
     judge_before(sim, before, text);
-    judge_age(sim, &fence, text, (before[0] == '\0' && lost) || deletes_again);
+    judge_age(sim, zone, &fence, text, (before[0] == '\0' && lost) || deletes_again);
     judge_intent(sim, &fence);
 }
 

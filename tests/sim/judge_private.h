@@ -154,7 +154,8 @@ struct judged_service {
     uint64_t suspect_index, suspect_us; /* the last suspicion, and when it was applied first */
     uint64_t decide_leader_term;
     uint64_t last_epoch;
-    uint64_t switched_epoch; /* newest one that has switched, all debts settled before */
+    uint64_t switched_epoch;   /* newest one that has switched, all debts settled before */
+    uint64_t latch_debt_epoch; /* of the oldest debt at the latch; 0: there is none */
     uint64_t opened_index, opened_epoch; /* of the last execution: its entry */
     uint64_t opened_us;                  /* when it was first seen */
     enum step_phase phases[STEP_MAX];    /* of its steps, as the last command left them */
