@@ -49,6 +49,7 @@ struct look {
         uint32_t closed; /* the first gate that is, but for those of the failure itself;
                             or one of the above; DUE: none */
         uint64_t decide_index, longest_lease_ms;
+        uint64_t preparing_epoch; /* of a switchover that closes no gate yet; 0: none */
         uint32_t debt_count;
         bool was_blocked; /* by a gate of the replica set, says the window */
         bool may_be_frozen;
@@ -156,6 +157,8 @@ static void on_look(void *context) {
             .closed = closed_gate(look->leader->sim, &facts, s),
             .decide_index = service->execution.decide_index,
             .longest_lease_ms = service->longest_lease_ms,
+            .preparing_epoch =
+                execution_is_preparing(&service->execution) ? service->execution.epoch : 0,
             .debt_count = service->debt_count,
             .was_blocked = was_blocked_by_set(&service->suspect),
             .may_be_frozen = may_be_frozen(&service->execution),
@@ -332,6 +335,12 @@ static void await_next(struct sim *sim, struct demand *demand, uint32_t s,
         (demand->phase == AWAITS_SWITCH ? switch_within_us(sim, s, before) : END_SLACK_MS * SIM_MS);
 }
 
+static void drop_demand(struct sim *sim, struct demand *demand, uint32_t s, uint32_t closed) {
+    demand->phase = AWAITS_NOTHING;
+    sim->last_failure.demanded--;
+    skip(sim, s, closed);
+}
+
 /* What the failure has made of the replica set may forbid a decision, for a while (a member that
  * syncs from one that has fallen silent lags) or for good; nothing else may. */
 static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
@@ -362,9 +371,13 @@ static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
                    looked.answered ? reason(closed) : "nobody leads", looked.services[s].step,
                    looked.services[s].trouble);
     }
-    demand->phase = AWAITS_NOTHING;
-    sim->last_failure.demanded--;
-    skip(sim, s, closed);
+    drop_demand(sim, demand, s, closed);
+}
+
+/* A switchover that was preparing before the last failure has begun its cut-over. It now closes the
+ * gate `in_progress`, and the judge for users watches it. */
+static bool is_overtaken(const struct execution *execution, const struct standing *before) {
+    return execution->epoch == before->preparing_epoch && execution_is_moving(execution);
 }
 
 static void await_moves(struct sim *sim, const struct look *before, uint32_t region) {
@@ -388,6 +401,9 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
             }
             if (has_come(sim, demand, state, s, &before->services[s])) {
                 await_next(sim, demand, s, &before->services[s]);
+            } else if (is_overtaken(&state->services[s].execution, &before->services[s])) {
+                drop_demand(sim, demand, s, GATE_IN_PROGRESS);
+                clusters_heal(sim->clusters); /* only a service with capacity prepares */
             } else if (demand->phase == AWAITS_SWITCH && !demand->is_redirected &&
                        state->services[s].execution.turn == TURN_REDIRECT) {
                 demand->is_redirected = true; /* a cold standby hasn't started */
@@ -415,6 +431,7 @@ static void await_return(struct sim *sim, uint32_t region) {
             sim_broken(sim, "after the last failure", "%s", why.message);
         }
         if (sim->now_us / SIM_SECOND % 10 == 0) {
+            runbooks_answer_switchovers(sim->runbooks);
             people_heed_pages(sim);
         }
         if (sim->now_us >= end_us - PAGED_BEFORE_END_US) {
