@@ -198,6 +198,15 @@ static bool waits_for_reading(struct sim *sim, const struct received *received) 
            (is_silent || execution_is_open(&state->services[s].execution));
 }
 
+/* `move_stopped` doesn't end and begin again with each step (docs/reference/alarms.md). */
+static bool waits_for_move(struct sim *sim, const struct received *received) {
+    const struct state *state = world_newest_state(sim);
+    uint32_t s = state_find_service(state, received->service);
+    return received->alarm == ALARM_MOVE_STOPPED && s != NONE_INDEX &&
+           execution_kind_moves(state->services[s].execution.kind) &&
+           execution_is_moving(&state->services[s].execution);
+}
+
 void pages_judge_ends(struct sim_pages *pages) {
     struct sim *sim = pages->sim;
     /* Only a node with a quorum ends an incident, and it must reach the receiver for that. */
@@ -206,7 +215,7 @@ void pages_judge_ends(struct sim_pages *pages) {
     for (uint32_t i = 0; i < pages->count; i++) {
         struct received *received = &pages->received[i];
         if (!received->is_open || !is_calm || may_stay_open(sim, received) ||
-            waits_for_reading(sim, received)) {
+            waits_for_reading(sim, received) || waits_for_move(sim, received)) {
             received->held_us = sim->now_us;
         } else if (sim->now_us - received->held_us > ENDS_WITHIN_US) {
             sim_broken(sim, "every alarm ends", "%s is open, and no node has held it for %llu s",
