@@ -7,6 +7,7 @@
 
 #include "explain/preview.h"
 #include "base/text.h"
+#include "core/debts.h"
 #include "core/pending.h"
 #include "parts.h"
 #include "runbooks.h"
@@ -48,6 +49,7 @@ struct look {
         uint32_t closed; /* the first gate that is, but for those of the failure itself;
                             or one of the above; DUE: none */
         uint64_t decide_index, longest_lease_ms;
+        uint64_t preparing_epoch; /* of a switchover that closes no gate yet; 0: none */
         uint32_t debt_count;
         bool was_blocked; /* by a gate of the replica set, says the window */
         bool may_be_frozen;
@@ -155,6 +157,8 @@ static void on_look(void *context) {
             .closed = closed_gate(look->leader->sim, &facts, s),
             .decide_index = service->execution.decide_index,
             .longest_lease_ms = service->longest_lease_ms,
+            .preparing_epoch =
+                execution_is_preparing(&service->execution) ? service->execution.epoch : 0,
             .debt_count = service->debt_count,
             .was_blocked = was_blocked_by_set(&service->suspect),
             .may_be_frozen = may_be_frozen(&service->execution),
@@ -331,6 +335,12 @@ static void await_next(struct sim *sim, struct demand *demand, uint32_t s,
         (demand->phase == AWAITS_SWITCH ? switch_within_us(sim, s, before) : END_SLACK_MS * SIM_MS);
 }
 
+static void drop_demand(struct sim *sim, struct demand *demand, uint32_t s, uint32_t closed) {
+    demand->phase = AWAITS_NOTHING;
+    sim->last_failure.demanded--;
+    skip(sim, s, closed);
+}
+
 /* What the failure has made of the replica set may forbid a decision, for a while (a member that
  * syncs from one that has fallen silent lags) or for good; nothing else may. */
 static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
@@ -361,9 +371,13 @@ static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
                    looked.answered ? reason(closed) : "nobody leads", looked.services[s].step,
                    looked.services[s].trouble);
     }
-    demand->phase = AWAITS_NOTHING;
-    sim->last_failure.demanded--;
-    skip(sim, s, closed);
+    drop_demand(sim, demand, s, closed);
+}
+
+/* A switchover that was preparing before the last failure has begun its cut-over. It now closes the
+ * gate `in_progress`, and the judge for users watches it. */
+static bool is_overtaken(const struct execution *execution, const struct standing *before) {
+    return execution->epoch == before->preparing_epoch && execution_is_moving(execution);
 }
 
 static void await_moves(struct sim *sim, const struct look *before, uint32_t region) {
@@ -387,6 +401,9 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
             }
             if (has_come(sim, demand, state, s, &before->services[s])) {
                 await_next(sim, demand, s, &before->services[s]);
+            } else if (is_overtaken(&state->services[s].execution, &before->services[s])) {
+                drop_demand(sim, demand, s, GATE_IN_PROGRESS);
+                clusters_heal(sim->clusters); /* only a service with capacity prepares */
             } else if (demand->phase == AWAITS_SWITCH && !demand->is_redirected &&
                        state->services[s].execution.turn == TURN_REDIRECT) {
                 demand->is_redirected = true; /* a cold standby hasn't started */
@@ -414,6 +431,7 @@ static void await_return(struct sim *sim, uint32_t region) {
             sim_broken(sim, "after the last failure", "%s", why.message);
         }
         if (sim->now_us / SIM_SECOND % 10 == 0) {
+            runbooks_answer_switchovers(sim->runbooks);
             people_heed_pages(sim);
         }
         if (sim->now_us >= end_us - PAGED_BEFORE_END_US) {
@@ -519,6 +537,22 @@ static uint32_t prepare_latches(struct sim *sim, struct look *before, uint32_t r
     return count;
 }
 
+/* Below feature level 4, a failover waits for its debts at zones, and so it needs Route 53. At
+ * level 3, a failover by the latch doesn't (docs/reference/limits.md). */
+static bool needs_route53(const struct state *state, const struct look *before, uint32_t region) {
+    for (uint32_t s = 0; s < before->service_count && state->feature_level < 4; s++) {
+        const struct service *service = &state->services[s];
+        bool must_move = before->services[s].closed == DUE && before->services[s].active == region;
+        bool by_latch = state->feature_level == 3 && spec_has_latch(&state->spec.services[s]);
+        for (uint32_t i = 0; i < service->debt_count && must_move && !by_latch; i++) {
+            if (debts_place(service, i) == DEBT_AT_ZONE) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void last_failure(struct sim *sim) {
     prepare(sim);
     struct look before = looked;
@@ -536,7 +570,8 @@ void last_failure(struct sim *sim) {
         runbooks_start_all(sim->runbooks, chosen);
         world_run_until(sim, sim->now_us + sim->options.seed % 5 * SIM_SECOND);
     }
-    if (latched > 0) { /* Route 53's control plane dies with its region: they alone move users */
+    /* Route 53's control plane dies with its region, so the latches alone move the users. */
+    if (latched > 0 && !needs_route53(world_newest_state(sim), &before, region)) {
         sim->last_failure.by_latch = latched;
         sim->target_dead_until_us = sim->now_us + DOWN_US;
     }
