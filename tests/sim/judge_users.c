@@ -117,6 +117,18 @@ void judge_users_note_edit(struct sim *sim, uint32_t zone, const char *service,
     }
 }
 
+/* The leader reads no zone during the first minute of another service's move. */
+static bool has_yielded_to_move(const struct look *look) {
+    for (uint32_t s = 0; s < look->state->spec.service_count; s++) {
+        const struct users_move *move = &look->sim->users.services[s].move;
+        if (s != look->s && execution_is_moving(&look->state->services[s].execution) &&
+            since(look, move->opened_us) < PATIENCE_US + PAGE_US) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void judge_silence(const struct look *look) {
     struct sim *sim = look->sim;
     struct users_service *kept = look->kept;
@@ -134,9 +146,10 @@ static void judge_silence(const struct look *look) {
     /* The leader reads the zones only between moves. */
     bool is_open = execution_is_open(&look->service->execution);
     uint64_t read_until_us = is_open ? kept->move.opened_us : sim->now_us;
+    bool was_unreadable = sim->truth.provider_failed_us != 0 &&
+                          sim->truth.provider_failed_us + PATIENCE_US > read_until_us;
     if (look->region != look->service->active && !(is_open && kept->move.has_switched) &&
-        kept->edited[look->zone] == look->region && sim->truth.provider_failed_us != 0 &&
-        sim->truth.provider_failed_us + PATIENCE_US > read_until_us) {
+        kept->edited[look->zone] == look->region && (was_unreadable || has_yielded_to_move(look))) {
         judge_users_excuse(sim, look->s, EXCUSE_ZONE_UNREAD);
         kept->help_us = sim->now_us;
         return;
