@@ -186,6 +186,15 @@ static void judge_redirect(const struct moment *m, const struct step *step) {
     }
 }
 
+/* A runbook's timeout counts from when its step was proposed. An election may delay the commit. */
+static uint64_t proposed_us(const struct sim *sim, const struct step *step) {
+    bool is_dated =
+        sim->counts[SIM_CLOCK_JUMP] == 0 && step->started_wall_ms >= WORLD_START_WALL_MS;
+    uint64_t dated_us =
+        is_dated ? (step->started_wall_ms - WORLD_START_WALL_MS) * SIM_MS : sim->now_us;
+    return dated_us < sim->now_us ? dated_us : sim->now_us;
+}
+
 static void judge_steps(const struct moment *m) {
     for (uint32_t i = 0; i < m->execution->step_count; i++) {
         const struct step *step = &m->execution->steps[i];
@@ -193,8 +202,8 @@ static void judge_steps(const struct moment *m) {
             m->move->begun |= UINT64_C(1) << i;
             truth_look(m->sim, m->state);
             judge_step_begun(m, step);
-            m->move->run_begun_us =
-                step->kind == STEP_BEFORE_SWITCH ? m->sim->now_us : m->move->run_begun_us;
+            m->move->run_begun_us = step->kind == STEP_BEFORE_SWITCH ? proposed_us(m->sim, step)
+                                                                     : m->move->run_begun_us;
         }
         /* Attempts after Route 53 has accepted the change only touch the fence. */
         if (step->kind == STEP_DNS && step->attempts > m->move->attempts[i] &&

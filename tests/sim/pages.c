@@ -167,7 +167,7 @@ const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
     return "";
 }
 
-/* Limits (docs/reference/alarms.md): nobody ends what only a node that is gone for good has seen;
+/* Limits (docs/reference/alarms.md): nobody ends an alarm that only a node that is down has raised;
  * and a leader tells nodes of an older version nothing. */
 static bool may_stay_open(const struct sim *sim, const struct received *received) {
     bool has_sender = false;
@@ -178,8 +178,10 @@ static bool may_stay_open(const struct sim *sim, const struct received *received
              ALARM_BIT(received->alarm)) != 0) {
             return true;
         }
-        has_sender = has_sender ||
-                     ((received->senders >> n & 1) != 0 && node->wanted && !node->has_lost_storage);
+        /* The next leader ends what a leader judges. Other alarms wait for their node's return. */
+        bool can_end = node_state(node) != NULL || alarm_judge(received->alarm) == ALARM_BY_LEADER;
+        has_sender = has_sender || ((received->senders >> n & 1) != 0 && node->wanted &&
+                                    !node->has_lost_storage && can_end);
     }
     return !has_sender ||
            (sim->oldest_level < 3 && alarm_judge(received->alarm) == ALARM_BY_LEADER);
