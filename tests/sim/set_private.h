@@ -52,7 +52,7 @@ struct set_member {
     bool unaware;     /* another side than its own is in force, and it doesn't know yet */
     bool mistaken;    /* ... while nobody had fenced it */
     bool has_forced;  /* it has taken a config of the side in force */
-    bool was_out;     /* left out, and has had no vote since */
+    bool was_out;     /* left out, or on the old side, and has had no vote since */
     bool cut_away;    /* fenced so that nobody reaches it */
     uint64_t died_us; /* last */
     uint64_t killed_until_us, hung_until_us, cut_off_until_us, lag_until_us; /* 0: it isn't */

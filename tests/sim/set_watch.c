@@ -95,6 +95,10 @@ static void commit(struct sim_set *set, const struct set_member *member) {
 static void see_config(struct sim_set *set, uint32_t place, const struct mongo_view *view) {
     struct set_member *member = &set->members[place];
     char fence[SET_FENCE_SIZE];
+    if (set->forced_holds && !member->has_forced && view->committed_term > set->forced_term) {
+        /* It never got the forced config, and has followed a later primary of the old side. */
+        member->was_out = true;
+    }
     if (view->config_version == member->config_version &&
         view->config_term == member->config_term) {
         return;
