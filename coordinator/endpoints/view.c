@@ -42,7 +42,7 @@ const char *view_text_bytes(const struct view_text *text, size_t *ret_size_bytes
     return text->bytes;
 }
 
-static struct view_text *render_status(const struct api_facts *facts) {
+static struct view_text *render_status(const struct facts *facts) {
     char *json = document_render(document_status_for_http(facts), JSON_INDENT(2));
     struct view_text *text = NULL;
     if (json != NULL) {
@@ -54,8 +54,7 @@ static struct view_text *render_status(const struct api_facts *facts) {
     return text;
 }
 
-static struct view_text *render_metrics(const struct metrics *metrics,
-                                        const struct api_facts *facts) {
+static struct view_text *render_metrics(const struct metrics *metrics, const struct facts *facts) {
     struct buffer out;
     struct view_text *text = NULL;
     buffer_init(&out, METRICS_TEXT_MAX_BYTES);
@@ -84,7 +83,7 @@ static void take_service(struct view_service *to, const struct state *state, uin
     }
 }
 
-static void take_lease(struct view_service *to, const struct api_facts *facts) {
+static void take_lease(struct view_service *to, const struct facts *facts) {
     to->lease_region = NONE_INDEX;
     if (facts->is_from_disk) {
         to->lease_ms = 0; /* nor is one asked for */
@@ -100,7 +99,7 @@ static void take_lease(struct view_service *to, const struct api_facts *facts) {
     }
 }
 
-static void take_facts(struct view *view, const struct api_facts *facts) {
+static void take_facts(struct view *view, const struct facts *facts) {
     const struct state *state = facts->state;
     atomic_init(&view->references, 1);
     view->leads = facts->leads;
@@ -130,7 +129,7 @@ static void take_facts(struct view *view, const struct api_facts *facts) {
     }
 }
 
-struct view *view_build(const struct api_facts *facts, const struct metrics *metrics,
+struct view *view_build(const struct facts *facts, const struct metrics *metrics,
                         const struct view *documents_of) {
     uint32_t count = facts->state->spec.service_count;
     struct view *view = calloc(1, sizeof *view + count * sizeof view->services[0]);

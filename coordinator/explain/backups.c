@@ -9,7 +9,7 @@
 #define SIZE_TEXT_SIZE 32
 
 /* Late is judged by the age at the listing: a newer backup may have come since. */
-void backup_judge(const struct api_facts *facts, uint32_t service, uint32_t backup,
+void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret) {
     const struct spec_backup *spec = &facts->state->spec.services[service].backups[backup];
     struct backup_facts *found = &ret->found;
@@ -29,7 +29,7 @@ void backup_judge(const struct api_facts *facts, uint32_t service, uint32_t back
     }
 }
 
-bool backups_are_pending(const struct api_facts *facts, uint32_t service, enum alarm alarm) {
+bool backups_are_pending(const struct facts *facts, uint32_t service, enum alarm alarm) {
     bool is_pending = false;
     for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {
         struct backup_verdict verdict;
@@ -125,7 +125,7 @@ static json_t *backup_row(const struct backup_verdict *verdict, const char *serv
     return row;
 }
 
-json_t *document_append_backups(const struct api_facts *facts, uint32_t service, json_t *rows) {
+json_t *document_append_backups(const struct facts *facts, uint32_t service, json_t *rows) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     for (uint32_t i = 0; i < spec->backup_count; i++) {
         struct backup_verdict verdict;

@@ -120,7 +120,7 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
 /* --- why the move waits, and what happens next --- */
 
 struct telling {
-    const struct api_facts *facts;
+    const struct facts *facts;
     const struct state *state;
     uint32_t service;
     const struct service *s;
@@ -456,7 +456,7 @@ static void tell(const struct telling *t) {
     }
 }
 
-bool course_judge(const struct api_facts *facts, uint32_t service, struct course *ret) {
+bool course_judge(const struct facts *facts, uint32_t service, struct course *ret) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     if (!is_open_move(&s->execution)) {
@@ -490,7 +490,7 @@ const char *course_turn_word(enum execution_turn turn) {
     return words[turn];
 }
 
-json_t *course_document(const struct api_facts *facts, uint32_t service) {
+json_t *course_document(const struct facts *facts, uint32_t service) {
     static const char *const waits[] = {"step", "lease",    "copies", "runbook", "program", "pause",
                                         "sick", "returned", "down",   "gate",    "approval"};
     _Static_assert(ARRAY_LENGTH(waits) == COURSE_APPROVAL + 1, "a word for each");

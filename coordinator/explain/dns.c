@@ -4,7 +4,7 @@
 #include "core/capacity.h"
 #include "explain/document_parts.h"
 
-struct dns_facts dns_find_facts(const struct api_facts *facts, uint32_t service) {
+struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
     struct dns_facts dns = {.answers.result = ANSWERS_OFF};
     if (facts->dns != NULL) {
         facts->dns(facts->trouble_context, service, &dns);
@@ -12,7 +12,7 @@ struct dns_facts dns_find_facts(const struct api_facts *facts, uint32_t service)
     return dns;
 }
 
-const struct set_check *dns_find_failing_check(const struct api_facts *facts, uint32_t service,
+const struct set_check *dns_find_failing_check(const struct facts *facts, uint32_t service,
                                                uint32_t region) {
     const struct set_checks *checks = dns_find_facts(facts, service).checks;
     bool fails = checks != NULL && region < REGION_MAX &&
@@ -21,7 +21,7 @@ const struct set_check *dns_find_failing_check(const struct api_facts *facts, ui
     return fails ? &checks->regions[region] : NULL;
 }
 
-json_t *dns_describe_answers(const struct api_facts *facts, uint32_t service) {
+json_t *dns_describe_answers(const struct facts *facts, uint32_t service) {
     const struct dns_answers answers = dns_find_facts(facts, service).answers;
     const struct state *state = facts->state;
     switch (answers.result) {
@@ -39,7 +39,7 @@ json_t *dns_describe_answers(const struct api_facts *facts, uint32_t service) {
     }
 }
 
-json_t *dns_document_answers(const struct api_facts *facts, uint32_t service) {
+json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
     static const char *const words[] = {[ANSWERS_RIGHT] = "right",
                                         [ANSWERS_PRIVATE] = "not-verified",
                                         [ANSWERS_NOT_YET] = "pending",
@@ -58,7 +58,7 @@ json_t *dns_document_answers(const struct api_facts *facts, uint32_t service) {
 }
 
 /* A move overwrites a foreign value. It can't write without an answer, a fence or the record. */
-static bool zone_takes_no_change(const struct api_facts *facts, const struct spec_service *spec,
+static bool zone_takes_no_change(const struct facts *facts, const struct spec_service *spec,
                                  uint32_t zone, struct target_facts *ret) {
     if (facts->target == NULL) {
         return false;
@@ -69,7 +69,7 @@ static bool zone_takes_no_change(const struct api_facts *facts, const struct spe
     return needs_person || ret->result == TARGET_UNREADABLE || ret->result == TARGET_IMMOVABLE;
 }
 
-static bool latch_moves_users(const struct api_facts *facts, uint32_t service, uint32_t to) {
+static bool latch_moves_users(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct latch_facts latch;
     struct target_facts object;
@@ -83,7 +83,7 @@ static bool latch_moves_users(const struct api_facts *facts, uint32_t service, u
            object.result == TARGET_RIGHT && latch.write[0] == '\0' && latch.checks[0] == '\0';
 }
 
-bool dns_can_follow(const struct api_facts *facts, uint32_t service, uint32_t to) {
+bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct target_facts target;
     for (uint32_t z = 0; z < spec->zone_count; z++) {
@@ -94,7 +94,7 @@ bool dns_can_follow(const struct api_facts *facts, uint32_t service, uint32_t to
     return dns_find_failing_check(facts, service, to) == NULL;
 }
 
-void dns_append_warnings(const struct api_facts *facts, const struct move_preview *preview,
+void dns_append_warnings(const struct facts *facts, const struct move_preview *preview,
                          json_t *warnings) {
     const struct spec_service *spec = &facts->state->spec.services[preview->service];
     struct target_facts target;

@@ -6,7 +6,7 @@
 #include "core/clocks.h"
 #include "heir_reach.h"
 
-uint64_t heir_behind(const struct api_facts *facts, uint32_t node) {
+uint64_t heir_behind(const struct facts *facts, uint32_t node) {
     uint32_t self = state_find_node(facts->state, facts->leader_id);
     uint64_t own = self == NONE_INDEX ? 0 : facts->links[self].match_index;
     uint64_t match = facts->links[node].match_index;
@@ -14,26 +14,26 @@ uint64_t heir_behind(const struct api_facts *facts, uint32_t node) {
 }
 
 /* On a node that doesn't lead: nothing is known of any. */
-static void read_clocks(const struct api_facts *facts, struct clocks *ret) {
+static void read_clocks(const struct facts *facts, struct clocks *ret) {
     *ret = (struct clocks){0};
     if (facts->leads && facts->policy != NULL) {
         clocks_read(facts->state, facts->policy, ret);
     }
 }
 
-bool heir_has_wrong_clock(const struct api_facts *facts, uint32_t node) {
+bool heir_has_wrong_clock(const struct facts *facts, uint32_t node) {
     struct clocks clocks;
     read_clocks(facts, &clocks);
     return clocks_is_wrong(&clocks, node);
 }
 
-static bool is_up_to_date(const struct api_facts *facts, uint32_t node) {
+static bool is_up_to_date(const struct facts *facts, uint32_t node) {
     return facts->state->nodes[node].id != facts->leader_id && facts->links[node].up &&
            !facts->links[node].joining && heir_behind(facts, node) <= HEIR_BEHIND_MAX;
 }
 
 /* right: only one whose clock is known to be so. */
-static uint32_t choose(const struct api_facts *facts, const struct clocks *clocks, bool right) {
+static uint32_t choose(const struct facts *facts, const struct clocks *clocks, bool right) {
     uint32_t best = NONE_INDEX;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         bool fit = is_up_to_date(facts, n) &&
@@ -45,7 +45,7 @@ static uint32_t choose(const struct api_facts *facts, const struct clocks *clock
     return best;
 }
 
-uint32_t heir_choose(const struct api_facts *facts) {
+uint32_t heir_choose(const struct facts *facts) {
     struct clocks clocks;
     read_clocks(facts, &clocks);
     return choose(facts, &clocks, false);
@@ -77,7 +77,7 @@ static void count_try(struct heir_memory *memory, uint64_t now_ms) {
     memory->again_ms = now_ms + memory->wait_ms;
 }
 
-uint32_t heir_by_clock(const struct api_facts *facts, struct heir_memory *memory) {
+uint32_t heir_by_clock(const struct facts *facts, struct heir_memory *memory) {
     struct clocks clocks;
     read_clocks(facts, &clocks);
     uint32_t self =
@@ -101,7 +101,7 @@ uint32_t heir_by_clock(const struct api_facts *facts, struct heir_memory *memory
 }
 
 /* Of several, the node that gains the most. */
-static uint32_t choose_by_reach(const struct api_facts *facts, struct reach_advantage *ret) {
+static uint32_t choose_by_reach(const struct facts *facts, struct reach_advantage *ret) {
     uint32_t self = facts->leads && facts->policy != NULL
                         ? state_find_node(facts->state, facts->policy->self_id)
                         : NONE_INDEX;
@@ -123,7 +123,7 @@ static uint32_t choose_by_reach(const struct api_facts *facts, struct reach_adva
     return best;
 }
 
-uint32_t heir_by_reach(const struct api_facts *facts, struct heir_memory *memory,
+uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
                        char ret_reason[REASON_SIZE]) {
     struct reach_advantage advantage = {0};
     uint32_t heir = choose_by_reach(facts, &advantage);

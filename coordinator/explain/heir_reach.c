@@ -8,7 +8,7 @@
 enum rank { RANK_NEEDED, RANK_USEFUL, RANK_COUNT };
 
 struct comparison {
-    const struct api_facts *facts;
+    const struct facts *facts;
     uint32_t self, other;
     const struct report *own, *theirs;
     struct tally {
@@ -102,7 +102,7 @@ static void compare_routes(struct comparison *c) {
 }
 
 /* For the move that is open, else for a failover to any region that is left. */
-static bool lacks_set(const struct api_facts *facts, uint32_t node, uint32_t service,
+static bool lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
                       const struct mongo_view *view) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -121,7 +121,7 @@ static bool lacks_set(const struct api_facts *facts, uint32_t node, uint32_t ser
 
 static void compare_set(struct comparison *c, uint32_t service) {
     static const char *const name = "a member of a replica set";
-    const struct api_facts *facts = c->facts;
+    const struct facts *facts = c->facts;
     struct mongo_view view;
     policy_view_set(facts->state, facts->policy, service, &view);
     weigh(&c->ranks[RANK_NEEDED], lacks_set(facts, c->self, service, &view),
@@ -136,7 +136,7 @@ static void compare_set(struct comparison *c, uint32_t service) {
     }
 }
 
-bool heir_reach_is_short(const struct api_facts *facts, uint32_t self) {
+bool heir_reach_is_short(const struct facts *facts, uint32_t self) {
     const struct report *own = reach_report(facts, self);
     bool lacks = own != NULL && (own->route_count > 0 || own->lost_link_count > 0);
     for (uint32_t s = 0; own != NULL && s < own->service_count; s++) {
@@ -147,7 +147,7 @@ bool heir_reach_is_short(const struct api_facts *facts, uint32_t self) {
     return lacks;
 }
 
-bool heir_reaches_more(const struct api_facts *facts, uint32_t self, uint32_t other,
+bool heir_reaches_more(const struct facts *facts, uint32_t self, uint32_t other,
                        struct reach_advantage *ret) {
     const struct state *state = facts->state;
     struct comparison c = {facts, self, other, .own = reach_report(facts, self),

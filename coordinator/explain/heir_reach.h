@@ -13,12 +13,12 @@ struct reach_advantage {
 };
 
 /* Whether the leader (`self`) lacks anything. Cheap; if not, no node has an advantage. */
-bool heir_reach_is_short(const struct api_facts *facts, uint32_t self);
+bool heir_reach_is_short(const struct facts *facts, uint32_t self);
 
 /* Whether the other node reaches strictly more. What no move can do without ranks first: voters,
  * zones, enough of a replica set. Between equals in that, latches, capacity and single members
  * decide. What lies in a lost region doesn't count. This is an order, so it has no circle. */
-bool heir_reaches_more(const struct api_facts *facts, uint32_t self, uint32_t other,
+bool heir_reaches_more(const struct facts *facts, uint32_t self, uint32_t other,
                        struct reach_advantage *ret);
 
 #endif

@@ -19,12 +19,12 @@
 /* --- who sees what --- */
 
 /* An election is no loss of the quorum: incidents must not end and begin again with each leader. */
-static bool is_alone(const struct api_facts *facts) {
+static bool is_alone(const struct facts *facts) {
     return !facts->was_caught_up || facts_age_ms(facts) > QUORUM_RECENT_MS;
 }
 
 /* NULL: that is another node, or this node has no current report. */
-static const struct report_opinion *own_opinion(const struct api_facts *facts, uint32_t node,
+static const struct report_opinion *own_opinion(const struct facts *facts, uint32_t node,
                                                 uint32_t service, uint32_t region) {
     const struct report *own = facts->own_report;
     bool is_own = own != NULL && own->spec_index == facts->state->spec_index &&
@@ -34,7 +34,7 @@ static const struct report_opinion *own_opinion(const struct api_facts *facts, u
 
 /* This node has long seen the region down, and the log still says otherwise. Leaders that change
  * every few seconds keep in touch with a node, and commit nothing: the verdict is old news. */
-static bool is_unheard(const struct api_facts *facts, uint32_t service, uint32_t region) {
+static bool is_unheard(const struct facts *facts, uint32_t service, uint32_t region) {
     uint32_t node = state_find_node_name(facts->state, facts->node);
     const struct report_opinion *own =
         node == NONE_INDEX ? NULL : own_opinion(facts, node, service, region);
@@ -44,7 +44,7 @@ static bool is_unheard(const struct api_facts *facts, uint32_t service, uint32_t
 
 /* This node's own probes are newer than its committed opinion. Without a quorum nothing else is
  * current. */
-static void gather(const struct api_facts *facts, uint32_t service, uint32_t region,
+static void gather(const struct facts *facts, uint32_t service, uint32_t region,
                    struct outage *ret) {
     *ret = (struct outage){.service = service, .region = region, .is_alone = is_alone(facts)};
     votes_count(facts->state, service, region, &ret->votes);
@@ -74,13 +74,13 @@ static bool looks_down(const struct outage *outage) {
     return verdict == OPINION_DOWN || (verdict == OPINION_UNKNOWN && outage->down_nodes != 0);
 }
 
-bool outage_looks_down(const struct api_facts *facts, uint32_t service, uint32_t region) {
+bool outage_looks_down(const struct facts *facts, uint32_t service, uint32_t region) {
     struct outage outage;
     gather(facts, service, region, &outage);
     return looks_down(&outage);
 }
 
-bool outage_is_everywhere(const struct api_facts *facts, const struct outage *outage) {
+bool outage_is_everywhere(const struct facts *facts, const struct outage *outage) {
     const struct spec *spec = &facts->state->spec;
     uint32_t others = 0;
     for (uint32_t r = 0; r < spec->region_count; r++) {
@@ -124,7 +124,7 @@ static uint64_t began_at(const struct state *state, const struct service *s) {
 
 /* An open move takes the service out of its active region, so that region's outage needs no second
  * answer. After the switch, or in a switchover that sticks, the outage is news. */
-static bool is_leaving(const struct api_facts *facts, uint32_t service) {
+static bool is_leaving(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const struct run *run = state_find_before_switch(facts->state, service);
@@ -133,7 +133,7 @@ static bool is_leaving(const struct api_facts *facts, uint32_t service) {
            (execution->kind == EXECUTION_FAILOVER || facts->waiting[service].for_ms < STEP_LATE_MS);
 }
 
-bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage *ret) {
+bool outage_judge(const struct facts *facts, uint32_t service, struct outage *ret) {
     const struct service *s = &facts->state->services[service];
     *ret = (struct outage){.service = service, .region = NONE_INDEX};
     if (!service_is_managed(s) || s->active >= facts->state->spec.region_count) {
@@ -164,7 +164,7 @@ bool outage_judge(const struct api_facts *facts, uint32_t service, struct outage
     return true;
 }
 
-bool outage_is_declined(const struct api_facts *facts, const struct outage *outage) {
+bool outage_is_declined(const struct facts *facts, const struct outage *outage) {
     const struct service *s = &facts->state->services[outage->service];
     return (s->suspect.open && s->suspect.rejected) ||
            state_has_persons_veto_after(facts->state, s->name, outage->since_index);
@@ -172,7 +172,7 @@ bool outage_is_declined(const struct api_facts *facts, const struct outage *outa
 
 /* --- in words --- */
 
-void outage_say_down(const struct api_facts *facts, const struct outage *outage,
+void outage_say_down(const struct facts *facts, const struct outage *outage,
                      char text[CONCERN_TEXT_SIZE]) {
     if (outage->of_errors) {
         document_say_errors(facts, outage->service, outage->region, text);
@@ -184,7 +184,7 @@ void outage_say_down(const struct api_facts *facts, const struct outage *outage,
                                       : "was");
 }
 
-void outage_say_evidence(const struct api_facts *facts, const struct outage *outage,
+void outage_say_evidence(const struct facts *facts, const struct outage *outage,
                          char text[CONCERN_TEXT_SIZE]) {
     const struct report_opinion *worst =
         document_worst_opinion(facts, outage->service, outage->region);
@@ -195,7 +195,7 @@ void outage_say_evidence(const struct api_facts *facts, const struct outage *out
 
 /* A list of reasons, as it grows. */
 struct why {
-    const struct api_facts *facts;
+    const struct facts *facts;
     const struct outage *outage;
     const struct service *service;
     struct move_preview move; /* what policy would do */
@@ -342,7 +342,7 @@ static void say_gate(struct why *why, enum gate gate) {
     }
 }
 
-bool outage_say_why(const struct api_facts *facts, const struct outage *outage,
+bool outage_say_why(const struct facts *facts, const struct outage *outage,
                     char text[CONCERN_TEXT_SIZE]) {
     /* The votes, the window and the mode have words of their own. */
     const uint32_t told = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) |
@@ -380,7 +380,7 @@ bool outage_say_why(const struct api_facts *facts, const struct outage *outage,
 
 /* --- what to type --- */
 
-bool outage_find_failover(const struct api_facts *facts, uint32_t service, uint32_t to,
+bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]) {
     /* People's earlier decisions. Every other gate guards users or data. */
     const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
@@ -396,7 +396,7 @@ bool outage_find_failover(const struct api_facts *facts, uint32_t service, uint3
                             document_gate_list(move.failing, skips, sizeof skips)));
 }
 
-bool outage_find_way_out(const struct api_facts *facts, const struct outage *outage,
+bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]) {
     uint32_t to = preview_choose_target(facts, outage->service);
     bool is_disputed = outage->votes.up + outage->votes.degraded > 0 && !is_voted_down(outage);
@@ -407,7 +407,7 @@ bool outage_find_way_out(const struct api_facts *facts, const struct outage *out
 /* --- the next outage --- */
 
 /* The nodes that have an opinion of the active region, or will have one in a moment; as bits. */
-static uint32_t observing_nodes(const struct api_facts *facts, uint32_t service) {
+static uint32_t observing_nodes(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     uint32_t nodes = 0;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -418,7 +418,7 @@ static uint32_t observing_nodes(const struct api_facts *facts, uint32_t service)
     return nodes;
 }
 
-int outage_spare_observers(const struct api_facts *facts, uint32_t service) {
+int outage_spare_observers(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     uint32_t active = state->services[service].active;
     struct votes votes;
@@ -431,7 +431,7 @@ int outage_spare_observers(const struct api_facts *facts, uint32_t service) {
     return votes.regions < 3 || spare < 0 ? -1 : spare;
 }
 
-int outage_least_spare_observers(const struct api_facts *facts, bool automatic_only) {
+int outage_least_spare_observers(const struct facts *facts, bool automatic_only) {
     const struct state *state = facts->state;
     int least = INT_MAX;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

@@ -14,13 +14,13 @@
 #include "explain/document_parts.h"
 #include "dns.h"
 
-uint32_t preview_choose_target(const struct api_facts *facts, uint32_t service) {
+uint32_t preview_choose_target(const struct facts *facts, uint32_t service) {
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
     return policy_choose_target(facts->state, document_policy(facts, &nothing), service, why_not);
 }
 
-uint32_t preview_read_gates(const struct api_facts *facts, uint32_t service, uint32_t to,
+uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_t to,
                             bool automatic, uint32_t skip, const struct mongo_view *view,
                             struct gate_reading gates[GATE_COUNT]) {
     const struct state *state = facts->state;
@@ -69,7 +69,7 @@ static void hash_members(const struct move_preview *preview, struct buffer *text
     }
 }
 
-uint32_t preview_laggard(const struct api_facts *facts, uint32_t service) {
+uint32_t preview_laggard(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
@@ -91,7 +91,7 @@ uint32_t preview_laggard(const struct api_facts *facts, uint32_t service) {
 
 /* The canonical plan: every fact that a "yes" is about, one a line. The revision of the spec stands
  * for what records and zones are set to. */
-static void hash_plan(const struct api_facts *facts, struct move_preview *preview) {
+static void hash_plan(const struct facts *facts, struct move_preview *preview) {
     const struct state *state = facts->state;
     struct buffer text;
     uint8_t digest[EVP_MAX_MD_SIZE];
@@ -119,7 +119,7 @@ static void hash_plan(const struct api_facts *facts, struct move_preview *previe
     buffer_finish(&text);
 }
 
-static void begin_preview(const struct api_facts *facts, uint32_t service, uint32_t to,
+static void begin_preview(const struct facts *facts, uint32_t service, uint32_t to,
                           enum execution_kind kind, struct move_preview *preview) {
     const struct service *s = &facts->state->services[service];
     memset(preview, 0, sizeof *preview);
@@ -136,7 +136,7 @@ static void begin_preview(const struct api_facts *facts, uint32_t service, uint3
 
 /* Above every fence that it finds: those may be newer than the group, whose disks were put back
  * from older copies. */
-static void adopt_above(const struct api_facts *facts, struct move_preview *preview) {
+static void adopt_above(const struct facts *facts, struct move_preview *preview) {
     struct policy_input nothing;
     uint64_t newest = document_policy(facts, &nothing)->fence_epochs[preview->service];
     if (newest >= preview->epoch && facts->state->feature_level >= 2) {
@@ -146,7 +146,7 @@ static void adopt_above(const struct api_facts *facts, struct move_preview *prev
     preview->failing &= ~GATE_BIT(GATE_TARGET_READY);
 }
 
-static void take_set(const struct api_facts *facts, const struct mongo_view *view,
+static void take_set(const struct facts *facts, const struct mongo_view *view,
                      struct move_preview *preview) {
     struct mongo_verdict verdict;
     preview->mongo = *view;
@@ -169,7 +169,7 @@ static bool may_move_to(const struct state *state, uint32_t service, enum execut
 }
 
 /* Capacity is taken back in quiet times only, whoever asks for it. */
-static void read_quiet(const struct api_facts *facts, struct move_preview *ret) {
+static void read_quiet(const struct facts *facts, struct move_preview *ret) {
     const uint32_t counts = GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_VETOED) |
                             GATE_BIT(GATE_IN_PROGRESS) | GATE_BIT(GATE_COOLDOWN);
     (void)preview_read_gates(facts, ret->service, ret->to, true, ret->skipped_gates, &ret->mongo,
@@ -188,7 +188,7 @@ static void read_quiet(const struct api_facts *facts, struct move_preview *ret) 
 }
 
 /* Only the leader reads the zones, so apply takes the leader's word for this gate. */
-static void read_dns(const struct api_facts *facts, struct move_preview *ret) {
+static void read_dns(const struct facts *facts, struct move_preview *ret) {
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
     if (gate->result != GATE_PASS ||
         !facts->state->spec.services[ret->service].policy.switchover_needs_dns ||
@@ -210,9 +210,8 @@ static void spare_the_set(struct move_preview *ret) {
     }
 }
 
-enum core_error preview_move(const struct api_facts *facts, uint32_t service,
-                             enum execution_kind kind, uint32_t to, uint32_t skipped_gates,
-                             struct move_preview *ret) {
+enum core_error preview_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
+                             uint32_t to, uint32_t skipped_gates, struct move_preview *ret) {
     struct policy_input nothing;
     struct mongo_view view;
     if (service >= facts->state->spec.service_count) {
@@ -222,7 +221,7 @@ enum core_error preview_move(const struct api_facts *facts, uint32_t service,
     return preview_move_of_set(facts, service, kind, to, skipped_gates, &view, ret);
 }
 
-enum core_error preview_move_of_set(const struct api_facts *facts, uint32_t service,
+enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
                                     enum execution_kind kind, uint32_t to, uint32_t skipped_gates,
                                     const struct mongo_view *view, struct move_preview *ret) {
     const struct state *state = facts->state;
@@ -281,8 +280,8 @@ void preview_to_command(const struct state *state, const struct move_preview *pr
     ret->plan = preview->plan;
 }
 
-bool preview_run_move(const struct api_facts *facts, const struct run *run,
-                      struct command_move *ret, char why[REASON_SIZE]) {
+bool preview_run_move(const struct facts *facts, const struct run *run, struct command_move *ret,
+                      char why[REASON_SIZE]) {
     const struct spec_run_step *step = &run->steps[run->step].what;
     struct move_preview preview;
     uint32_t service = state_find_service(facts->state, run->service);
@@ -304,11 +303,11 @@ bool preview_run_move(const struct api_facts *facts, const struct run *run,
     return why[0] == '\0';
 }
 
-void preview_automatic(const struct api_facts *facts, uint32_t service, struct move_preview *ret) {
+void preview_automatic(const struct facts *facts, uint32_t service, struct move_preview *ret) {
     preview_automatic_to(facts, service, preview_choose_target(facts, service), ret);
 }
 
-void preview_automatic_to(const struct api_facts *facts, uint32_t service, uint32_t to,
+void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t to,
                           struct move_preview *ret) {
     struct policy_input nothing;
     begin_preview(facts, service, to, EXECUTION_FAILOVER, ret);

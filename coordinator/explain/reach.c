@@ -5,7 +5,7 @@
 #include "core/mongo_count.h"
 #include "explain/document_parts.h"
 
-const struct report *reach_report(const struct api_facts *facts, uint32_t node) {
+const struct report *reach_report(const struct facts *facts, uint32_t node) {
     const struct report *report = document_report(facts, node);
     bool tells =
         report != NULL && report->tells_reach && report->spec_index == facts->state->spec_index;
@@ -31,14 +31,14 @@ const struct report_route *reach_find_route(const struct report *report, enum ro
     return NULL;
 }
 
-static bool has_lost(const struct api_facts *facts, uint32_t node, uint32_t other) {
+static bool has_lost(const struct facts *facts, uint32_t node, uint32_t other) {
     const struct report *report = document_report(facts, node);
     const struct lost_link *lost =
         report == NULL ? NULL : reach_find_lost_link(report, facts->state->nodes[other].id);
     return lost != NULL && lost->for_ms >= REACH_CUT_MS;
 }
 
-bool reach_link_is_cut(const struct api_facts *facts, uint32_t a, uint32_t b) {
+bool reach_link_is_cut(const struct facts *facts, uint32_t a, uint32_t b) {
     return has_lost(facts, a, b) && has_lost(facts, b, a);
 }
 
@@ -47,7 +47,7 @@ bool reach_route_hinders(const struct report_route *route, uint32_t service, uin
            (route->region == NONE_INDEX || route->region == to);
 }
 
-const char *reach_member_trouble(const struct api_facts *facts, uint32_t node, uint32_t service,
+const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint32_t service,
                                  const struct mongo_member *member) {
     const struct report *report = reach_report(facts, node);
     if (report == NULL || !member->answers) {
@@ -70,7 +70,7 @@ const char *reach_member_trouble(const struct api_facts *facts, uint32_t node, u
     return own->member_total == 0 ? of_seed : NULL;
 }
 
-bool reach_lacks_set(const struct api_facts *facts, uint32_t node, uint32_t service, uint32_t lost,
+bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service, uint32_t lost,
                      uint32_t to, const struct mongo_view *view) {
     struct {
         uint32_t voters, electable;
@@ -114,7 +114,7 @@ static bool lacks_route(const struct state *state, const struct report *report, 
     return false;
 }
 
-uint32_t reach_unable_nodes(const struct api_facts *facts, uint32_t service, uint32_t to) {
+uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_t to) {
     struct policy_input nothing;
     struct mongo_view view;
     uint32_t lost = facts->state->services[service].active;

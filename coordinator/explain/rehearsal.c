@@ -17,7 +17,7 @@ static uint32_t count(uint32_t bits) {
 }
 
 /* Only the leader gets reports. Another node knows from the log who has fallen silent. */
-static bool is_heard(const struct api_facts *facts, uint32_t node) {
+static bool is_heard(const struct facts *facts, uint32_t node) {
     const struct node *committed = &facts->state->nodes[node];
     return facts->policy != NULL ? document_node_is_seen(facts, node)
                                  : committed->boot != 0 && !committed->expired;
@@ -25,7 +25,7 @@ static bool is_heard(const struct api_facts *facts, uint32_t node) {
 
 /* The voters, or else the nodes that are still joining: those have no vote in an election, but
  * their opinions count. */
-static uint32_t find_survivors(const struct api_facts *facts, uint32_t lost, bool joining) {
+static uint32_t find_survivors(const struct facts *facts, uint32_t lost, bool joining) {
     const struct state *state = facts->state;
     uint32_t survivors = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -38,7 +38,7 @@ static uint32_t find_survivors(const struct api_facts *facts, uint32_t lost, boo
 }
 
 /* The survivors whose votes and reports would reach this one. */
-static uint32_t heard_by(const struct api_facts *facts, uint32_t survivors, uint32_t leader) {
+static uint32_t heard_by(const struct facts *facts, uint32_t survivors, uint32_t leader) {
     uint32_t heard = survivors;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (n != leader && has(survivors, n) && reach_link_is_cut(facts, leader, n)) {
@@ -50,7 +50,7 @@ static uint32_t heard_by(const struct api_facts *facts, uint32_t survivors, uint
 
 /* What `leader` (NONE_INDEX: nobody) would know: its own clock, and the reports and votes of the
  * nodes that it hears. A node that doesn't lead has one report, its own, and keeps it. */
-static void input_of(const struct api_facts *facts, uint32_t leader, uint32_t heard,
+static void input_of(const struct facts *facts, uint32_t leader, uint32_t heard,
                      struct policy_input *ret) {
     const struct state *state = facts->state;
     struct policy_input own;
@@ -81,7 +81,7 @@ static void silence(struct mongo_view *view, uint32_t place) {
 }
 
 /* The replica set as the survivors reach it, once it has had its time to elect. */
-static void view_without_region(const struct api_facts *facts, const struct policy_input *input,
+static void view_without_region(const struct facts *facts, const struct policy_input *input,
                                 uint32_t service, uint32_t lost, struct mongo_view *ret) {
     policy_view_set(facts->state, input, service, ret);
     if (!facts->state->spec.services[service].mongo.used) {
@@ -139,7 +139,7 @@ static void overrule(struct rehearsal *rehearsal, enum gate gate, enum gate_resu
 }
 
 /* Committed time stands still while nothing happens; the first suspicion would move it on. */
-static void let_time_pass(const struct api_facts *facts, uint32_t service,
+static void let_time_pass(const struct facts *facts, uint32_t service,
                           struct rehearsal *rehearsal) {
     const struct state *state = facts->state;
     struct clocks clocks = {.wall_ms = facts->wall_ms};
@@ -158,7 +158,7 @@ static void let_time_pass(const struct api_facts *facts, uint32_t service,
 }
 
 /* Fills in what depends on who leads (NONE_INDEX: nobody survives). */
-static void rehearse_under(const struct api_facts *facts, uint32_t service, uint32_t to,
+static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t to,
                            uint32_t leader, struct rehearsal *ret) {
     const struct state *state = facts->state;
     struct policy_input input;
@@ -195,7 +195,7 @@ static uint32_t count_obstacles(const struct rehearsal *rehearsal) {
 
 /* Leadership goes to a node that reaches more and has a right clock (explain/heir.h), so the
  * survivor with the fewest obstacles stands for all. */
-static void rehearse_under_best(const struct api_facts *facts, uint32_t service, uint32_t to,
+static void rehearse_under_best(const struct facts *facts, uint32_t service, uint32_t to,
                                 uint32_t candidates, struct rehearsal *ret) {
     uint32_t best = NONE_INDEX;
     uint32_t fewest = UINT32_MAX;
@@ -216,7 +216,7 @@ static void rehearse_under_best(const struct api_facts *facts, uint32_t service,
     rehearse_under(facts, service, to, best, ret);
 }
 
-void rehearse(const struct api_facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret) {
+void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret) {
     memset(ret, 0, sizeof *ret);
     ret->lost = facts->state->services[service].active;
     ret->survivors = find_survivors(facts, ret->lost, false);

@@ -27,15 +27,15 @@
 
 struct look {
     struct noctuad *node;
-    const struct api_facts *facts;
+    const struct facts *facts;
     uint64_t alarms; /* that are looked for */
 };
 
-static bool has_quorum(const struct api_facts *facts) {
+static bool has_quorum(const struct facts *facts) {
     return facts_age_ms(facts) < QUORUM_RECENT_MS;
 }
 
-static bool can_tell_of_all(const struct api_facts *facts, enum alarm alarm) {
+static bool can_tell_of_all(const struct facts *facts, enum alarm alarm) {
     bool can = concerns_can_tell(facts, alarm, NONE_INDEX);
     for (uint32_t s = 0; can && s < facts->state->spec.service_count; s++) {
         can = concerns_can_tell(facts, alarm, s);
@@ -61,7 +61,7 @@ static void take_back_old_key(struct noctuad *node, enum alarm alarm) {
 /* An old key may be open if its alarm holds when this node first can tell. During an upgrade, a new
  * leader may also follow one of the old version. */
 static void note_old_keys(const struct look *look) {
-    const struct api_facts *facts = look->facts;
+    const struct facts *facts = look->facts;
     struct paging *paging = look->node->paging;
     uint32_t level = facts->state->feature_level;
     /* A new group goes from level 1 straight to the newest. */
@@ -114,7 +114,7 @@ static void note_concern(void *context, const struct concern *concern) {
     }
 }
 
-static uint64_t choose_alarms(struct noctuad *node, const struct api_facts *facts) {
+static uint64_t choose_alarms(struct noctuad *node, const struct facts *facts) {
     struct paging *paging = node->paging;
     uint64_t alarms = OWN_ALARMS;
     for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
@@ -136,7 +136,7 @@ static uint64_t choose_alarms(struct noctuad *node, const struct api_facts *fact
  * close what the other nodes still see. */
 static bool is_over(void *context, const struct incident_key *key) {
     const struct look *look = context;
-    const struct api_facts *facts = look->facts;
+    const struct facts *facts = look->facts;
     uint64_t running_ms = facts->now_ms - look->node->began_ms;
     if (alarm_judge(key->alarm) == ALARM_BY_ONE) {
         return concerns_can_tell(facts, key->alarm, NONE_INDEX);
@@ -194,7 +194,7 @@ void node_begin_alarms(struct noctuad *node) {
     }
 }
 
-void node_alarm_facts(struct noctuad *node, struct api_facts *ret) {
+void node_alarm_facts(struct noctuad *node, struct facts *ret) {
     node_facts(node, ret);
     if (!ret->was_caught_up && ret->now_ms - node->began_ms >= HEARS_LEADER_MS) {
         node_shown_facts(node, ret); /* the snapshot may name a region that was left since */
@@ -205,7 +205,7 @@ void node_alarm_facts(struct noctuad *node, struct api_facts *ret) {
     }
 }
 
-void node_look_at_alarms(struct noctuad *node, const struct api_facts *facts) {
+void node_look_at_alarms(struct noctuad *node, const struct facts *facts) {
     struct look look = {node, facts, choose_alarms(node, facts)};
     node_inherit_incidents(node, facts);
     concerns_of_alarms(facts, look.alarms, note_concern, &look);

@@ -14,7 +14,7 @@ struct paging {
 
 void node_begin_alarms(struct noctuad *node);
 /* The facts that a page goes by. */
-void node_alarm_facts(struct noctuad *node, struct api_facts *ret);
-void node_look_at_alarms(struct noctuad *node, const struct api_facts *facts);
+void node_alarm_facts(struct noctuad *node, struct facts *ret);
+void node_look_at_alarms(struct noctuad *node, const struct facts *facts);
 
 #endif

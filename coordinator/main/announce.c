@@ -24,12 +24,12 @@ struct announcement {
     } each[RECEIVER_MAX];
     uint32_t count;
     uint32_t open; /* answers, and one more while receivers are added */
-    api_tried_cb callback;
+    operator_tried_cb callback;
     void *context;
 };
 
 /* NULL: no memory. */
-static struct announcement *announcement_create(struct noctuad *node, api_tried_cb callback,
+static struct announcement *announcement_create(struct noctuad *node, operator_tried_cb callback,
                                                 void *context) {
     struct announcement *all = malloc(sizeof *all);
     if (all != NULL) {
@@ -75,7 +75,7 @@ static void on_outcome(void *context, enum message_outcome outcome, const char *
 
 /* --- tests by people --- */
 
-bool node_try_messages(void *context, const char *service, api_tried_cb callback,
+bool node_try_messages(void *context, const char *service, operator_tried_cb callback,
                        void *callback_context) {
     struct noctuad *node = context;
     struct message message = {.test = true, .severity = SEVERITY_P3};

@@ -4,8 +4,8 @@
 
 #include "node.h"
 
-/* api_calls.try_messages */
-bool node_try_messages(void *context, const char *service, api_tried_cb callback,
+/* operator_calls.try_messages */
+bool node_try_messages(void *context, const char *service, operator_tried_cb callback,
                        void *callback_context);
 /* runs_options.tell */
 bool node_tell_for_run(void *context, const struct run *run, runs_told_cb on_told,

@@ -6,7 +6,7 @@
 
 /* Each second: starts the listings that are due. A node that doesn't lead forgets its listings. */
 void node_watch_backups(struct noctuad *node);
-/* `backup` of api_facts; the context is the node. */
+/* `backup` of facts; the context is the node. */
 void node_backup_facts(const void *context, uint32_t service, uint32_t backup,
                        struct backup_facts *ret);
 void node_close_backup_watch(struct noctuad *node, void (*on_closed)(void *context), void *context);

@@ -65,7 +65,7 @@ static void stop(struct noctuad *node) {
     latch_watch_close(node->latch_watch, on_part_closed, one_more(node));
     runs_close(node->runs, on_part_closed, one_more(node));
     leader_close(node->leader, on_part_closed, one_more(node));
-    api_server_close(node->server, on_part_closed, one_more(node));
+    operator_server_close(node->server, on_part_closed, one_more(node));
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
         if (node->drivers[kind] != NULL) {
             driver_close(node->drivers[kind], on_part_closed, one_more(node));
@@ -84,7 +84,7 @@ static void stop(struct noctuad *node) {
 static void on_look(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     bool waits =
-        node->handing_over->transferred != NULL || api_server_request_count(node->server) > 0;
+        node->handing_over->transferred != NULL || operator_server_request_count(node->server) > 0;
     if (!waits || clock_boottime_ms(node->clock) >= node->drain->end_ms) {
         stop(node);
     }
@@ -105,7 +105,7 @@ void node_init_ending(struct noctuad *node) {
 void node_on_end_signal(uv_signal_t *signal, int number) {
     struct noctuad *node = signal->data;
     struct replica_status status;
-    struct api_facts facts;
+    struct facts facts;
     if (node->ending) {
         stop(node);
         return;

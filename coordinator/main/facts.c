@@ -86,7 +86,7 @@ static bool is_paged(const void *context, enum alarm alarm, const char *service)
 }
 
 static void fill_strangers(const struct noctuad *node, const struct replica_status *status,
-                           struct api_facts *ret) {
+                           struct facts *ret) {
     for (uint32_t p = 0; p < status->peer_count; p++) {
         const struct replica_peer_status *peer = &status->peers[p];
         if (state_find_node(ret->state, peer->id) != NONE_INDEX) {
@@ -100,11 +100,11 @@ static void fill_strangers(const struct noctuad *node, const struct replica_stat
     }
 }
 
-void node_facts(struct noctuad *node, struct api_facts *ret) {
+void node_facts(struct noctuad *node, struct facts *ret) {
     node_facts_of(node, replica_state(node->replica), ret);
 }
 
-void node_facts_of(struct noctuad *node, const struct state *state, struct api_facts *ret) {
+void node_facts_of(struct noctuad *node, const struct state *state, struct facts *ret) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
     memset(ret, 0, sizeof *ret);

@@ -12,8 +12,8 @@ struct known {
 };
 
 void node_target_facts(const struct inspection *found, struct target_facts *ret);
-void node_facts(struct noctuad *node, struct api_facts *ret);
+void node_facts(struct noctuad *node, struct facts *ret);
 /* The same beside another state than the applied one. */
-void node_facts_of(struct noctuad *node, const struct state *state, struct api_facts *ret);
+void node_facts_of(struct noctuad *node, const struct state *state, struct facts *ret);
 
 #endif

@@ -6,12 +6,12 @@
 
 static void on_transferred(void *context, enum error_code error) {
     struct noctuad *node = context;
-    api_barrier_cb callback = node->handing_over->transferred;
+    operator_barrier_cb callback = node->handing_over->transferred;
     node->handing_over->transferred = NULL;
     callback(node->handing_over->transferred_context, error);
 }
 
-bool node_transfer(struct noctuad *node, uint64_t to, api_barrier_cb callback, void *context) {
+bool node_transfer(struct noctuad *node, uint64_t to, operator_barrier_cb callback, void *context) {
     if (node->handing_over->transferred != NULL) {
         return false;
     }
@@ -29,7 +29,7 @@ static void on_handed_over(void *context, enum error_code error) {
 }
 
 void node_look_for_heir(struct noctuad *node) {
-    struct api_facts facts;
+    struct facts facts;
     char reason[REASON_SIZE];
     if (node->handing_over->transferred != NULL || node->ending) {
         return;

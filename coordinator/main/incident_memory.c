@@ -63,7 +63,7 @@ void node_hear_incidents(struct noctuad *node, uint64_t from, const uint8_t *byt
     }
 }
 
-void node_inherit_incidents(struct noctuad *node, const struct api_facts *facts) {
+void node_inherit_incidents(struct noctuad *node, const struct facts *facts) {
     struct incident_memory *memory = node->incident_memory;
     if (memory->heard_from != facts->leader_id) {
         inherit_all(node, &memory->heard);
@@ -125,7 +125,7 @@ static void save(struct noctuad *node) {
     buffer_finish(&text);
 }
 
-static void share(struct noctuad *node, const struct api_facts *facts) {
+static void share(struct noctuad *node, const struct facts *facts) {
     struct incident_memory *memory = node->incident_memory;
     struct buffer text;
     buffer_init(&text, INCIDENT_TEXT_MAX);
@@ -146,7 +146,7 @@ static void share(struct noctuad *node, const struct api_facts *facts) {
     buffer_finish(&text);
 }
 
-void node_keep_incidents(struct noctuad *node, const struct api_facts *facts) {
+void node_keep_incidents(struct noctuad *node, const struct facts *facts) {
     save(node);
     if (facts->leads) {
         share(node, facts);

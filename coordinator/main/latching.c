@@ -27,7 +27,7 @@ bool node_watch_latches(struct noctuad *node) {
 }
 
 struct latch_question {
-    api_latch_cb callback;
+    operator_latch_cb callback;
     void *context;
 };
 
@@ -50,7 +50,7 @@ static void on_looked(void *context, const struct error *error, const struct lat
     question.callback(question.context, NULL, &answer);
 }
 
-void node_look_at_latch(void *context, uint32_t service, api_latch_cb callback,
+void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
                         void *callback_context) {
     struct noctuad *node = context;
     struct latch_question *question = calloc(1, sizeof *question);

@@ -5,10 +5,10 @@
 #include "node.h"
 
 bool node_watch_latches(struct noctuad *node);
-/* api_calls.look_at_latch */
-void node_look_at_latch(void *context, uint32_t service, api_latch_cb callback,
+/* operator_calls.look_at_latch */
+void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
                         void *callback_context);
-/* api_facts.latch */
+/* facts.latch */
 void node_latch_facts(const void *context, uint32_t service, struct latch_facts *ret);
 
 #endif

@@ -109,7 +109,7 @@ bool node_read_notify(struct noctuad *node) {
     return true;
 }
 
-void node_look_at_messages(struct noctuad *node, const struct api_facts *facts) {
+void node_look_at_messages(struct noctuad *node, const struct facts *facts) {
     struct messages *messages = node->messages;
     if (!facts->leads || node->ending || facts->state->feature_level < 2) {
         errands_drop(node);

@@ -15,7 +15,7 @@ struct messages {
     uint32_t trouble_count;
 };
 
-void node_look_at_messages(struct noctuad *node, const struct api_facts *facts);
+void node_look_at_messages(struct noctuad *node, const struct facts *facts);
 /* node->messages->notify becomes that of the committed spec. False: there is none. */
 bool node_read_notify(struct noctuad *node);
 /* What is wrong with a receiver; "": it is well. */

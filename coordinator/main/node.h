@@ -61,7 +61,7 @@ struct noctuad {
     struct route_watch *route_watch;
     struct pager *pager;
     struct messenger *messenger;
-    struct api_server *server;
+    struct operator_server *server;
     struct http_endpoints *endpoints;
     struct metrics *metrics;
 

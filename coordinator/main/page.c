@@ -24,8 +24,8 @@ static void forget(struct page_document *document) {
     *document = (struct page_document){0};
 }
 
-static void renew(struct noctuad *node, const struct api_facts *facts,
-                  struct page_document *document, const char *service) {
+static void renew(struct noctuad *node, const struct facts *facts, struct page_document *document,
+                  const char *service) {
     bool follows = !facts->leads && facts->was_caught_up && !document_lacks_quorum(facts);
     document->renewed_ms = facts->now_ms;
     if (!follows || document->unanswered_count == UNANSWERED_MAX) {
@@ -35,11 +35,11 @@ static void renew(struct noctuad *node, const struct api_facts *facts,
     }
     if (follows) {
         document->unanswered_count += document->unanswered_count < UNANSWERED_MAX;
-        api_server_ask_for_page(node->server, facts->leader_id, service);
+        operator_server_ask_for_page(node->server, facts->leader_id, service);
     }
 }
 
-void node_fill_pages(struct noctuad *node, const struct api_facts *facts, struct view *view) {
+void node_fill_pages(struct noctuad *node, const struct facts *facts, struct view *view) {
     const struct state *state = facts->state;
     if (node->web_page->spec_index != state->spec_index) { /* services may have other places */
         node_forget_pages(node);

@@ -20,8 +20,8 @@ struct web_page {
 };
 
 /* Gives a new view the documents that browsers ask for. */
-void node_fill_pages(struct noctuad *node, const struct api_facts *facts, struct view *view);
-/* api_calls.hear_page */
+void node_fill_pages(struct noctuad *node, const struct facts *facts, struct view *view);
+/* operator_calls.hear_page */
 void node_hear_page(void *context, const char *service, uint64_t asked_ms, const char *text);
 /* http_endpoints_options.page_opened */
 void node_on_page_opened(uv_async_t *async);

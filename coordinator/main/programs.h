@@ -22,7 +22,7 @@ struct programs {
 void node_run_programs(struct noctuad *node);
 /* Only looks. Call node_run_programs first. */
 void node_report_programs(const struct noctuad *node, struct report *report);
-/* api_calls.read_output */
+/* operator_calls.read_output */
 enum error_code node_read_output(void *context, const struct run *run, uint32_t step,
                                  uint32_t retries, struct buffer *out, bool *ret_is_tail,
                                  struct error *error);

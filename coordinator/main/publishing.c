@@ -30,7 +30,7 @@ static void fill_probe(void *context, const struct probe_check_view *check) {
     };
 }
 
-static void gather_probes(struct noctuad *node, struct api_facts *ret) {
+static void gather_probes(struct noctuad *node, struct facts *ret) {
     struct probe_engine_stats stats;
     probe_engine_stats(node->probes, &stats);
     if (stats.check_count > node->publishing->probe_max) {
@@ -48,7 +48,7 @@ static void gather_probes(struct noctuad *node, struct api_facts *ret) {
     ret->probe_count = node->publishing->probe_count;
 }
 
-static void gather_alarms(const struct noctuad *node, struct api_facts *ret) {
+static void gather_alarms(const struct noctuad *node, struct facts *ret) {
     const struct incidents *incidents = node->incidents;
     ret->group_alarms = incidents_alarms(incidents, "");
     for (uint32_t s = 0; s < ret->state->spec.service_count; s++) {
@@ -58,7 +58,7 @@ static void gather_alarms(const struct noctuad *node, struct api_facts *ret) {
 }
 
 bool node_publish(struct noctuad *node) {
-    struct api_facts facts;
+    struct facts facts;
     node_endpoint_facts(node, &facts);
     if (!facts.is_from_disk) {
         gather_probes(node, &facts);

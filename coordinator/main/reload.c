@@ -53,7 +53,7 @@ static void take_over(struct noctuad *node, const struct node_config *next,
     const char *key = "";
     bool whole = config_can_reload(&node->config, next, &key);
     replica_set_identity(node->replica, identity);
-    api_server_set_identity(node->server, identity);
+    operator_server_set_identity(node->server, identity);
     tls_identity_unref(node->identity);
     node->identity = identity;
     node->config.alarm = next->alarm;

@@ -81,7 +81,7 @@ static const struct state *state_on_disk(struct noctuad *node) {
 
 /* Since the node last heard from a majority; without a record of that, since the last event.
  * UINT64_MAX: not known. */
-static uint64_t disk_age_ms(const struct restart *restart, const struct api_facts *facts) {
+static uint64_t disk_age_ms(const struct restart *restart, const struct facts *facts) {
     const struct state *state = facts->state;
     if (restart->has_before) {
         return restart->before.age_ms + routes_away_ms(&restart->before, &restart->started) +
@@ -104,7 +104,7 @@ static const struct report *report_by_disk(struct noctuad *node, const struct st
     return is_made ? restart->report : NULL;
 }
 
-void node_shown_facts(struct noctuad *node, struct api_facts *ret) {
+void node_shown_facts(struct noctuad *node, struct facts *ret) {
     node_facts(node, ret);
     if (ret->was_caught_up) {
         return;
@@ -132,7 +132,7 @@ static const char *answers_of(struct restart *restart, const struct state *state
 }
 
 /* NULL: the stored answers may be repeated. */
-static const char *why_withheld(struct restart *restart, const struct api_facts *facts) {
+static const char *why_withheld(struct restart *restart, const struct facts *facts) {
     const char *logged = answers_of(restart, facts->state);
     if (!restart->has_decided && facts->quorum_contact_ms != 0) {
         return "the node has heard from a leader, and hasn't caught up";
@@ -146,7 +146,7 @@ static const char *why_withheld(struct restart *restart, const struct api_facts 
     return routes_why_withheld(&restart->before, &restart->started, logged);
 }
 
-void node_endpoint_facts(struct noctuad *node, struct api_facts *ret) {
+void node_endpoint_facts(struct noctuad *node, struct facts *ret) {
     struct restart *restart = node->restart;
     node_facts(node, ret);
     if (ret->was_caught_up) {
@@ -189,7 +189,7 @@ static void store(struct noctuad *node) {
     restart->stored_ms = record.given.boottime_ms;
 }
 
-bool node_store_routes(struct noctuad *node, const struct api_facts *facts) {
+bool node_store_routes(struct noctuad *node, const struct facts *facts) {
     struct restart *restart = node->restart;
     struct replica_status status;
     if (!facts_give_routes(facts)) {

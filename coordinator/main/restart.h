@@ -6,11 +6,11 @@
 
 enum error_code node_open_restart(struct noctuad *node, struct error *error);
 /* node_facts; until the node has caught up, with the state that its disk holds. */
-void node_shown_facts(struct noctuad *node, struct api_facts *ret);
+void node_shown_facts(struct noctuad *node, struct facts *ret);
 /* What the endpoints go by. Decides whether they repeat the stored answers. */
-void node_endpoint_facts(struct noctuad *node, struct api_facts *ret);
+void node_endpoint_facts(struct noctuad *node, struct facts *ret);
 /* Stores the routing answers of these facts. False: they must not be given yet. */
-bool node_store_routes(struct noctuad *node, const struct api_facts *facts);
+bool node_store_routes(struct noctuad *node, const struct facts *facts);
 /* At the end. The node counts as away since it last published: it has left the group then, however
  * long its process takes to end. */
 void node_store_last_routes(struct noctuad *node);

@@ -82,7 +82,7 @@ static void observe(uv_timer_t *timer) {
 
 static void tell_people(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
-    struct api_facts facts;
+    struct facts facts;
     node_alarm_facts(node, &facts);
     node_look_at_alarms(node, &facts);
     node_note_waiting_steps(node, &facts);
@@ -126,7 +126,7 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     node_note_rejoining(node, command);
     follow_state(node);
     metrics_count_events(node->metrics, replica_state(node->replica));
-    api_server_on_applied(node->server);
+    operator_server_on_applied(node->server);
     lead(node);
     if (command->kind == COMMAND_LEADER) {
         node_report_soon(node); /* a new leader knows nothing of us yet */

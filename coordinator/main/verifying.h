@@ -5,7 +5,7 @@
 #include "node.h"
 
 bool node_watch_dns(struct noctuad *node);
-/* api_facts.dns */
+/* facts.dns */
 void node_dns_facts(const void *context, uint32_t service, struct dns_facts *ret);
 /* runs_options.dns_answers */
 enum answers_result node_dns_answers(void *context, uint32_t service);

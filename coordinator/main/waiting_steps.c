@@ -35,7 +35,7 @@ static uint32_t find_waiting(const struct state *state, uint32_t s) {
     return NONE_INDEX;
 }
 
-void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts) {
+void node_note_waiting_steps(struct noctuad *node, const struct facts *facts) {
     const struct state *state = facts->state;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         struct waiting_step *waiting = &node->waiting_steps->of_service[s];
@@ -52,7 +52,7 @@ void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts
     }
 }
 
-struct waiting_facts node_waiting_facts(const struct noctuad *node, const struct api_facts *facts,
+struct waiting_facts node_waiting_facts(const struct noctuad *node, const struct facts *facts,
                                         uint32_t service) {
     const struct state *state = facts->state;
     const struct waiting_step *waiting = &node->waiting_steps->of_service[service];

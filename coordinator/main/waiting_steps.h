@@ -22,10 +22,10 @@ struct waiting_steps {
     struct stalled_move moves[SERVICE_MAX];      /* likewise */
 };
 
-void node_note_waiting_steps(struct noctuad *node, const struct api_facts *facts);
+void node_note_waiting_steps(struct noctuad *node, const struct facts *facts);
 /* The stopwatches also run before a node has caught up, by the state on its disk. Their times count
  * only after it has caught up, and only if the move hasn't gone on meanwhile. */
-struct waiting_facts node_waiting_facts(const struct noctuad *node, const struct api_facts *facts,
+struct waiting_facts node_waiting_facts(const struct noctuad *node, const struct facts *facts,
                                         uint32_t service);
 
 #endif

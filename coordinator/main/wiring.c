@@ -65,7 +65,7 @@ struct node_parts {
     struct waiting_steps waiting_steps;
     struct watching watching;
     struct web_page web_page;
-    api_barrier_cb changed; /* of the change of nodes under way */
+    operator_barrier_cb changed; /* of the change of nodes under way */
     void *changed_context;
 };
 
@@ -87,21 +87,21 @@ static uint64_t tick_proposed_ms(void *context) {
     return leader_tick_proposed_ms(node->leader);
 }
 
-static void api_facts_now(void *context, struct api_facts *ret) {
+static void operator_facts(void *context, struct facts *ret) {
     node_facts(context, ret);
 }
 
-static void api_shown_facts(void *context, struct api_facts *ret) {
+static void operator_shown_facts(void *context, struct facts *ret) {
     node_shown_facts(context, ret);
 }
 
-static void api_barrier(void *context, api_barrier_cb callback, void *callback_context) {
+static void operator_barrier(void *context, operator_barrier_cb callback, void *callback_context) {
     struct noctuad *node = context;
     replica_barrier(node->replica, callback, callback_context);
 }
 
-static bool api_transfer(void *context, uint64_t node_id, api_barrier_cb callback,
-                         void *callback_context) {
+static bool operator_transfer(void *context, uint64_t node_id, operator_barrier_cb callback,
+                              void *callback_context) {
     return node_transfer(context, node_id, callback, callback_context);
 }
 
@@ -110,8 +110,8 @@ static void on_changed(void *context, enum error_code error) {
     node->parts->changed(node->parts->changed_context, error);
 }
 
-static bool api_change(void *context, const char *name, bool add, api_barrier_cb callback,
-                       void *callback_context) {
+static bool operator_change(void *context, const char *name, bool add, operator_barrier_cb callback,
+                            void *callback_context) {
     struct noctuad *node = context;
     uint64_t id = replica_node_id(node->config.cluster, name);
     bool begun = add ? replica_add(node->replica, id, on_changed, node)
@@ -123,8 +123,8 @@ static bool api_change(void *context, const char *name, bool add, api_barrier_cb
     return begun;
 }
 
-static enum error_code api_pass(void *context, uint64_t node_id, bool answer, const void *bytes,
-                                size_t size_bytes) {
+static enum error_code operator_pass(void *context, uint64_t node_id, bool answer,
+                                     const void *bytes, size_t size_bytes) {
     struct noctuad *node = context;
     return replica_pass(node->replica, node_id, answer ? REPLICA_ANSWER : REPLICA_REQUEST, bytes,
                         size_bytes);
@@ -145,14 +145,14 @@ static void on_passed(void *context, uint64_t from, enum replica_passed kind, co
     if (kind == REPLICA_INCIDENTS) {
         node_hear_incidents(node, from, bytes, size_bytes);
     } else {
-        api_server_on_passed(node->server, from, kind == REPLICA_ANSWER, bytes, size_bytes);
+        operator_server_on_passed(node->server, from, kind == REPLICA_ANSWER, bytes, size_bytes);
     }
 }
 
 static void on_link_lost(void *context, uint64_t id) {
     struct noctuad *node = context;
     if (!node->stopping) {
-        api_server_on_link_lost(node->server, id);
+        operator_server_on_link_lost(node->server, id);
     }
 }
 
@@ -258,7 +258,7 @@ static const struct report *report_of(void *context, uint64_t node_id) {
 
 static bool plan_for_run(void *context, const struct run *run, struct command_move *ret,
                          char why[REASON_SIZE]) {
-    struct api_facts facts;
+    struct facts facts;
     node_facts(context, &facts);
     return preview_run_move(&facts, run, ret, why);
 }
@@ -375,7 +375,7 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
     if (code != ERROR_OK) {
         return code;
     }
-    struct api_server_options options = {
+    struct operator_server_options options = {
         .loop = node->loop,
         .clock = node->clock,
         .identity = node->identity,
@@ -383,19 +383,19 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
         .host = config->listen.api.host,
         .port = config->listen.api.port,
         .calls = {.context = node,
-                  .facts = api_facts_now,
-                  .shown_facts = api_shown_facts,
+                  .facts = operator_facts,
+                  .shown_facts = operator_shown_facts,
                   .hear_page = node_hear_page,
                   .propose = propose,
-                  .barrier = api_barrier,
-                  .transfer = api_transfer,
-                  .change = api_change,
-                  .pass = api_pass,
+                  .barrier = operator_barrier,
+                  .transfer = operator_transfer,
+                  .change = operator_change,
+                  .pass = operator_pass,
                   .try_messages = node_try_messages,
                   .look_at_latch = node_look_at_latch,
                   .read_output = node_read_output},
     };
-    return api_server_create(&options, &node->server, error);
+    return operator_server_create(&options, &node->server, error);
 }
 
 static void create_parts(struct noctuad *node) {
@@ -482,7 +482,8 @@ static void begin(struct noctuad *node) {
     node_bound_end();
     LOG_EVENT(NODE_STARTED, LOG_TEXT("version", NOCTUA_VERSION),
               LOG_TEXT("cluster", node->config.cluster), LOG_TEXT("region", node->config.region),
-              LOG_TEXT("data", node->config.data), LOG_U64("api", api_server_port(node->server)),
+              LOG_TEXT("data", node->config.data),
+              LOG_U64("api", operator_server_port(node->server)),
               LOG_U64("http", http_endpoints_port(node->endpoints)));
     node_tell_ready(node);
 }

@@ -14,33 +14,34 @@
 #include "explain/document_parts.h"
 #include "server_private.h"
 
-bool api_request_take_text(struct api_request *request, const char *what, const char *text,
-                           char *to, size_t to_size) {
+bool request_take_text(struct operator_request *request, const char *what, const char *text,
+                       char *to, size_t to_size) {
     if (!text_is_utf8(text, strlen(text)) || !text_copy(to, to_size, text)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "%s is longer than %zu bytes, or isn't UTF-8", what, to_size - 1);
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "%s is longer than %zu bytes, or isn't UTF-8", what, to_size - 1);
         return false;
     }
     return true;
 }
 
 /* A name, or nothing. */
-static bool take_name(struct api_request *request, const char *what, const char *text,
+static bool take_name(struct operator_request *request, const char *what, const char *text,
                       char to[NAME_SIZE]) {
     if (text[0] != '\0' && !text_is_name(text, NAME_SIZE - 1)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "'%.64s' can't be the name of a %s",
-                         text, what);
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "'%.64s' can't be the name of a %s",
+                     text, what);
         return false;
     }
     return text_copy(to, NAME_SIZE, text);
 }
 
-bool api_command_make(struct api_request *request, enum command_kind kind, const char *reason) {
-    const struct api_client *client = request->client;
+bool operator_command_make(struct operator_request *request, enum command_kind kind,
+                           const char *reason) {
+    const struct operator_client *client = request->client;
     struct command *command = calloc(1, sizeof *command);
     request->command = command;
     if (command == NULL) {
-        api_request_fail(request, EXIT_CODE_INTERNAL, "LIMIT", "out of memory");
+        request_fail(request, EXIT_CODE_INTERNAL, "LIMIT", "out of memory");
         return false;
     }
     struct command_origin *origin = &command->origin;
@@ -52,38 +53,37 @@ bool api_command_make(struct api_request *request, enum command_kind kind, const
     origin->role = client->role;
     memcpy(origin->actor, client->actor, sizeof origin->actor);
     char why[ANSWER_MESSAGE_SIZE];
-    if (!api_client_has_role(client, kind, why)) {
-        api_request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE", "%s", why);
+    if (!operator_client_has_role(client, kind, why)) {
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE", "%s", why);
         return false;
     }
-    return api_request_take_text(request, "the reason", reason, origin->reason,
-                                 sizeof origin->reason);
+    return request_take_text(request, "the reason", reason, origin->reason, sizeof origin->reason);
 }
 
 static void on_proposed(void *context, enum error_code error, enum core_error result,
                         uint64_t index) {
-    struct api_request *request = context;
-    if (!api_request_resume(request)) {
+    struct operator_request *request = context;
+    if (!request_resume(request)) {
         return;
     }
     if (error == ERROR_OK) {
-        api_result_answer(request, result, index, false);
+        result_answer(request, result, index, false);
     } else if (error == ERROR_NOT_LEADER) {
-        api_request_fail_not_leader(request);
+        request_fail_not_leader(request);
     } else if (error == ERROR_UNKNOWN || error == ERROR_CANCELLED) {
         /* The same code as for "not the leader": asking the next one with the same id is right. */
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
-                         "the leader changed meanwhile, so the command may still take effect: "
-                         "repeat it with the same id, and it is done only once");
+        request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
+                     "the leader changed meanwhile, so the command may still take effect: "
+                     "repeat it with the same id, and it is done only once");
     } else {
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "BUSY", "not accepted: %s. Try again",
-                         error_text(error));
+        request_fail(request, EXIT_CODE_UNREACHABLE, "BUSY", "not accepted: %s. Try again",
+                     error_text(error));
     }
-    api_request_end(request);
+    request_end(request);
 }
 
-void api_command_propose(struct api_request *request) {
-    const struct api_calls *calls = &request->server->calls;
+void operator_command_propose(struct operator_request *request) {
+    const struct operator_calls *calls = &request->server->calls;
     request->waiting = true;
     calls->propose(calls->context, request->command, on_proposed, request);
 }
@@ -96,7 +96,7 @@ struct wanted_move {
     struct mongo_view mongo; /* with what is said of its members */
 };
 
-static bool take_skips(struct api_request *request, uint32_t *ret_skip) {
+static bool take_skips(struct operator_request *request, uint32_t *ret_skip) {
     const Noctua__MoveRequest *move = request->message->move;
     *ret_skip = 0;
     for (size_t i = 0; i < move->n_skip; i++) {
@@ -106,19 +106,18 @@ static bool take_skips(struct api_request *request, uint32_t *ret_skip) {
             for (unsigned g = 0; g < GATE_COUNT; g++) {
                 words[g] = gate_word((enum gate)g);
             }
-            api_request_fail_unknown(request, "MALFORMED", "gate", move->skip[i], words,
-                                     GATE_COUNT);
+            request_fail_unknown(request, "MALFORMED", "gate", move->skip[i], words, GATE_COUNT);
             return false;
         }
         if (!gate_is_manual(gate)) {
-            api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                             "gate '%s' doesn't hold an operator's move: there is nothing to skip",
-                             gate_word(gate));
+            request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                         "gate '%s' doesn't hold an operator's move: there is nothing to skip",
+                         gate_word(gate));
             return false;
         }
         if (!gate_is_skippable(gate)) {
-            api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                             "gate '%s' can't be skipped: %s", gate_word(gate), gate_doc(gate));
+            request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "gate '%s' can't be skipped: %s",
+                         gate_word(gate), gate_doc(gate));
             return false;
         }
         *ret_skip |= GATE_BIT(gate);
@@ -140,21 +139,21 @@ static uint32_t only_standby(const struct spec *spec, uint32_t service, uint32_t
     return found;
 }
 
-static bool take_move(struct api_request *request, const struct api_facts *facts,
+static bool take_move(struct operator_request *request, const struct facts *facts,
                       struct wanted_move *ret) {
     const Noctua__MoveRequest *move = request->message->move;
     if ((unsigned)move->kind >= EXECUTION_KIND_COUNT) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of move");
+        request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of move");
         return false;
     }
     ret->kind = (enum execution_kind)move->kind;
-    ret->service = api_request_find_service(request, facts, move->service);
+    ret->service = request_find_service(request, facts, move->service);
     if (ret->service == NONE_INDEX || !take_skips(request, &ret->skip)) {
         return false;
     }
     const struct spec *spec = &facts->state->spec;
     if (move->to[0] != '\0') {
-        ret->to = api_request_find_region(request, facts, move->to);
+        ret->to = request_find_region(request, facts, move->to);
         return ret->to != NONE_INDEX;
     }
     uint32_t active = facts->state->services[ret->service].active;
@@ -166,8 +165,7 @@ static bool take_move(struct api_request *request, const struct api_facts *facts
 }
 
 /* Of each region that it could go to, the first gate that it fails as a target. */
-static void say_no_target(const struct api_facts *facts, uint32_t service, char *text,
-                          size_t size) {
+static void say_no_target(const struct facts *facts, uint32_t service, char *text, size_t size) {
     const struct spec *spec = &facts->state->spec;
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
@@ -187,7 +185,7 @@ static void say_no_target(const struct api_facts *facts, uint32_t service, char 
     }
 }
 
-static void refuse_move(struct api_request *request, const struct api_facts *facts,
+static void refuse_move(struct operator_request *request, const struct facts *facts,
                         const struct wanted_move *wanted, enum core_error error) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[wanted->service];
@@ -216,11 +214,11 @@ static void refuse_move(struct api_request *request, const struct api_facts *fac
     } else {
         outcome_sentence(error, s->name, answer.message, sizeof answer.message);
     }
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
 /* A gate that wasn't skipped by name holds the move: say which, and what can be done. */
-static void refuse_by_gates(struct api_request *request, const struct api_facts *facts,
+static void refuse_by_gates(struct operator_request *request, const struct facts *facts,
                             const struct move_preview *preview) {
     struct answer answer = {.exit_code = EXIT_CODE_REFUSED,
                             .error_code = "GATE",
@@ -232,19 +230,19 @@ static void refuse_by_gates(struct api_request *request, const struct api_facts 
     }
     (void)snprintf(answer.message, sizeof answer.message, "gate %s fails. It opens when %s",
                    gate_word((enum gate)gate), gate_doc((enum gate)gate));
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
 /* Plan and gates; false: answered. */
-static bool preview_or_refuse(struct api_request *request, const struct api_facts *facts) {
+static bool preview_or_refuse(struct operator_request *request, const struct facts *facts) {
     struct wanted_move wanted;
     if (!take_move(request, facts, &wanted) ||
-        !api_declared_take(request, facts, wanted.service, wanted.kind, wanted.to, &wanted.mongo)) {
+        !declared_take(request, facts, wanted.service, wanted.kind, wanted.to, &wanted.mongo)) {
         return false;
     }
     request->preview = calloc(1, sizeof *request->preview);
     if (request->preview == NULL) {
-        api_request_fail(request, EXIT_CODE_INTERNAL, "LIMIT", "out of memory");
+        request_fail(request, EXIT_CODE_INTERNAL, "LIMIT", "out of memory");
         return false;
     }
     enum core_error error = preview_move_of_set(facts, wanted.service, wanted.kind, wanted.to,
@@ -262,7 +260,7 @@ static bool preview_or_refuse(struct api_request *request, const struct api_fact
 
 /* The move that this client's remembered command began, if it is still the service's last, and is
  * what is asked for now. */
-static bool find_repeated(const struct api_request *request, const struct api_facts *facts,
+static bool find_repeated(const struct operator_request *request, const struct facts *facts,
                           uint32_t *ret_service, uint64_t *ret_index) {
     const Noctua__Request *message = request->message;
     const struct state *state = facts->state;
@@ -296,41 +294,42 @@ static enum command_kind command_of(const Noctua__MoveRequest *move) {
 }
 
 /* Anybody may look at a plan; who couldn't carry it out is told before he says yes to it. */
-static json_t *why_not_this_user(const struct api_request *request, const struct api_facts *facts) {
+static json_t *why_not_this_user(const struct operator_request *request,
+                                 const struct facts *facts) {
     char why[ANSWER_MESSAGE_SIZE];
     const char *service = facts->state->services[request->preview->service].name;
-    return api_client_has_role(request->client, command_of(request->message->move), why) &&
-                   api_client_owns(request->client, facts, service, why)
+    return operator_client_has_role(request->client, command_of(request->message->move), why) &&
+                   operator_client_owns(request->client, facts, service, why)
                ? json_null()
                : document_text(why);
 }
 
-void api_command_preview_move(struct api_request *request, const struct api_facts *facts,
-                              bool stale) {
+void operator_command_preview_move(struct operator_request *request, const struct facts *facts,
+                                   bool stale) {
     uint32_t service;
     uint64_t index;
     struct answer answer = {.index = facts->state->applied_index, .stale = stale};
     if (find_repeated(request, facts, &service, &index)) {
         /* The dry run in front of a repeated command: what it did is its plan. */
-        answer.document = api_result_moved(facts, service, index, true);
+        answer.document = result_moved(facts, service, index, true);
     } else if (preview_or_refuse(request, facts)) {
         answer.document = document_plan(facts, request->preview);
         document_set(answer.document, "may_not", why_not_this_user(request, facts));
     } else {
         return;
     }
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
-static void begin_move(struct api_request *request, const struct api_facts *facts) {
+static void begin_move(struct operator_request *request, const struct facts *facts) {
     const Noctua__MoveRequest *move = request->message->move;
-    if (!api_command_make(request, command_of(move), move->reason) ||
+    if (!operator_command_make(request, command_of(move), move->reason) ||
         !preview_or_refuse(request, facts)) {
         return;
     }
     const struct state *state = facts->state;
     const struct move_preview *preview = request->preview;
-    if (!api_request_may_act(request, facts, state->services[preview->service].name)) {
+    if (!request_may_act(request, facts, state->services[preview->service].name)) {
         return;
     }
     if (move->plan_hash[0] != '\0' && !text_equal(move->plan_hash, preview->hash)) {
@@ -341,17 +340,17 @@ static void begin_move(struct api_request *request, const struct api_facts *fact
         (void)snprintf(answer.message, sizeof answer.message,
                        "the plan has changed (%s, not %.16s): look at it, then try again",
                        preview->hash, move->plan_hash);
-        api_request_answer(request, &answer);
+        request_answer(request, &answer);
         return;
     }
     preview_to_command(state, preview, &request->command->move);
-    api_command_propose(request);
+    operator_command_propose(request);
 }
 
 /* "--for 30m" counts from the latest of client's clock, the nodes' clocks and committed time: it
  * never ends early. A clock that is far from a majority's doesn't count, or it would end hours
  * late. */
-uint64_t api_group_time_ms(const struct api_facts *facts, uint64_t client_ms) {
+uint64_t operator_group_time_ms(const struct facts *facts, uint64_t client_ms) {
     struct clocks clocks = {0};
     uint64_t latest_ms = client_ms > facts->wall_ms ? client_ms : facts->wall_ms;
     if (facts->policy != NULL) {
@@ -365,17 +364,16 @@ uint64_t api_group_time_ms(const struct api_facts *facts, uint64_t client_ms) {
     return facts->state->time_ms > latest_ms ? facts->state->time_ms : latest_ms;
 }
 
-static bool take_end(struct api_request *request, const struct api_facts *facts, uint64_t for_ms,
+static bool take_end(struct operator_request *request, const struct facts *facts, uint64_t for_ms,
                      uint64_t *ret_until_ms) {
-    uint64_t from_ms = api_group_time_ms(facts, request->message->wall_ms);
+    uint64_t from_ms = operator_group_time_ms(facts, request->message->wall_ms);
     *ret_until_ms = 0;
     if (for_ms == 0) {
         return true;
     }
-    if (for_ms > API_OVERRIDE_FOR_MAX_MS || from_ms > TIME_MAX_MS - for_ms) {
-        api_request_fail(
-            request, EXIT_CODE_USAGE, "MALFORMED",
-            "--for is 366 days at most; without --for, it holds until somebody ends it");
+    if (for_ms > OPERATOR_OVERRIDE_FOR_MAX_MS || from_ms > TIME_MAX_MS - for_ms) {
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "--for is 366 days at most; without --for, it holds until somebody ends it");
         return false;
     }
     *ret_until_ms = from_ms + for_ms;
@@ -383,7 +381,7 @@ static bool take_end(struct api_request *request, const struct api_facts *facts,
 }
 
 /* A veto, once the move has begun, would be a promise that can't be kept. */
-static bool veto_is_too_late(struct api_request *request, const struct api_facts *facts,
+static bool veto_is_too_late(struct operator_request *request, const struct facts *facts,
                              const struct command_override *c) {
     uint32_t service = state_find_service(facts->state, c->service);
     if (c->kind != OVERRIDE_VETO || service == NONE_INDEX) {
@@ -410,12 +408,12 @@ static bool veto_is_too_late(struct api_request *request, const struct api_facts
     (void)snprintf(answer.message, sizeof answer.message,
                    "too late: epoch %" PRIu64 " began %.8s; %s running. Try: %s", execution->epoch,
                    began + 11, running, ADVICE(cancel, c->service));
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
     return true;
 }
 
 /* What is taken back may be of a service or region that the spec has no more. */
-static bool names_what_is_held(const struct api_facts *facts, const struct command_override *c) {
+static bool names_what_is_held(const struct facts *facts, const struct command_override *c) {
     for (uint32_t i = 0; i < facts->state->override_count; i++) {
         const struct override *held = &facts->state->overrides[i];
         if (held->kind == c->kind && text_equal(held->service, c->service) &&
@@ -426,15 +424,15 @@ static bool names_what_is_held(const struct api_facts *facts, const struct comma
     return false;
 }
 
-static void begin_override(struct api_request *request, const struct api_facts *facts) {
+static void begin_override(struct operator_request *request, const struct facts *facts) {
     static const enum override_kind kinds[] = {OVERRIDE_VETO, OVERRIDE_PAUSE, OVERRIDE_MAINTENANCE};
     const Noctua__OverrideRequest *override = request->message->override;
     enum command_kind kind = override->end ? COMMAND_OVERRIDE_END : COMMAND_OVERRIDE;
     if ((unsigned) override->kind >= ARRAY_LENGTH(kinds)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of override");
+        request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of override");
         return;
     }
-    if (!api_command_make(request, kind, override->reason)) {
+    if (!operator_command_make(request, kind, override->reason)) {
         return;
     }
     struct command_override *c = &request->command->override;
@@ -445,26 +443,26 @@ static void begin_override(struct api_request *request, const struct api_facts *
     }
     bool known = override->end && names_what_is_held(facts, c);
     if (!known && c->region[0] != '\0' &&
-        api_request_find_region(request, facts, c->region) == NONE_INDEX) {
+        request_find_region(request, facts, c->region) == NONE_INDEX) {
         return;
     }
     if (!known && c->service[0] != '\0' &&
-        api_request_find_service(request, facts, c->service) == NONE_INDEX) {
+        request_find_service(request, facts, c->service) == NONE_INDEX) {
         return;
     }
-    if (!api_request_may_act(request, facts, c->service)) {
+    if (!request_may_act(request, facts, c->service)) {
         return;
     }
     if (!override->end && override->reason[0] == '\0') {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "a %s needs a reason: it is kept in history", override_kind_text(c->kind));
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "a %s needs a reason: it is kept in history", override_kind_text(c->kind));
         return;
     }
     if (!override->end && (!take_end(request, facts, override->for_ms, &c->until_ms) ||
                            veto_is_too_late(request, facts, c))) {
         return;
     }
-    api_command_propose(request);
+    operator_command_propose(request);
 }
 
 /* What came of a forced config that was sent can't be told, nor that it won't come any more: the
@@ -480,7 +478,7 @@ static bool releases_a_forced_config(const struct service *s, const struct comma
 }
 
 /* Whether the open move has the step that is named; else refused, answered. */
-static bool has_step(struct api_request *request, const struct service *s, const char *name) {
+static bool has_step(struct operator_request *request, const struct service *s, const char *name) {
     const char *names[STEP_MAX];
     const struct execution *execution = &s->execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -489,17 +487,17 @@ static bool has_step(struct api_request *request, const struct service *s, const
             return true;
         }
     }
-    api_request_fail_unknown(request, core_error_name(CORE_NO_STEP), "step", name, names,
-                             execution->step_count);
+    request_fail_unknown(request, core_error_name(CORE_NO_STEP), "step", name, names,
+                         execution->step_count);
     return false;
 }
 
 /* What "as it is" stands for, so that the entry says exactly what is meant. */
-static bool complete_choice(struct api_request *request, const struct api_facts *facts,
+static bool complete_choice(struct operator_request *request, const struct facts *facts,
                             uint32_t service, struct command_choice *c) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    if (c->to[0] != '\0' && api_request_find_region(request, facts, c->to) == NONE_INDEX) {
+    if (c->to[0] != '\0' && request_find_region(request, facts, c->to) == NONE_INDEX) {
         return false;
     }
     if (request->command->kind == COMMAND_RELEASE && execution_is_open(&s->execution) &&
@@ -511,27 +509,27 @@ static bool complete_choice(struct api_request *request, const struct api_facts 
         c->epoch = approves ? s->epoch + 1 : s->execution.epoch;
     }
     if (request->command->kind == COMMAND_RELEASE && releases_a_forced_config(s, c)) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "FORCED",
-                         "the forced config may have been sent and may still take effect, so its "
-                         "step can't be released. The step ends within a minute; to end it sooner: "
-                         "%s. Then %s says what to look at",
-                         ADVICE(cancel, s->name), ADVICE(explain, s->name));
+        request_fail(request, EXIT_CODE_REFUSED, "FORCED",
+                     "the forced config may have been sent and may still take effect, so its "
+                     "step can't be released. The step ends within a minute; to end it sooner: "
+                     "%s. Then %s says what to look at",
+                     ADVICE(cancel, s->name), ADVICE(explain, s->name));
         return false;
     }
     struct course course;
     bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
     if (request->command->kind == COMMAND_REJECT && turns) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_SUSPECTED",
-                         "only a proposed failover can be rejected. To hold the undo or the "
-                         "redirection: %s. To end the move: %s",
-                         ADVICE(veto, s->name), ADVICE(cancel, s->name));
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_SUSPECTED",
+                     "only a proposed failover can be rejected. To hold the undo or the "
+                     "redirection: %s. To end the move: %s",
+                     ADVICE(veto, s->name), ADVICE(cancel, s->name));
         return false;
     }
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
         uint32_t to = turns ? course.turn_to : preview_choose_target(facts, service);
         if (to == NONE_INDEX) {
-            api_request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
-                             "no region can take %s now. Name one with --to REGION", s->name);
+            request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
+                         "no region can take %s now. Name one with --to REGION", s->name);
             return false;
         }
         memcpy(c->to, state->spec.regions[to].name, sizeof c->to);
@@ -539,15 +537,15 @@ static bool complete_choice(struct api_request *request, const struct api_facts 
     return true;
 }
 
-static void begin_choice(struct api_request *request, const struct api_facts *facts) {
+static void begin_choice(struct operator_request *request, const struct facts *facts) {
     static const enum command_kind kinds[] = {COMMAND_APPROVE, COMMAND_REJECT, COMMAND_CANCEL,
                                               COMMAND_RELEASE};
     const Noctua__ChoiceRequest *choice = request->message->choice;
     if ((unsigned)choice->kind >= ARRAY_LENGTH(kinds)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of choice");
+        request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of choice");
         return;
     }
-    if (!api_command_make(request, kinds[choice->kind], choice->reason)) {
+    if (!operator_command_make(request, kinds[choice->kind], choice->reason)) {
         return;
     }
     struct command_choice *c = &request->command->choice;
@@ -556,38 +554,38 @@ static void begin_choice(struct api_request *request, const struct api_facts *fa
         !take_name(request, "step", choice->step, c->step)) {
         return;
     }
-    uint32_t service = api_request_find_service(request, facts, c->service);
+    uint32_t service = request_find_service(request, facts, c->service);
     if (service == NONE_INDEX) {
         return;
     }
     memcpy(c->service, facts->state->services[service].name, sizeof c->service);
-    if (!api_request_may_act(request, facts, c->service)) {
+    if (!request_may_act(request, facts, c->service)) {
         return;
     }
     c->epoch = choice->epoch;
     if (complete_choice(request, facts, service, c)) {
-        api_command_propose(request);
+        operator_command_propose(request);
     }
 }
 
 /* A repeated command gets the answer that it got first, before anything else is looked at. */
-static bool answer_repeated(struct api_request *request, const struct api_facts *facts) {
+static bool answer_repeated(struct operator_request *request, const struct facts *facts) {
     const Noctua__Request *message = request->message;
     const struct client *client = state_find_client(facts->state, message->client_id.data);
     if (client == NULL || client->sequence != message->sequence) {
         return false;
     }
-    api_result_answer(request, (enum core_error)client->result, client->index, true);
+    result_answer(request, (enum core_error)client->result, client->index, true);
     return true;
 }
 
-void api_command_begin(struct api_request *request) {
-    struct api_facts facts;
-    const struct api_calls *calls = &request->server->calls;
+void operator_command_begin(struct operator_request *request) {
+    struct facts facts;
+    const struct operator_calls *calls = &request->server->calls;
     calls->facts(calls->context, &facts);
     if (!facts.leads) {
-        if (!api_pass_on(request, &facts)) {
-            api_request_fail_not_leader(request);
+        if (!pass_on(request, &facts)) {
+            request_fail_not_leader(request);
         }
         return;
     }
@@ -597,7 +595,7 @@ void api_command_begin(struct api_request *request) {
     switch (request->message->body_case) {
     case NOCTUA__REQUEST__BODY_MOVE:
         if (request->message->move->kind == NOCTUA__MOVE_REQUEST__KIND__PREPARE) {
-            api_prepare_begin(request, &facts);
+            operator_prepare_begin(request, &facts);
         } else {
             begin_move(request, &facts);
         }
@@ -609,34 +607,34 @@ void api_command_begin(struct api_request *request) {
         begin_choice(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_RUN:
-        api_run_begin(request, &facts);
+        operator_run_begin(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_RUN_CHOICE:
-        api_run_choice_begin(request, &facts);
+        operator_run_choice_begin(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_SPEC_APPLY:
-        if (api_command_make(request, COMMAND_SPEC, request->message->spec_apply->reason) &&
-            api_spec_build(request, &facts)) {
-            api_command_propose(request);
+        if (operator_command_make(request, COMMAND_SPEC, request->message->spec_apply->reason) &&
+            operator_spec_build(request, &facts)) {
+            operator_command_propose(request);
         }
         break;
     case NOCTUA__REQUEST__BODY_RESUME_AUTOMATION:
-        if (api_command_make(request, COMMAND_RESUME_AUTOMATION,
-                             request->message->resume_automation->reason)) {
-            api_command_propose(request);
+        if (operator_command_make(request, COMMAND_RESUME_AUTOMATION,
+                                  request->message->resume_automation->reason)) {
+            operator_command_propose(request);
         }
         break;
     case NOCTUA__REQUEST__BODY_TRANSFER_LEADER:
-        api_transfer_begin(request, &facts);
+        operator_transfer_begin(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_MEMBER:
-        api_member_begin(request, &facts);
+        operator_member_begin(request, &facts);
         break;
     case NOCTUA__REQUEST__BODY_NOTIFY:
-        api_notify_begin(request, &facts);
+        operator_notify_begin(request, &facts);
         break;
     default:
-        api_request_fail(request, EXIT_CODE_INTERNAL, "NOT_SUPPORTED", "not a command");
+        request_fail(request, EXIT_CODE_INTERNAL, "NOT_SUPPORTED", "not a command");
         break;
     }
 }

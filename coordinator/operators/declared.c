@@ -12,7 +12,7 @@
 #define WORD_MAX (REGION_MAX + MONGO_MEMBER_MAX)
 
 struct declared {
-    struct api_request *request;
+    struct operator_request *request;
     const struct state *state;
     uint32_t service, to;
     struct mongo_view *view;
@@ -47,9 +47,9 @@ static bool refuse_word(const struct declared *d, const char *word) {
         buffer_append_format(&members, "%s%s in %s", i == 0 ? "" : ", ", member->host,
                              region_of(d, member->region));
     }
-    api_request_fail(d->request, EXIT_CODE_USAGE, "NO_MEMBER",
-                     "%s has no member '%.64s', and none in a region of that name. It has: %s",
-                     set_of(d), word, members.data == NULL ? "-" : members.data);
+    request_fail(d->request, EXIT_CODE_USAGE, "NO_MEMBER",
+                 "%s has no member '%.64s', and none in a region of that name. It has: %s",
+                 set_of(d), word, members.data == NULL ? "-" : members.data);
     buffer_finish(&members);
     return false;
 }
@@ -57,8 +57,8 @@ static bool refuse_word(const struct declared *d, const char *word) {
 static bool take_words(struct declared *d) {
     const Noctua__MoveRequest *move = d->request->message->move;
     if (move->n_dead > WORD_MAX) {
-        api_request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
-                         "at most %d regions and members are declared dead", WORD_MAX);
+        request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
+                     "at most %d regions and members are declared dead", WORD_MAX);
         return false;
     }
     for (size_t i = 0; i < move->n_dead; i++) {
@@ -80,7 +80,7 @@ static bool refuse(const struct declared *d, const char *format, ...) {
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    api_request_fail(d->request, EXIT_CODE_REFUSED, "DECLARED", "%s", text);
+    request_fail(d->request, EXIT_CODE_REFUSED, "DECLARED", "%s", text);
     return false;
 }
 
@@ -132,8 +132,8 @@ static bool take_dead(struct declared *d, enum execution_kind kind) {
     const struct mongo_facts *facts = &d->view->facts;
     const char *service = d->state->spec.services[d->service].name;
     if (kind != EXECUTION_FAILOVER) {
-        api_request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
-                         "only a failover takes members that are declared dead");
+        request_fail(d->request, EXIT_CODE_USAGE, "MALFORMED",
+                     "only a failover takes members that are declared dead");
         return false;
     }
     if (facts->member_total == 0) {
@@ -195,8 +195,8 @@ static bool take_member(struct declared *d) {
     return why == NULL || refuse(d, "%s can't come back now: %s", word, why);
 }
 
-bool api_declared_take(struct api_request *request, const struct api_facts *facts, uint32_t service,
-                       enum execution_kind kind, uint32_t to, struct mongo_view *ret) {
+bool declared_take(struct operator_request *request, const struct facts *facts, uint32_t service,
+                   enum execution_kind kind, uint32_t to, struct mongo_view *ret) {
     const Noctua__MoveRequest *move = request->message->move;
     const struct state *state = facts->state;
     struct declared d = {request, state, service, to, ret};
@@ -204,19 +204,19 @@ bool api_declared_take(struct api_request *request, const struct api_facts *fact
     struct policy_input nothing;
     policy_view_set(state, document_policy(facts, &nothing), service, ret);
     if ((move->member[0] != '\0') != readmits) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         readmits ? "name the member to readmit"
-                                  : "only a readmission takes the name of a member");
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     readmits ? "name the member to readmit"
+                              : "only a readmission takes the name of a member");
         return false;
     }
     if ((move->n_dead > 0 || readmits) && !state->spec.services[service].mongo.used) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NO_MEMBER", "%s has no replica set in its spec",
-                         state->spec.services[service].name);
+        request_fail(request, EXIT_CODE_USAGE, "NO_MEMBER", "%s has no replica set in its spec",
+                     state->spec.services[service].name);
         return false;
     }
     char why[REASON_SIZE];
     if (kind == EXECUTION_ADOPT && document_set_is_none(facts, service, why, sizeof why)) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NO_MEMBER", "%s", why);
+        request_fail(request, EXIT_CODE_REFUSED, "NO_MEMBER", "%s", why);
         return false;
     }
     if (move->n_dead > 0 && !take_dead(&d, kind)) {

@@ -10,7 +10,7 @@
 #include "explain/document_parts.h"
 #include "server_private.h"
 
-static const struct stranger_facts *find_stranger(const struct api_facts *facts, const char *name) {
+static const struct stranger_facts *find_stranger(const struct facts *facts, const char *name) {
     for (uint32_t i = 0; i < facts->stranger_count; i++) {
         if (text_equal(facts->strangers[i].name, name)) {
             return &facts->strangers[i];
@@ -19,7 +19,7 @@ static const struct stranger_facts *find_stranger(const struct api_facts *facts,
     return NULL;
 }
 
-static uint32_t find_node(const struct api_facts *facts, const char *name) {
+static uint32_t find_node(const struct facts *facts, const char *name) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (text_equal(facts->state->nodes[n].name, name)) {
             return n;
@@ -28,17 +28,17 @@ static uint32_t find_node(const struct api_facts *facts, const char *name) {
     return NONE_INDEX;
 }
 
-void api_request_fail_node(struct api_request *request, const struct api_facts *facts,
-                           const char *wrong) {
+void request_fail_node(struct operator_request *request, const struct facts *facts,
+                       const char *wrong) {
     const char *names[NODE_MAX];
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         names[n] = facts->state->nodes[n].name;
     }
-    api_request_fail_unknown(request, "NO_NODE", "node", wrong, names, facts->state->node_count);
+    request_fail_unknown(request, "NO_NODE", "node", wrong, names, facts->state->node_count);
 }
 
 /* Among those that wait to be added. "": none is near. */
-static const char *guess_stranger(const struct api_facts *facts, const char *wrong) {
+static const char *guess_stranger(const struct facts *facts, const char *wrong) {
     const char *names[NODE_MAX];
     for (uint32_t i = 0; i < facts->stranger_count; i++) {
         names[i] = facts->strangers[i].name;
@@ -47,70 +47,69 @@ static const char *guess_stranger(const struct api_facts *facts, const char *wro
     return near == NULL ? "" : near;
 }
 
-static bool may_add(struct api_request *request, const struct api_facts *facts, const char *name) {
+static bool may_add(struct operator_request *request, const struct facts *facts, const char *name) {
     const char *near = guess_stranger(facts, name);
     const struct stranger_facts *stranger = find_stranger(facts, name);
     struct quorum now = document_quorum(facts, NONE_INDEX);
     uint32_t seen = now.seen + 1;
     uint32_t need = (now.total + 1) / 2 + 1;
     if (find_node(facts, name) != NONE_INDEX) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "EXISTS",
-                         "%s belongs to the group already: %s", name, ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "EXISTS", "%s belongs to the group already: %s",
+                     name, ADVICE(nodes));
     } else if (stranger == NULL) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NO_NODE",
-                         "%s isn't among the peers of %s%s%s. Write it into `peers` of every "
-                         "node's noctuad.yaml and restart them one by one first",
-                         name, facts->node, near[0] == '\0' ? "" : ": did you mean ", near);
+        request_fail(request, EXIT_CODE_REFUSED, "NO_NODE",
+                     "%s isn't among the peers of %s%s%s. Write it into `peers` of every "
+                     "node's noctuad.yaml and restart them one by one first",
+                     name, facts->node, near[0] == '\0' ? "" : ": did you mean ", near);
     } else if (stranger->joining) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "EXISTS",
-                         "%s is joining already: %s shows how far it is", name, ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "EXISTS",
+                     "%s is joining already: %s shows how far it is", name, ADVICE(nodes));
     } else if (facts->state->node_count + 1 > NODE_MAX) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "LIMIT", "a group has %d nodes at most",
-                         NODE_MAX);
+        request_fail(request, EXIT_CODE_REFUSED, "LIMIT", "a group has %d nodes at most", NODE_MAX);
     } else if (!stranger->up) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
-                         "%s doesn't answer. On that node, run `noctuad join`, then start noctuad",
-                         name);
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
+                     "%s doesn't answer. On that node, run `noctuad join`, then start noctuad",
+                     name);
     } else if (seen < need) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "QUORUM",
-                         "with %s, %" PRIu32 " nodes are needed, and only %" PRIu32
-                         " can be reached: start the silent ones first (%s)",
-                         name, need, seen, ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "QUORUM",
+                     "with %s, %" PRIu32 " nodes are needed, and only %" PRIu32
+                     " can be reached: start the silent ones first (%s)",
+                     name, need, seen, ADVICE(nodes));
     } else {
         return true;
     }
     return false;
 }
 
-static bool may_remove(struct api_request *request, const struct api_facts *facts,
+static bool may_remove(struct operator_request *request, const struct facts *facts,
                        const char *name) {
     const struct stranger_facts *stranger = find_stranger(facts, name);
     uint32_t n = find_node(facts, name);
     bool has_vote = n != NONE_INDEX && !facts->links[n].joining;
     struct quorum left = document_quorum(facts, n);
     if (n == NONE_INDEX && (stranger == NULL || !stranger->joining)) {
-        api_request_fail_node(request, facts, name);
+        request_fail_node(request, facts, name);
     } else if (has_vote && facts->state->nodes[n].id == facts->leader_id) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "LEADS", "%s leads. First: %s", name,
-                         ADVICE(transfer_leader));
+        request_fail(request, EXIT_CODE_REFUSED, "LEADS", "%s leads. First: %s", name,
+                     ADVICE(transfer_leader));
     } else if (has_vote && left.seen < left.need) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "QUORUM",
-                         "without %s, %" PRIu32 " nodes are needed, and only %" PRIu32
-                         " can be reached: add a node or start the silent ones first (%s)",
-                         name, left.need, left.seen, ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "QUORUM",
+                     "without %s, %" PRIu32 " nodes are needed, and only %" PRIu32
+                     " can be reached: add a node or start the silent ones first (%s)",
+                     name, left.need, left.seen, ADVICE(nodes));
     } else if (has_vote && left.total < NODE_LEAST) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "QUORUM",
-                         "without %s, %" PRIu32 " voting nodes are left, and the group can't lose "
-                         "one of them: add another node first (%s does both)",
-                         name, left.total, ADVICE(nodes_replace, name));
+        request_fail(request, EXIT_CODE_REFUSED, "QUORUM",
+                     "without %s, %" PRIu32 " voting nodes are left, and the group can't lose "
+                     "one of them: add another node first (%s does both)",
+                     name, left.total, ADVICE(nodes_replace, name));
     } else {
         return true;
     }
     return false;
 }
 
-static void answer(struct api_request *request) {
-    struct api_facts facts;
+static void answer(struct operator_request *request) {
+    struct facts facts;
     request->server->calls.facts(request->server->calls.context, &facts);
     bool add = request->message->member->kind == NOCTUA__MEMBER_REQUEST__KIND__ADD;
     struct answer answer = {.document = document_nodes(&facts),
@@ -126,45 +125,44 @@ static void answer(struct api_request *request) {
                        "name; then take it out of `peers`",
                        request->node_name);
     }
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
 static void on_changed(void *context, enum error_code error) {
-    struct api_request *request = context;
-    if (!api_request_resume(request)) {
+    struct operator_request *request = context;
+    if (!request_resume(request)) {
         return;
     }
     if (error == ERROR_OK) {
         answer(request);
     } else if (error == ERROR_NOT_LEADER) {
-        api_request_fail_not_leader(request);
+        request_fail_not_leader(request);
     } else {
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "UNKNOWN",
-                         "the change may not have been made (%s): %s shows the group",
-                         error_text(error), ADVICE(nodes));
+        request_fail(request, EXIT_CODE_UNREACHABLE, "UNKNOWN",
+                     "the change may not have been made (%s): %s shows the group",
+                     error_text(error), ADVICE(nodes));
     }
-    api_request_end(request);
+    request_end(request);
 }
 
-void api_member_begin(struct api_request *request, const struct api_facts *facts) {
+void operator_member_begin(struct operator_request *request, const struct facts *facts) {
     const Noctua__MemberRequest *member = request->message->member;
-    const struct api_client *client = request->client;
-    const struct api_calls *calls = &request->server->calls;
+    const struct operator_client *client = request->client;
+    const struct operator_calls *calls = &request->server->calls;
     bool add = member->kind == NOCTUA__MEMBER_REQUEST__KIND__ADD;
     if ((unsigned)member->kind > NOCTUA__MEMBER_REQUEST__KIND__REMOVE) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown change");
+        request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown change");
         return;
     }
     if (client->role < ROLE_ADMIN) {
-        api_request_fail(
-            request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-            "changing the group's nodes needs the role %s; the certificate of %s says %s",
-            role_text(ROLE_ADMIN), client->actor, role_text(client->role));
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
+                     "changing the group's nodes needs the role %s; the certificate of %s says %s",
+                     role_text(ROLE_ADMIN), client->actor, role_text(client->role));
         return;
     }
     if (!text_is_name(member->node, NAME_SIZE - 1)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "'%.64s' can't be the name of a node", member->node);
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "'%.64s' can't be the name of a node",
+                     member->node);
         return;
     }
     if (add ? !may_add(request, facts, member->node) : !may_remove(request, facts, member->node)) {
@@ -177,7 +175,7 @@ void api_member_begin(struct api_request *request, const struct api_facts *facts
     request->waiting = true;
     if (!calls->change(calls->context, member->node, add, on_changed, request)) {
         request->waiting = false;
-        api_request_fail(request, EXIT_CODE_REFUSED, "BUSY",
-                         "another change is under way, one at a time: %s", ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "BUSY",
+                     "another change is under way, one at a time: %s", ADVICE(nodes));
     }
 }

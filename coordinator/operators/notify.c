@@ -6,8 +6,8 @@
 #include "server_private.h"
 
 static void on_tried(void *context, const struct receiver_answer *answers, uint32_t count) {
-    struct api_request *request = context;
-    if (!api_request_resume(request)) {
+    struct operator_request *request = context;
+    if (!request_resume(request)) {
         return;
     }
     struct answer answer = {.document = json_object()};
@@ -31,24 +31,24 @@ static void on_tried(void *context, const struct receiver_answer *answers, uint3
                        "secret that it names",
                        (unsigned)failed, (unsigned)count);
     }
-    api_request_answer(request, &answer);
-    api_request_end(request);
+    request_answer(request, &answer);
+    request_end(request);
 }
 
-void api_notify_begin(struct api_request *request, const struct api_facts *facts) {
-    const struct api_client *client = request->client;
-    const struct api_calls *calls = &request->server->calls;
+void operator_notify_begin(struct operator_request *request, const struct facts *facts) {
+    const struct operator_client *client = request->client;
+    const struct operator_calls *calls = &request->server->calls;
     const char *service = request->message->notify->service;
     if (client->role < ROLE_OPERATOR) {
-        api_request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-                         "notify needs the role %s; the certificate of %s says %s",
-                         role_text(ROLE_OPERATOR), client->actor, role_text(client->role));
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
+                     "notify needs the role %s; the certificate of %s says %s",
+                     role_text(ROLE_OPERATOR), client->actor, role_text(client->role));
         return;
     }
-    if (service[0] != '\0' && api_request_find_service(request, facts, service) == NONE_INDEX) {
+    if (service[0] != '\0' && request_find_service(request, facts, service) == NONE_INDEX) {
         return;
     }
-    if (!api_request_may_act(request, facts, service)) {
+    if (!request_may_act(request, facts, service)) {
         return;
     }
     LOG_EVENT(MESSAGES_TRIED, LOG_TEXT("actor", client->actor), LOG_TEXT("service", service));
@@ -56,7 +56,7 @@ void api_notify_begin(struct api_request *request, const struct api_facts *facts
     if (calls->try_messages == NULL ||
         !calls->try_messages(calls->context, service, on_tried, request)) {
         request->waiting = false;
-        api_request_fail(
+        request_fail(
             request, EXIT_CODE_REFUSED, "NOT_FOUND",
             "the spec names nobody to tell: add `notify`, as docs/topics/messages.md shows");
     }

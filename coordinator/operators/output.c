@@ -7,20 +7,20 @@
 #include "explain/document_parts.h"
 #include "server_private.h"
 
-static void answer_from_disk(struct api_request *request, const struct api_facts *facts) {
+static void answer_from_disk(struct operator_request *request, const struct facts *facts) {
     const Noctua__OutputRequest *wanted = request->message->output;
-    const struct api_calls *calls = &request->server->calls;
+    const struct operator_calls *calls = &request->server->calls;
     const struct run *run = state_find_run(facts->state, wanted->number);
     struct error error = {ERROR_UNSUPPORTED, "it runs no programs"};
     struct buffer output;
     bool is_tail = false;
     if (run == NULL || wanted->step == 0 || wanted->step > run->step_count) {
-        api_request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
-                         "%s knows no step %" PRIu32 " of run %" PRIu64 ". See %s", facts->node,
-                         wanted->step, wanted->number, ADVICE(runs));
+        request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
+                     "%s knows no step %" PRIu32 " of run %" PRIu64 ". See %s", facts->node,
+                     wanted->step, wanted->number, ADVICE(runs));
         return;
     }
-    if (!api_request_may_act(request, facts, run->service)) {
+    if (!request_may_act(request, facts, run->service)) {
         return;
     }
     buffer_init(&output, 0);
@@ -31,33 +31,31 @@ static void answer_from_disk(struct api_request *request, const struct api_facts
         document_set(answer.document, "output",
                      json_string(output.data == NULL ? "" : output.data));
         document_set(answer.document, "is_tail", document_bool(is_tail));
-        api_request_answer(request, &answer);
+        request_answer(request, &answer);
     } else {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NO_OUTPUT", "%s has no output: %s",
-                         facts->node, error.message);
+        request_fail(request, EXIT_CODE_REFUSED, "NO_OUTPUT", "%s has no output: %s", facts->node,
+                     error.message);
     }
     buffer_finish(&output);
 }
 
-void api_output_begin(struct api_request *request) {
+void operator_output_begin(struct operator_request *request) {
     const Noctua__OutputRequest *wanted = request->message->output;
-    const struct api_calls *calls = &request->server->calls;
-    const struct api_client *client = request->client;
-    struct api_facts facts;
+    const struct operator_calls *calls = &request->server->calls;
+    const struct operator_client *client = request->client;
+    struct facts facts;
     (calls->shown_facts != NULL ? calls->shown_facts : calls->facts)(calls->context, &facts);
     uint32_t node = state_find_node_name(facts.state, wanted->node);
     if (client->role < ROLE_OPERATOR) { /* a program may print a secret */
-        api_request_fail(
-            request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-            "a program's output needs the role operator; the certificate of %s says %s",
-            client->actor, role_text(client->role));
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
+                     "a program's output needs the role operator; the certificate of %s says %s",
+                     client->actor, role_text(client->role));
     } else if (text_equal(wanted->node, facts.node)) {
         answer_from_disk(request, &facts);
     } else if (node == NONE_INDEX) {
-        api_request_fail_node(request, &facts, wanted->node);
-    } else if (!api_pass_to(request, facts.state->nodes[node].id) &&
-               !api_pass_on(request, &facts)) {
-        api_request_fail(
+        request_fail_node(request, &facts, wanted->node);
+    } else if (!pass_to(request, facts.state->nodes[node].id) && !pass_on(request, &facts)) {
+        request_fail(
             request, EXIT_CODE_UNREACHABLE, "NO_LINK",
             "the output is on %s, and %s has no link to it: start %s, or name it in --endpoints",
             wanted->node, facts.node, wanted->node);

@@ -14,22 +14,22 @@
 
 /* --- the node that was asked --- */
 
-static void forget(struct api_request *request) {
-    struct api_request **at = &request->server->passed;
+static void forget(struct operator_request *request) {
+    struct operator_request **at = &request->server->passed;
     while (*at != request) {
         at = &(*at)->next_passed;
     }
     *at = request->next_passed;
     request->waiting = false;
     if (request->client != NULL) {
-        api_request_abandon(request);
+        request_abandon(request);
     }
-    api_request_end(request);
+    request_end(request);
 }
 
-static enum error_code send_request(const struct api_request *request, uint64_t node_id) {
-    const struct api_client *client = request->client;
-    const struct api_calls *calls = &request->server->calls;
+static enum error_code send_request(const struct operator_request *request, uint64_t node_id) {
+    const struct operator_client *client = request->client;
+    const struct operator_calls *calls = &request->server->calls;
     const Noctua__Request *message = request->message;
     Noctua__PassedRequest passed = NOCTUA__PASSED_REQUEST__INIT;
     size_t inner = noctua__request__get_packed_size(message);
@@ -54,8 +54,8 @@ static enum error_code send_request(const struct api_request *request, uint64_t 
     return code;
 }
 
-bool api_pass_to(struct api_request *request, uint64_t node_id) {
-    struct api_server *server = request->server;
+bool pass_to(struct operator_request *request, uint64_t node_id) {
+    struct operator_server *server = request->server;
     if (server->calls.pass == NULL) {
         return false;
     }
@@ -71,32 +71,32 @@ bool api_pass_to(struct api_request *request, uint64_t node_id) {
     return true;
 }
 
-bool api_pass_on(struct api_request *request, const struct api_facts *facts) {
+bool pass_on(struct operator_request *request, const struct facts *facts) {
     uint32_t leader = state_find_node(facts->state, facts->leader_id);
     bool to_another =
         leader != NONE_INDEX && !text_equal(facts->state->nodes[leader].name, facts->node);
     /* A watch reads this node's own state; and nothing goes to a leader twice. */
     return to_another && request->client->stream != NULL &&
            request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
-           api_pass_to(request, facts->leader_id);
+           pass_to(request, facts->leader_id);
 }
 
-static void take_answer(struct api_server *server, uint64_t from, const uint8_t *bytes,
+static void take_answer(struct operator_server *server, uint64_t from, const uint8_t *bytes,
                         size_t size_bytes) {
     Noctua__PassedReply *answer = noctua__passed_reply__unpack(NULL, size_bytes, bytes);
-    struct api_request *request = server->passed;
+    struct operator_request *request = server->passed;
     while (answer != NULL && request != NULL &&
            (request->passed_number != answer->number || request->passed_to != from)) {
         request = request->next_passed;
     }
     if (answer != NULL && request != NULL) {
-        struct api_client *client = request->client;
+        struct operator_client *client = request->client;
         if (client != NULL && !client->closing && answer->reply.len > 0) {
-            api_request_abandon(request);
-            (client->stream != NULL ? api_session_send_bytes : api_pass_send_reply)(
+            request_abandon(request);
+            (client->stream != NULL ? session_send_bytes : pass_send_reply)(
                 client, answer->reply.data, answer->reply.len);
         } else if (client != NULL) {
-            api_client_close(client);
+            operator_client_close(client);
         }
         forget(request);
     }
@@ -109,18 +109,18 @@ static void take_answer(struct api_server *server, uint64_t from, const uint8_t 
     }
 }
 
-static void give_up(struct api_request *request) {
+static void give_up(struct operator_request *request) {
     if (request->client != NULL && !request->client->closing) {
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
-                         "the leader was lost meanwhile, so the command may still take effect: "
-                         "repeat it with the same id, and it is done only once");
+        request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
+                     "the leader was lost meanwhile, so the command may still take effect: "
+                     "repeat it with the same id, and it is done only once");
     }
     forget(request);
 }
 
-void api_server_on_link_lost(struct api_server *server, uint64_t id) {
-    struct api_request *next;
-    for (struct api_request *request = server->passed; request != NULL; request = next) {
+void operator_server_on_link_lost(struct operator_server *server, uint64_t id) {
+    struct operator_request *next;
+    for (struct operator_request *request = server->passed; request != NULL; request = next) {
         next = request->next_passed;
         if (request->passed_to == id) {
             give_up(request);
@@ -128,15 +128,15 @@ void api_server_on_link_lost(struct api_server *server, uint64_t id) {
     }
 }
 
-void api_pass_sweep(struct api_server *server) {
-    struct api_facts facts;
-    struct api_request *next;
+void pass_sweep(struct operator_server *server) {
+    struct facts facts;
+    struct operator_request *next;
     if (server->passed == NULL) {
         return;
     }
     server->calls.facts(server->calls.context, &facts);
     uint64_t now_ms = clock_boottime_ms(&server->clock);
-    for (struct api_request *request = server->passed; request != NULL; request = next) {
+    for (struct operator_request *request = server->passed; request != NULL; request = next) {
         next = request->next_passed;
         bool deposed = request->message->body_case != NOCTUA__REQUEST__BODY_OUTPUT &&
                        facts.leader_id != request->passed_to &&
@@ -147,7 +147,7 @@ void api_pass_sweep(struct api_server *server) {
     }
 }
 
-void api_pass_end(struct api_server *server) {
+void pass_end(struct operator_server *server) {
     while (server->passed != NULL) {
         forget(server->passed);
     }
@@ -155,8 +155,8 @@ void api_pass_end(struct api_server *server) {
 
 /* --- the leader --- */
 
-void api_pass_send_reply(struct api_client *client, const uint8_t *bytes, size_t size_bytes) {
-    const struct api_calls *calls = &client->server->calls;
+void pass_send_reply(struct operator_client *client, const uint8_t *bytes, size_t size_bytes) {
+    const struct operator_calls *calls = &client->server->calls;
     Noctua__PassedReply answer = NOCTUA__PASSED_REPLY__INIT;
     answer.number = client->passed_number;
     answer.reply.data = (uint8_t *)bytes;
@@ -174,13 +174,13 @@ void api_pass_send_reply(struct api_client *client, const uint8_t *bytes, size_t
 static bool is_acceptable(const Noctua__PassedRequest *passed) {
     return passed->role >= NOCTUA__ROLE__ROLE_VIEWER && passed->role <= NOCTUA__ROLE__ROLE_ADMIN &&
            strlen(passed->actor) < ACTOR_SIZE && strlen(passed->owners) < TLS_OWNERS_SIZE &&
-           passed->request.len <= API_REQUEST_MAX_BYTES;
+           passed->request.len <= OPERATOR_REQUEST_MAX_BYTES;
 }
 
-static void take_request(struct api_server *server, uint64_t from, const uint8_t *bytes,
+static void take_request(struct operator_server *server, uint64_t from, const uint8_t *bytes,
                          size_t size_bytes) {
     Noctua__PassedRequest *passed = noctua__passed_request__unpack(NULL, size_bytes, bytes);
-    struct api_client *client =
+    struct operator_client *client =
         passed != NULL && is_acceptable(passed) ? calloc(1, sizeof *client) : NULL;
     if (client != NULL) {
         client->passed_from = from;
@@ -188,20 +188,20 @@ static void take_request(struct api_server *server, uint64_t from, const uint8_t
         client->role = (enum role)passed->role;
         (void)TEXT_COPY(client->actor, passed->actor);
         (void)TEXT_COPY(client->owners, passed->owners);
-        api_client_add(server, client);
-        if (!api_session_begin(client, passed->request.data, passed->request.len)) {
-            api_client_close(client);
+        operator_client_add(server, client);
+        if (!session_begin(client, passed->request.data, passed->request.len)) {
+            operator_client_close(client);
         }
     } else if (passed != NULL && passed->page != NULL) {
-        api_pass_answer_page(server, from, passed->page);
+        pass_answer_page(server, from, passed->page);
     }
     if (passed != NULL) {
         noctua__passed_request__free_unpacked(passed, NULL);
     }
 }
 
-void api_server_on_passed(struct api_server *server, uint64_t from, bool answer,
-                          const uint8_t *bytes, size_t size_bytes) {
+void operator_server_on_passed(struct operator_server *server, uint64_t from, bool answer,
+                               const uint8_t *bytes, size_t size_bytes) {
     if (server->closing) {
         return;
     }

@@ -8,7 +8,8 @@
 #include "explain/page.h"
 #include "server_private.h"
 
-void api_server_ask_for_page(struct api_server *server, uint64_t leader_id, const char *service) {
+void operator_server_ask_for_page(struct operator_server *server, uint64_t leader_id,
+                                  const char *service) {
     Noctua__PassedPage page = NOCTUA__PASSED_PAGE__INIT;
     Noctua__PassedRequest request = NOCTUA__PASSED_REQUEST__INIT;
     page.service = (char *)service;
@@ -22,9 +23,9 @@ void api_server_ask_for_page(struct api_server *server, uint64_t leader_id, cons
     free(bytes);
 }
 
-void api_pass_answer_page(struct api_server *server, uint64_t from,
-                          const Noctua__PassedPage *asked) {
-    struct api_facts facts;
+void pass_answer_page(struct operator_server *server, uint64_t from,
+                      const Noctua__PassedPage *asked) {
+    struct facts facts;
     server->calls.facts(server->calls.context, &facts);
     uint32_t asker = state_find_node(facts.state, from);
     if (!facts.leads || asker == NONE_INDEX) {
@@ -37,7 +38,7 @@ void api_pass_answer_page(struct api_server *server, uint64_t from,
     page.document = document_render(
         document_page(&facts, asked->service, facts.state->nodes[asker].name), JSON_COMPACT);
     reply.page = &page;
-    bool fits = page.document != NULL && strlen(page.document) <= API_PAGE_MAX_BYTES;
+    bool fits = page.document != NULL && strlen(page.document) <= OPERATOR_PAGE_MAX_BYTES;
     uint8_t *bytes = fits ? malloc(noctua__passed_reply__get_packed_size(&reply)) : NULL;
     if (bytes != NULL) {
         size_t size_bytes = noctua__passed_reply__pack(&reply, bytes);

@@ -10,46 +10,46 @@
 #include "server_private.h"
 
 /* False: answered. */
-static bool may_be_prepared(struct api_request *request, const struct api_facts *facts,
+static bool may_be_prepared(struct operator_request *request, const struct facts *facts,
                             uint32_t service) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
     const char *home = document_region_name(state, spec->home);
     if (!spec_has_latch(spec)) {
-        api_request_fail(
+        request_fail(
             request, EXIT_CODE_REFUSED, "NOT_FOUND",
             "%s has no `latch` in its spec: docs/topics/dns.md#the-latch shows how to add one",
             s->name);
     } else if (!service_is_managed(s)) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_ADOPTED", "first: %s",
-                         ADVICE(adopt, s->name));
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_ADOPTED", "first: %s",
+                     ADVICE(adopt, s->name));
     } else if (execution_is_open(&s->execution)) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "IN_PROGRESS",
-                         "another operation of %s is open: %s", s->name, ADVICE(status, s->name));
+        request_fail(request, EXIT_CODE_REFUSED, "IN_PROGRESS",
+                     "another operation of %s is open: %s", s->name, ADVICE(status, s->name));
     } else if (s->active != spec->home) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
-                         "%s can be prepared at home only, in %s. First: %s", s->name, home,
-                         ADVICE(switchover, s->name, home));
+        request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
+                     "%s can be prepared at home only, in %s. First: %s", s->name, home,
+                     ADVICE(switchover, s->name, home));
     } else if (s->half_moved) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "GATE", "%s is between two regions. First: %s",
-                         s->name, ADVICE(explain, s->name));
+        request_fail(request, EXIT_CODE_REFUSED, "GATE", "%s is between two regions. First: %s",
+                     s->name, ADVICE(explain, s->name));
     } else {
         return true;
     }
     return false;
 }
 
-static void propose(struct api_request *request, const struct api_facts *facts, uint32_t service,
+static void propose(struct operator_request *request, const struct facts *facts, uint32_t service,
                     bool arms) {
     const struct state *state = facts->state;
     struct command_move *c = &request->command->move;
     uint32_t home = state->spec.services[service].home;
     enum core_error error = policy_plan(state, service, EXECUTION_PREPARE, home, 0, NULL, &c->plan);
     if (error != CORE_OK) {
-        api_request_fail(request, EXIT_CODE_REFUSED, core_error_name(error), "%s",
-                         core_error_text(error));
-        api_request_end(request);
+        request_fail(request, EXIT_CODE_REFUSED, core_error_name(error), "%s",
+                     core_error_text(error));
+        request_end(request);
         return;
     }
     while (!arms && step_kinds[c->plan.steps[c->plan.count - 1].kind].stage == STAGE_TRAFFIC) {
@@ -60,7 +60,7 @@ static void propose(struct api_request *request, const struct api_facts *facts, 
     c->kind = EXECUTION_PREPARE;
     c->spec_index = state->spec_index;
     c->epoch = state->services[service].epoch + 1;
-    api_command_propose(request);
+    operator_command_propose(request);
 }
 
 /* A text of a document has one line. */
@@ -82,7 +82,7 @@ static int length_of(const char *words) {
     return (int)(length > 0 && words[length - 1] == '.' ? length - 1 : length);
 }
 
-static void say_found(struct api_request *request, const struct latch_answer *found,
+static void say_found(struct operator_request *request, const struct latch_answer *found,
                       const char *service) {
     struct answer answer = {.document = json_object()};
     bool is_done = found->next == LATCH_DONE;
@@ -103,44 +103,44 @@ static void say_found(struct api_request *request, const struct latch_answer *fo
                            : "Mend that, or wait a minute",
                        ADVICE(dns_prepare, service));
     }
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
 static void on_looked(void *context, const struct error *error, const struct latch_answer *found) {
-    struct api_request *request = context;
-    struct api_facts facts;
-    if (!api_request_resume(request)) {
+    struct operator_request *request = context;
+    struct facts facts;
+    if (!request_resume(request)) {
         return;
     }
     request->server->calls.facts(request->server->calls.context, &facts);
     const char *name = request->message->move->service;
     uint32_t service = state_find_service(facts.state, name);
     if (error != NULL || service == NONE_INDEX) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_READY", "%.*s. Mend that, then: %s",
-                         error == NULL ? 16 : length_of(error->message),
-                         error == NULL ? "the spec changed" : error->message,
-                         ADVICE(dns_prepare, name));
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_READY", "%.*s. Mend that, then: %s",
+                     error == NULL ? 16 : length_of(error->message),
+                     error == NULL ? "the spec changed" : error->message,
+                     ADVICE(dns_prepare, name));
     } else if (found->next == LATCH_OBJECT || found->next == LATCH_ARMS) {
         propose(request, &facts, service, found->next == LATCH_ARMS);
         return;
     } else {
         say_found(request, found, name);
     }
-    api_request_end(request);
+    request_end(request);
 }
 
-void api_prepare_begin(struct api_request *request, const struct api_facts *facts) {
-    const struct api_calls *calls = &request->server->calls;
+void operator_prepare_begin(struct operator_request *request, const struct facts *facts) {
+    const struct operator_calls *calls = &request->server->calls;
     const Noctua__MoveRequest *move = request->message->move;
-    if (!api_command_make(request, COMMAND_ADOPT, move->reason)) {
+    if (!operator_command_make(request, COMMAND_ADOPT, move->reason)) {
         return;
     }
-    uint32_t service = api_request_find_service(request, facts, move->service);
+    uint32_t service = request_find_service(request, facts, move->service);
     if (service == NONE_INDEX || !may_be_prepared(request, facts, service)) {
         return;
     }
     if (calls->look_at_latch == NULL) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_SUPPORTED", "this node reads no targets");
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_SUPPORTED", "this node reads no targets");
         return;
     }
     request->waiting = true;

@@ -12,7 +12,7 @@
 #include "explain/report.h"
 #include "server_private.h"
 
-bool api_request_only_asks(const Noctua__Request *message) {
+bool request_only_asks(const Noctua__Request *message) {
     switch (message->body_case) {
     case NOCTUA__REQUEST__BODY_HELLO:
     case NOCTUA__REQUEST__BODY_QUERY:
@@ -30,15 +30,16 @@ bool api_request_only_asks(const Noctua__Request *message) {
     }
 }
 
-void api_request_fail_unknown(struct api_request *request, const char *error_code, const char *kind,
-                              const char *wrong, const char *const *known, uint32_t count) {
+void request_fail_unknown(struct operator_request *request, const char *error_code,
+                          const char *kind, const char *wrong, const char *const *known,
+                          uint32_t count) {
     char words[GUESS_SIZE];
-    api_request_fail(request, EXIT_CODE_USAGE, error_code, "%s",
-                     guess_sentence(kind, wrong, known, count, words));
+    request_fail(request, EXIT_CODE_USAGE, error_code, "%s",
+                 guess_sentence(kind, wrong, known, count, words));
 }
 
-uint32_t api_request_find_region(struct api_request *request, const struct api_facts *facts,
-                                 const char *name) {
+uint32_t request_find_region(struct operator_request *request, const struct facts *facts,
+                             const char *name) {
     const struct spec *spec = &facts->state->spec;
     const char *names[REGION_MAX];
     for (uint32_t i = 0; i < spec->region_count; i++) {
@@ -47,13 +48,13 @@ uint32_t api_request_find_region(struct api_request *request, const struct api_f
             return i;
         }
     }
-    api_request_fail_unknown(request, core_error_name(CORE_NO_REGION), "region", name, names,
-                             spec->region_count);
+    request_fail_unknown(request, core_error_name(CORE_NO_REGION), "region", name, names,
+                         spec->region_count);
     return NONE_INDEX;
 }
 
-uint32_t api_request_find_service(struct api_request *request, const struct api_facts *facts,
-                                  const char *name) {
+uint32_t request_find_service(struct operator_request *request, const struct facts *facts,
+                              const char *name) {
     const struct state *state = facts->state;
     uint32_t service = state_find_service(state, name);
     if (service != NONE_INDEX) {
@@ -64,28 +65,28 @@ uint32_t api_request_find_service(struct api_request *request, const struct api_
         for (uint32_t i = 0; i < state->spec.service_count; i++) {
             names[i] = state->spec.services[i].name;
         }
-        api_request_fail_unknown(request, "NO_SERVICE", "service", name, names,
-                                 state->spec.service_count);
+        request_fail_unknown(request, "NO_SERVICE", "service", name, names,
+                             state->spec.service_count);
     } else if (state->spec.service_count == 1) {
         return 0;
     } else if (state->spec.service_count == 0) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NO_SERVICE",
-                         "there is no service yet. First: %s", ADVICE(spec_apply));
+        request_fail(request, EXIT_CODE_USAGE, "NO_SERVICE", "there is no service yet. First: %s",
+                     ADVICE(spec_apply));
     } else {
-        api_request_fail(request, EXIT_CODE_USAGE, "NO_SERVICE",
-                         "there are %" PRIu32 " services: name one", state->spec.service_count);
+        request_fail(request, EXIT_CODE_USAGE, "NO_SERVICE",
+                     "there are %" PRIu32 " services: name one", state->spec.service_count);
     }
     return NONE_INDEX;
 }
 
-static void answer_document(struct api_request *request, const struct api_facts *facts, bool stale,
+static void answer_document(struct operator_request *request, const struct facts *facts, bool stale,
                             json_t *document) {
     struct answer answer = {
         .document = document, .index = facts->state->applied_index, .stale = stale};
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
-static void note_age(struct api_request *request, const struct api_facts *facts) {
+static void note_age(struct operator_request *request, const struct facts *facts) {
     char age[DURATION_TEXT_SIZE] = "";
     uint64_t age_ms = facts_age_ms(facts);
     bool is_known = age_ms != UINT64_MAX;
@@ -97,7 +98,7 @@ static void note_age(struct api_request *request, const struct api_facts *facts)
                    is_known ? age : "before it started", is_known ? " ago" : "");
 }
 
-static void say_age(const struct api_request *request, const struct api_facts *facts,
+static void say_age(const struct operator_request *request, const struct facts *facts,
                     struct answer *answer) {
     json_t *document = answer->document;
     bool says_itself = json_object_get(document, "concerns") != NULL &&
@@ -111,7 +112,7 @@ static void say_age(const struct api_request *request, const struct api_facts *f
 
 /* For people: an answer that the leader didn't give says how old it is, and one without a quorum
  * isn't a success. `status` says so itself. */
-static void answer_people(struct api_request *request, const struct api_facts *facts, bool stale,
+static void answer_people(struct operator_request *request, const struct facts *facts, bool stale,
                           json_t *document) {
     struct answer answer = {
         .document = document, .index = facts->state->applied_index, .stale = stale};
@@ -122,13 +123,14 @@ static void answer_people(struct api_request *request, const struct api_facts *f
         answer.exit_code = EXIT_CODE_UNREACHABLE;
         answer.error_code = "NO_QUORUM";
     }
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
-static void answer_history(struct api_request *request, const struct api_facts *facts, bool stale) {
+static void answer_history(struct operator_request *request, const struct facts *facts,
+                           bool stale) {
     const Noctua__QueryRequest *query = request->message->query;
     if (query->service[0] != '\0' &&
-        api_request_find_service(request, facts, query->service) == NONE_INDEX) {
+        request_find_service(request, facts, query->service) == NONE_INDEX) {
         return;
     }
     struct history_query wanted = {.service = query->service,
@@ -138,9 +140,10 @@ static void answer_history(struct api_request *request, const struct api_facts *
     answer_people(request, facts, stale, document_history(facts, &wanted));
 }
 
-static void answer_explain(struct api_request *request, const struct api_facts *facts, bool stale) {
+static void answer_explain(struct operator_request *request, const struct facts *facts,
+                           bool stale) {
     const Noctua__QueryRequest *query = request->message->query;
-    uint32_t service = api_request_find_service(request, facts, query->service);
+    uint32_t service = request_find_service(request, facts, query->service);
     if (service == NONE_INDEX) {
         return;
     }
@@ -148,35 +151,33 @@ static void answer_explain(struct api_request *request, const struct api_facts *
     if (query->epoch != 0 && query->epoch != kept) {
         char epoch[24];
         (void)snprintf(epoch, sizeof epoch, "%" PRIu64, query->epoch);
-        api_request_fail(request, EXIT_CODE_USAGE, "NOT_OPEN",
-                         "only the gates of the last move are kept (epoch %" PRIu64
-                         "). Its events: %s",
-                         kept, ADVICE(history, facts->state->services[service].name, epoch));
+        request_fail(request, EXIT_CODE_USAGE, "NOT_OPEN",
+                     "only the gates of the last move are kept (epoch %" PRIu64 "). Its events: %s",
+                     kept, ADVICE(history, facts->state->services[service].name, epoch));
         return;
     }
     answer_people(request, facts, stale, document_explain(facts, service, NULL));
 }
 
-static void answer_ready(struct api_request *request, const struct api_facts *facts, bool stale) {
+static void answer_ready(struct operator_request *request, const struct facts *facts, bool stale) {
     const Noctua__QueryRequest *query = request->message->query;
     const struct state *state = facts->state;
-    uint32_t service = api_request_find_service(request, facts, query->service);
+    uint32_t service = request_find_service(request, facts, query->service);
     if (service == NONE_INDEX) {
         return;
     }
     struct move_preview preview;
     uint32_t to = NONE_INDEX;
     if (query->to[0] != '\0') {
-        to = api_request_find_region(request, facts, query->to);
+        to = request_find_region(request, facts, query->to);
         if (to == NONE_INDEX) {
             return;
         }
     }
     enum core_error error = document_ready_move(facts, service, to, &preview);
     if (error != CORE_OK) {
-        api_request_fail(request, outcome_exit_code(error), core_error_name(error),
-                         "%s is not ready: %s", state->services[service].name,
-                         core_error_text(error));
+        request_fail(request, outcome_exit_code(error), core_error_name(error),
+                     "%s is not ready: %s", state->services[service].name, core_error_text(error));
         return;
     }
     bool ready = false;
@@ -187,34 +188,35 @@ static void answer_ready(struct api_request *request, const struct api_facts *fa
     answer.error_code = ready ? "" : "NOT_READY";
     const char *summary = json_string_value(json_object_get(answer.document, "summary"));
     (void)TEXT_COPY(answer.message, summary == NULL ? "" : summary);
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
-static void answer_service(struct api_request *request, const struct api_facts *facts, bool stale) {
-    uint32_t service = api_request_find_service(request, facts, request->message->query->service);
+static void answer_service(struct operator_request *request, const struct facts *facts,
+                           bool stale) {
+    uint32_t service = request_find_service(request, facts, request->message->query->service);
     if (service != NONE_INDEX) {
         answer_people(request, facts, stale, document_service(facts, service));
     }
 }
 
-static void answer_runs(struct api_request *request, const struct api_facts *facts, bool stale) {
+static void answer_runs(struct operator_request *request, const struct facts *facts, bool stale) {
     const Noctua__QueryRequest *query = request->message->query;
     if (query->service[0] != '\0' &&
-        api_request_find_service(request, facts, query->service) == NONE_INDEX) {
+        request_find_service(request, facts, query->service) == NONE_INDEX) {
         return;
     }
     if (query->epoch != 0 && state_find_run(facts->state, query->epoch) == NULL) {
-        api_request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
-                         "no run %" PRIu64 " is kept. See %s", query->epoch, ADVICE(runs));
+        request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
+                     "no run %" PRIu64 " is kept. See %s", query->epoch, ADVICE(runs));
         return;
     }
     answer_people(request, facts, stale, document_runs(facts, query->service, query->epoch));
 }
 
-static void answer_post_mortem(struct api_request *request, const struct api_facts *facts,
+static void answer_post_mortem(struct operator_request *request, const struct facts *facts,
                                bool stale) {
     const Noctua__QueryRequest *query = request->message->query;
-    uint32_t service = api_request_find_service(request, facts, query->service);
+    uint32_t service = request_find_service(request, facts, query->service);
     if (service == NONE_INDEX) {
         return;
     }
@@ -225,39 +227,39 @@ static void answer_post_mortem(struct api_request *request, const struct api_fac
     if (move != NULL) {
         answer_people(request, facts, stale, document_post_mortem(facts, service, move));
     } else if (query->epoch == s->execution.epoch) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NO_MOVE",
-                         "history has no end of move %s of %s. Its events: %s", epoch, s->name,
-                         ADVICE(history, s->name, epoch));
+        request_fail(request, EXIT_CODE_USAGE, "NO_MOVE",
+                     "history has no end of move %s of %s. Its events: %s", epoch, s->name,
+                     ADVICE(history, s->name, epoch));
     } else {
-        api_request_fail(request, EXIT_CODE_USAGE, "NO_MOVE",
-                         "no move of %s with epoch %s is kept. See %s", s->name, epoch,
-                         ADVICE(history, s->name));
+        request_fail(request, EXIT_CODE_USAGE, "NO_MOVE",
+                     "no move of %s with epoch %s is kept. See %s", s->name, epoch,
+                     ADVICE(history, s->name));
     }
 }
 
-static void answer_report(struct api_request *request, const struct api_facts *facts, bool stale) {
+static void answer_report(struct operator_request *request, const struct facts *facts, bool stale) {
     const Noctua__QueryRequest *query = request->message->query;
     if (query->epoch != 0) {
         answer_post_mortem(request, facts, stale);
     } else if (query->service[0] == '\0' ||
-               api_request_find_service(request, facts, query->service) != NONE_INDEX) {
+               request_find_service(request, facts, query->service) != NONE_INDEX) {
         uint64_t since_ms = query->since_ms < TIME_MAX_MS ? query->since_ms : TIME_MAX_MS;
         answer_people(request, facts, stale,
                       document_report_since(facts, query->service, since_ms));
     }
 }
 
-static void answer_query(struct api_request *request, const struct api_facts *facts, bool stale) {
+static void answer_query(struct operator_request *request, const struct facts *facts, bool stale) {
     static const struct {
         const char *what;
-        json_t *(*build)(const struct api_facts *);
-        void (*answer)(struct api_request *, const struct api_facts *, bool, json_t *);
+        json_t *(*build)(const struct facts *);
+        void (*answer)(struct operator_request *, const struct facts *, bool, json_t *);
     } documents[] = {{"status", document_status, answer_people},
                      {"nodes", document_nodes, answer_people},
                      {"version", document_version, answer_document}};
     static const struct {
         const char *what;
-        void (*answer)(struct api_request *, const struct api_facts *, bool);
+        void (*answer)(struct operator_request *, const struct facts *, bool);
     } questions[] = {{"service", answer_service}, {"explain", answer_explain},
                      {"history", answer_history}, {"ready", answer_ready},
                      {"runs", answer_runs},       {"report", answer_report}};
@@ -274,25 +276,25 @@ static void answer_query(struct api_request *request, const struct api_facts *fa
             return;
         }
     }
-    api_request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED",
-                     "this node can't answer '%.32s': status, service, explain, history, ready, "
-                     "nodes, version, runs or report",
-                     what);
+    request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED",
+                 "this node can't answer '%.32s': status, service, explain, history, ready, "
+                 "nodes, version, runs or report",
+                 what);
 }
 
 /* An old spec is a success: without a quorum, saving the spec is the first step of a recovery. */
-static void answer_spec(struct api_request *request, const struct api_facts *facts, bool stale) {
+static void answer_spec(struct operator_request *request, const struct facts *facts, bool stale) {
     const Noctua__SpecGetRequest *wanted = request->message->spec_get;
     const struct spec_revision *revision = state_find_revision(facts->state, wanted->index);
     struct answer answer = {.index = facts->state->applied_index, .stale = stale};
     if (!wanted->history && revision == NULL && wanted->index != 0) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NO_REVISION",
-                         "there is no revision %" PRIu64 " (the last %d are kept). See %s",
-                         wanted->index, SPEC_REVISION_MAX, ADVICE(spec_history));
+        request_fail(request, EXIT_CODE_USAGE, "NO_REVISION",
+                     "there is no revision %" PRIu64 " (the last %d are kept). See %s",
+                     wanted->index, SPEC_REVISION_MAX, ADVICE(spec_history));
         return;
     }
     if (!wanted->history && revision == NULL && stale) { /* the group may have one */
-        api_request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION", "there is no spec yet");
+        request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION", "there is no spec yet");
         return;
     }
     answer.document = wanted->history    ? document_revisions(facts)
@@ -301,12 +303,12 @@ static void answer_spec(struct api_request *request, const struct api_facts *fac
     if (stale) {
         say_age(request, facts, &answer);
     }
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
-static void answer_now(struct api_request *request, bool stale) {
-    const struct api_calls *calls = &request->server->calls;
-    struct api_facts facts;
+static void answer_now(struct operator_request *request, bool stale) {
+    const struct operator_calls *calls = &request->server->calls;
+    struct facts facts;
     /* A watch and a command's ID go by an index that is committed. */
     bool is_old = stale && request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
                   request->message->body_case != NOCTUA__REQUEST__BODY_HELLO;
@@ -326,23 +328,23 @@ static void answer_now(struct api_request *request, bool stale) {
         answer_spec(request, &facts, stale);
         break;
     case NOCTUA__REQUEST__BODY_WATCH:
-        api_watch_begin(request, &facts, stale);
+        watch_begin(request, &facts, stale);
         break;
     case NOCTUA__REQUEST__BODY_MOVE:
-        api_command_preview_move(request, &facts, stale);
+        operator_command_preview_move(request, &facts, stale);
         break;
     case NOCTUA__REQUEST__BODY_RUN:
-        api_run_preview(request, &facts, stale);
+        operator_run_preview(request, &facts, stale);
         break;
     default:
-        api_command_check_spec(request, &facts, stale);
+        operator_command_check_spec(request, &facts, stale);
         break;
     }
 }
 
 static void on_barrier(void *context, enum error_code error) {
-    struct api_request *request = context;
-    if (!api_request_resume(request)) {
+    struct operator_request *request = context;
+    if (!request_resume(request)) {
         return;
     }
     if (error == ERROR_OK) {
@@ -350,23 +352,23 @@ static void on_barrier(void *context, enum error_code error) {
     } else if (request->message->allow_stale) {
         answer_now(request, true);
     } else {
-        api_request_fail_not_leader(request);
+        request_fail_not_leader(request);
     }
-    api_request_end(request);
+    request_end(request);
 }
 
-void api_query_begin(struct api_request *request) {
-    struct api_facts facts;
-    const struct api_calls *calls = &request->server->calls;
+void query_begin(struct operator_request *request) {
+    struct facts facts;
+    const struct operator_calls *calls = &request->server->calls;
     calls->facts(calls->context, &facts);
     if (facts.leads) {
         request->waiting = true;
         calls->barrier(calls->context, on_barrier, request);
-    } else if (api_pass_on(request, &facts)) {
+    } else if (pass_on(request, &facts)) {
         return;
     } else if (request->message->allow_stale) {
         answer_now(request, true);
     } else {
-        api_request_fail_not_leader(request);
+        request_fail_not_leader(request);
     }
 }

@@ -13,7 +13,7 @@
 #include "server_private.h"
 
 /* The service that a request is about; NONE_INDEX: none or all. */
-static uint32_t service_of(const Noctua__Request *message, const struct api_facts *facts) {
+static uint32_t service_of(const Noctua__Request *message, const struct facts *facts) {
     const char *name = "";
     switch (message->body_case) {
     case NOCTUA__REQUEST__BODY_MOVE:
@@ -34,7 +34,7 @@ static uint32_t service_of(const Noctua__Request *message, const struct api_fact
 }
 
 /* The plan as it is carried out, in the form of a preview. */
-static void plan_of_execution(const struct api_facts *facts, uint32_t service,
+static void plan_of_execution(const struct facts *facts, uint32_t service,
                               struct move_preview *ret) {
     const struct execution *execution = &facts->state->services[service].execution;
     memset(ret, 0, sizeof *ret);
@@ -55,8 +55,7 @@ static void plan_of_execution(const struct api_facts *facts, uint32_t service,
     }
 }
 
-json_t *api_result_moved(const struct api_facts *facts, uint32_t service, uint64_t index,
-                         bool repeated) {
+json_t *result_moved(const struct facts *facts, uint32_t service, uint64_t index, bool repeated) {
     struct move_preview preview;
     plan_of_execution(facts, service, &preview);
     json_t *document = document_plan(facts, &preview);
@@ -78,8 +77,8 @@ static void say_unprepared(const struct state *state, uint32_t service, struct a
     }
 }
 
-static void say_moved(const struct api_facts *facts, uint32_t service, uint64_t index,
-                      bool repeated, struct answer *answer) {
+static void say_moved(const struct facts *facts, uint32_t service, uint64_t index, bool repeated,
+                      struct answer *answer) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
     const char *name = state->services[service].name;
@@ -89,7 +88,7 @@ static void say_moved(const struct api_facts *facts, uint32_t service, uint64_t 
                        ADVICE(history, name));
         return;
     }
-    answer->document = api_result_moved(facts, service, index, repeated);
+    answer->document = result_moved(facts, service, index, repeated);
     if (execution->kind == EXECUTION_PREPARE) {
         bool arms = execution->steps[execution->step_count - 1].kind == STEP_DNS;
         (void)snprintf(answer->message, sizeof answer->message,
@@ -135,8 +134,7 @@ static json_t *override_document(const struct override *held) {
 }
 
 /* "us-east-1 still down (31s)." of a veto in the middle of a suspicion. */
-static void say_still_down(const struct api_facts *facts, uint32_t service, char *text,
-                           size_t size) {
+static void say_still_down(const struct facts *facts, uint32_t service, char *text, size_t size) {
     const struct state *state = facts->state;
     text[0] = '\0';
     if (service == NONE_INDEX || !state->services[service].suspect.open) {
@@ -150,7 +148,7 @@ static void say_still_down(const struct api_facts *facts, uint32_t service, char
                    document_duration(for_ms, since));
 }
 
-static void say_override(const struct api_facts *facts, const Noctua__OverrideRequest *request,
+static void say_override(const struct facts *facts, const Noctua__OverrideRequest *request,
                          uint32_t service, uint64_t index, struct answer *answer) {
     static const char *const words[] = {"vetoed", "paused", "in maintenance"};
     const struct override *held = find_override(facts->state, index);
@@ -209,8 +207,7 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
 }
 
 /* False: the approval was of a failover, and not of an undo or a redirection. */
-static bool say_turn_approved(const struct api_facts *facts, uint32_t service,
-                              struct answer *answer) {
+static bool say_turn_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     struct course course;
@@ -238,7 +235,7 @@ static bool say_turn_approved(const struct api_facts *facts, uint32_t service,
 }
 
 /* An approval reads as "done": so the answer names whatever still holds the move. */
-static void say_approved(const struct api_facts *facts, uint32_t service, struct answer *answer) {
+static void say_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
     const char *to = document_region_name(facts->state, s->suspect.approved_to);
     struct outage outage;
@@ -257,7 +254,7 @@ static void say_approved(const struct api_facts *facts, uint32_t service, struct
                    moves ? command : ADVICE(explain, s->name));
 }
 
-static void say_choice(const struct api_facts *facts, const Noctua__ChoiceRequest *request,
+static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *request,
                        uint32_t service, struct answer *answer) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -284,7 +281,7 @@ static void say_choice(const struct api_facts *facts, const Noctua__ChoiceReques
     }
 }
 
-static void say_spec(const struct api_facts *facts, uint64_t index, struct answer *answer) {
+static void say_spec(const struct facts *facts, uint64_t index, struct answer *answer) {
     const struct state *state = facts->state;
     json_t *to_adopt = json_array();
     const char *first = NULL;
@@ -309,7 +306,7 @@ static void say_spec(const struct api_facts *facts, uint64_t index, struct answe
                    warns ? warning : "");
 }
 
-static void say_done(const struct api_request *request, const struct api_facts *facts,
+static void say_done(const struct operator_request *request, const struct facts *facts,
                      uint64_t index, bool repeated, struct answer *answer) {
     const Noctua__Request *message = request->message;
     uint32_t service = service_of(message, facts);
@@ -332,7 +329,7 @@ static void say_done(const struct api_request *request, const struct api_facts *
         break;
     case NOCTUA__REQUEST__BODY_RUN:
     case NOCTUA__REQUEST__BODY_RUN_CHOICE:
-        api_run_say_done(message, facts, index, answer);
+        operator_run_say_done(message, facts, index, answer);
         break;
     default:
         (void)TEXT_COPY(answer->message, "automation goes on");
@@ -340,7 +337,7 @@ static void say_done(const struct api_request *request, const struct api_facts *
     }
 }
 
-static void say_refused(const struct api_request *request, const struct api_facts *facts,
+static void say_refused(const struct operator_request *request, const struct facts *facts,
                         enum core_error result, struct answer *answer) {
     uint32_t service = service_of(request->message, facts);
     answer->exit_code = outcome_exit_code(result);
@@ -371,9 +368,9 @@ static const char *kind_word(const Noctua__Request *message) {
     }
 }
 
-void api_result_answer(struct api_request *request, enum core_error result, uint64_t index,
-                       bool repeated) {
-    struct api_facts facts;
+void result_answer(struct operator_request *request, enum core_error result, uint64_t index,
+                   bool repeated) {
+    struct facts facts;
     request->server->calls.facts(request->server->calls.context, &facts);
     if (result == CORE_DUPLICATE) {
         /* The same command was under way twice: the first one's answer is this one's. */
@@ -393,5 +390,5 @@ void api_result_answer(struct api_request *request, enum core_error result, uint
               LOG_TEXT("command", kind_word(request->message)),
               LOG_TEXT("result", core_error_name(result)), LOG_U64("index", index),
               LOG_BOOL("repeated", repeated));
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }

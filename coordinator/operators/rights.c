@@ -5,8 +5,8 @@
 #include "base/text.h"
 #include "server_private.h"
 
-bool api_client_has_role(const struct api_client *client, enum command_kind kind,
-                         char why[ANSWER_MESSAGE_SIZE]) {
+bool operator_client_has_role(const struct operator_client *client, enum command_kind kind,
+                              char why[ANSWER_MESSAGE_SIZE]) {
     if (client->role >= command_least_role(kind)) {
         return true;
     }
@@ -16,8 +16,8 @@ bool api_client_has_role(const struct api_client *client, enum command_kind kind
     return false;
 }
 
-bool api_client_owns(const struct api_client *client, const struct api_facts *facts,
-                     const char *service, char why[ANSWER_MESSAGE_SIZE]) {
+bool operator_client_owns(const struct operator_client *client, const struct facts *facts,
+                          const char *service, char why[ANSWER_MESSAGE_SIZE]) {
     const struct state *state = facts->state;
     if (client->role != ROLE_OPERATOR || client->owners[0] == '\0') {
         return true;
@@ -41,12 +41,12 @@ bool api_client_owns(const struct api_client *client, const struct api_facts *fa
     return false;
 }
 
-bool api_request_may_act(struct api_request *request, const struct api_facts *facts,
-                         const char *service) {
+bool request_may_act(struct operator_request *request, const struct facts *facts,
+                     const char *service) {
     char why[ANSWER_MESSAGE_SIZE];
-    if (api_client_owns(request->client, facts, service, why)) {
+    if (operator_client_owns(request->client, facts, service, why)) {
         return true;
     }
-    api_request_fail(request, EXIT_CODE_NOT_AUTHORISED, "OWNER", "%s", why);
+    request_fail(request, EXIT_CODE_NOT_AUTHORISED, "OWNER", "%s", why);
     return false;
 }

@@ -10,7 +10,7 @@
 #include "server_private.h"
 #include "yaml/input_pattern.h"
 
-static uint32_t find_runbook(struct api_request *request, const struct spec_service *service,
+static uint32_t find_runbook(struct operator_request *request, const struct spec_service *service,
                              const char *name) {
     const char *names[RUNBOOK_MAX];
     uint32_t found = spec_find_runbook(service, name);
@@ -21,17 +21,17 @@ static uint32_t find_runbook(struct api_request *request, const struct spec_serv
         names[i] = service->runbooks[i].name;
     }
     if (service->runbook_count == 0) {
-        api_request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
-                         "%s has no `runbooks` in its spec", service->name);
+        request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
+                     "%s has no `runbooks` in its spec", service->name);
     } else {
-        api_request_fail_unknown(request, core_error_name(CORE_NO_RUN), "runbook", name, names,
-                                 service->runbook_count);
+        request_fail_unknown(request, core_error_name(CORE_NO_RUN), "runbook", name, names,
+                             service->runbook_count);
     }
     return NONE_INDEX;
 }
 
 /* One value of --set. False: refused, answered. */
-static bool take_input(struct api_request *request, const struct spec_runbook *runbook,
+static bool take_input(struct operator_request *request, const struct spec_runbook *runbook,
                        const Noctua__RunInput *given, struct run_input *ret) {
     const char *names[RUN_INPUT_MAX];
     uint32_t place = spec_find_input(runbook, given->name);
@@ -39,51 +39,51 @@ static bool take_input(struct api_request *request, const struct spec_runbook *r
         names[i] = runbook->inputs[i].name;
     }
     if (runbook->input_count == 0) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "%s has no `inputs` in the spec: leave --set out", runbook->name);
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "%s has no `inputs` in the spec: leave --set out", runbook->name);
         return false;
     }
     if (place == NONE_INDEX) {
-        api_request_fail_unknown(request, "MALFORMED", "input", given->name, names,
-                                 runbook->input_count);
+        request_fail_unknown(request, "MALFORMED", "input", given->name, names,
+                             runbook->input_count);
         return false;
     }
     const struct spec_run_input *input = &runbook->inputs[place];
     if (given->value[0] == '\0' || !text_is_line(given->value) ||
         !TEXT_COPY(ret->value, given->value)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "the value of %s is one line of 1 to %d bytes", input->name,
-                         RUN_INPUT_SIZE - 1);
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "the value of %s is one line of 1 to %d bytes", input->name,
+                     RUN_INPUT_SIZE - 1);
         return false;
     }
     if (!input_pattern_matches(input->pattern, given->value)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "'%s' doesn't match the pattern of %s: %s", given->value, input->name,
-                         input->pattern);
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "'%s' doesn't match the pattern of %s: %s", given->value, input->name,
+                     input->pattern);
         return false;
     }
     return TEXT_COPY(ret->name, input->name);
 }
 
-static void fail_unfilled(struct api_request *request, const struct spec_runbook *runbook,
+static void fail_unfilled(struct operator_request *request, const struct spec_runbook *runbook,
                           const struct run *run) {
     for (uint32_t i = 0; i < run->input_count; i++) {
         if (run->inputs[i].value[0] == '\0') {
             char example[NAME_SIZE + 8];
             (void)snprintf(example, sizeof example, "%s=VALUE", run->inputs[i].name);
-            api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                             "%s needs a value for %s that matches %s. Type: %s", run->runbook,
-                             run->inputs[i].name, runbook->inputs[i].pattern,
-                             ADVICE(run_with_input, run->service, run->runbook, example));
+            request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                         "%s needs a value for %s that matches %s. Type: %s", run->runbook,
+                         run->inputs[i].name, runbook->inputs[i].pattern,
+                         ADVICE(run_with_input, run->service, run->runbook, example));
             return;
         }
     }
-    api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                     "with these inputs, a step has more than %d characters", RUN_TEXT_SIZE - 1);
+    request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                 "with these inputs, a step has more than %d characters", RUN_TEXT_SIZE - 1);
 }
 
 /* The run as the request would start it. False: refused, answered. */
-static bool make_run(struct api_request *request, const struct spec_service *service,
+static bool make_run(struct operator_request *request, const struct spec_service *service,
                      const struct spec_runbook *runbook, struct run *ret) {
     const Noctua__RunRequest *wanted = request->message->run;
     struct run_input given[RUN_INPUT_MAX] = {{"", ""}};
@@ -95,8 +95,7 @@ static bool make_run(struct api_request *request, const struct spec_service *ser
         }
         for (uint32_t earlier = 0; earlier < count; earlier++) {
             if (text_equal(given[earlier].name, input.name)) {
-                api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s is set twice",
-                                 input.name);
+                request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s is set twice", input.name);
                 return false;
             }
         }
@@ -112,12 +111,12 @@ static bool make_run(struct api_request *request, const struct spec_service *ser
     return true;
 }
 
-void api_run_preview(struct api_request *request, const struct api_facts *facts, bool stale) {
+void operator_run_preview(struct operator_request *request, const struct facts *facts, bool stale) {
     const Noctua__RunRequest *wanted = request->message->run;
     const struct state *state = facts->state;
     struct answer answer = {.index = state->applied_index, .stale = stale};
     char why[ANSWER_MESSAGE_SIZE];
-    uint32_t service = api_request_find_service(request, facts, wanted->service);
+    uint32_t service = request_find_service(request, facts, wanted->service);
     if (service == NONE_INDEX) {
         return;
     }
@@ -127,12 +126,12 @@ void api_run_preview(struct api_request *request, const struct api_facts *facts,
     if (runbook == NONE_INDEX || !make_run(request, spec, &spec->runbooks[runbook], &run)) {
         return;
     }
-    bool may = api_client_has_role(request->client, COMMAND_RUN, why) &&
-               api_client_owns(request->client, facts, state->services[service].name, why);
+    bool may = operator_client_has_role(request->client, COMMAND_RUN, why) &&
+               operator_client_owns(request->client, facts, state->services[service].name, why);
     answer.document = document_runbook(facts, &run);
     document_set(answer.document, "spec_index", document_number(state->spec_index));
     document_set(answer.document, "may_not", may ? NULL : document_text(why));
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
 /* The open run of the same runbook: whoever restores twice at once destroys both. */
@@ -147,19 +146,18 @@ static const struct run *find_open(const struct state *state, const struct comma
     return NULL;
 }
 
-void api_run_begin(struct api_request *request, const struct api_facts *facts) {
+void operator_run_begin(struct operator_request *request, const struct facts *facts) {
     const Noctua__RunRequest *wanted = request->message->run;
     const struct state *state = facts->state;
-    if (!api_command_make(request, COMMAND_RUN, wanted->reason)) {
+    if (!operator_command_make(request, COMMAND_RUN, wanted->reason)) {
         return;
     }
     struct command_run *c = &request->command->run;
-    uint32_t service = api_request_find_service(request, facts, wanted->service);
+    uint32_t service = request_find_service(request, facts, wanted->service);
     uint32_t runbook = service == NONE_INDEX
                            ? NONE_INDEX
                            : find_runbook(request, &state->spec.services[service], wanted->runbook);
-    if (runbook == NONE_INDEX ||
-        !api_request_may_act(request, facts, state->services[service].name)) {
+    if (runbook == NONE_INDEX || !request_may_act(request, facts, state->services[service].name)) {
         return;
     }
     const struct spec_service *spec = &state->spec.services[service];
@@ -173,17 +171,17 @@ void api_run_begin(struct api_request *request, const struct api_facts *facts) {
     c->input_count = run.input_count;
     c->spec_index = wanted->spec_index != 0 ? wanted->spec_index : state->spec_index;
     c->hold_until_ms = run_hold_end_ms(&spec->runbooks[runbook],
-                                       api_group_time_ms(facts, request->message->wall_ms));
+                                       operator_group_time_ms(facts, request->message->wall_ms));
     const struct run *open = find_open(state, c);
     if (open != NULL) {
         char number[24];
         (void)snprintf(number, sizeof number, "%" PRIu64, open->number);
-        api_request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_IN_PROGRESS),
-                         "%s runs already, since %s started it: %s", c->runbook, open->actor,
-                         ADVICE(runs, number));
+        request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_IN_PROGRESS),
+                     "%s runs already, since %s started it: %s", c->runbook, open->actor,
+                     ADVICE(runs, number));
         return;
     }
-    api_command_propose(request);
+    operator_command_propose(request);
 }
 
 /* Why the run can't be decided about so; else NULL. */
@@ -201,7 +199,7 @@ static const char *why_not(const struct run *run, enum run_choice choice, bool n
 
 /* A second restore beside one that still runs is worse than none. So retry and skip need a person's
  * word that the step's silent node is dead. False: refused, answered. */
-static bool take_dead_node(struct api_request *request, const struct api_facts *facts,
+static bool take_dead_node(struct operator_request *request, const struct facts *facts,
                            const struct run *run, const char *number, uint64_t *ret_id) {
     const Noctua__RunChoiceRequest *wanted = request->message->run_choice;
     bool retries = wanted->choice == NOCTUA__RUN_CHOICE__CHOICE_RETRY;
@@ -214,7 +212,7 @@ static bool take_dead_node(struct api_request *request, const struct api_facts *
         if (!can_declare || document_unsure_node(facts, run) == NULL) {
             return true;
         }
-        api_request_fail(
+        request_fail(
             request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
             "%s is silent, and may still run the program. If you know that its machine is off: %s",
             silent->name,
@@ -223,13 +221,13 @@ static bool take_dead_node(struct api_request *request, const struct api_facts *
         return false;
     }
     if (silent == NULL || !text_equal(silent->name, wanted->dead_node)) {
-        api_request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
-                         "'%.64s' is not a silent node with the program of run %s: %s",
-                         wanted->dead_node, number, ADVICE(runs, number));
+        request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
+                     "'%.64s' is not a silent node with the program of run %s: %s",
+                     wanted->dead_node, number, ADVICE(runs, number));
         return false;
     }
     if (!can_declare) {
-        api_request_fail(
+        request_fail(
             request, EXIT_CODE_REFUSED, core_error_name(CORE_NOT_SUPPORTED),
             "--declare-dead needs this version on every node: wait for the step's timeout");
         return false;
@@ -239,51 +237,51 @@ static bool take_dead_node(struct api_request *request, const struct api_facts *
 }
 
 /* False: refused, answered. */
-static bool may_decide(struct api_request *request, const struct run *run, enum run_choice choice) {
+static bool may_decide(struct operator_request *request, const struct run *run,
+                       enum run_choice choice) {
     if ((choice == CHOICE_APPROVE || choice == CHOICE_SKIP) &&
         run_needs_another(run, &run->steps[run->step], request->client->actor)) {
-        api_request_fail(
-            request, EXIT_CODE_NOT_AUTHORISED, core_error_name(CORE_ROLE),
-            "%s started this run, and the step says `by: another`: ask another operator",
-            run->actor);
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, core_error_name(CORE_ROLE),
+                     "%s started this run, and the step says `by: another`: ask another operator",
+                     run->actor);
         return false;
     }
     return true;
 }
 
-void api_run_choice_begin(struct api_request *request, const struct api_facts *facts) {
+void operator_run_choice_begin(struct operator_request *request, const struct facts *facts) {
     const Noctua__RunChoiceRequest *wanted = request->message->run_choice;
     const struct run *run = state_find_run(facts->state, wanted->number);
     char number[24];
     (void)snprintf(number, sizeof number, "%" PRIu64, wanted->number);
-    if (!api_command_make(request, COMMAND_RUN_CHOICE, wanted->reason)) {
+    if (!operator_command_make(request, COMMAND_RUN_CHOICE, wanted->reason)) {
         return;
     }
     if ((unsigned)wanted->choice >= RUN_CHOICE_COUNT) {
-        api_request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of choice");
+        request_fail(request, EXIT_CODE_USAGE, "NOT_SUPPORTED", "unknown kind of choice");
         return;
     }
     if (run == NULL) {
-        api_request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
-                         "no run %s is kept. See %s", number, ADVICE(runs));
+        request_fail(request, EXIT_CODE_USAGE, core_error_name(CORE_NO_RUN),
+                     "no run %s is kept. See %s", number, ADVICE(runs));
         return;
     }
     enum run_choice choice = (enum run_choice)wanted->choice;
     uint64_t dead_node_id = 0;
-    if (!api_request_may_act(request, facts, run->service) ||
+    if (!request_may_act(request, facts, run->service) ||
         !take_dead_node(request, facts, run, number, &dead_node_id)) {
         return;
     }
     const char *why = why_not(run, choice, dead_node_id != 0);
     if (why != NULL) {
-        api_request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE), "run %s %s: %s",
-                         number, why, ADVICE(runs, number));
+        request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE), "run %s %s: %s",
+                     number, why, ADVICE(runs, number));
         return;
     }
     if (wanted->step != 0 && wanted->step != run->step + 1) {
-        api_request_fail(request, EXIT_CODE_PLAN_CHANGED, core_error_name(CORE_CHANGED),
-                         "run %s is at step %" PRIu32 " now: %s", number, run->step + 1,
-                         ADVICE(runs, number));
+        request_fail(request, EXIT_CODE_PLAN_CHANGED, core_error_name(CORE_CHANGED),
+                     "run %s is at step %" PRIu32 " now: %s", number, run->step + 1,
+                     ADVICE(runs, number));
         return;
     }
     request->command->run_choice = (struct command_run_choice){.number = wanted->number,
@@ -291,12 +289,12 @@ void api_run_choice_begin(struct api_request *request, const struct api_facts *f
                                                                .choice = choice,
                                                                .dead_node_id = dead_node_id};
     if (may_decide(request, run, choice)) {
-        api_command_propose(request);
+        operator_command_propose(request);
     }
 }
 
-void api_run_say_done(const Noctua__Request *message, const struct api_facts *facts, uint64_t index,
-                      struct answer *answer) {
+void operator_run_say_done(const Noctua__Request *message, const struct facts *facts,
+                           uint64_t index, struct answer *answer) {
     static const char *const said[RUN_CHOICE_COUNT] = {
         [CHOICE_APPROVE] = "approved: the run goes on",
         [CHOICE_RETRY] = "the step starts again",

@@ -13,11 +13,11 @@
 #define SWEEP_MS 500
 #define REFUSED_LOG_MS 1000 /* one line so often, whatever a scanner does */
 
-static uint64_t server_now_ms(const struct api_server *server) {
+static uint64_t server_now_ms(const struct operator_server *server) {
     return clock_boottime_ms(&server->clock);
 }
 
-void api_server_settle(struct api_server *server) {
+void operator_server_settle(struct operator_server *server) {
     if (!server->closing || server->client_count > 0 || server->request_count > 0 ||
         !server->listener_closed || !server->sweep_closed) {
         return;
@@ -30,7 +30,7 @@ void api_server_settle(struct api_server *server) {
     }
 }
 
-void api_client_close(struct api_client *client) {
+void operator_client_close(struct operator_client *client) {
     if (client->closing) {
         return;
     }
@@ -39,11 +39,11 @@ void api_client_close(struct api_client *client) {
     if (client->stream != NULL) {
         tls_stream_close(client->stream);
     } else {
-        api_pass_send_reply(client, NULL, 0);
+        pass_send_reply(client, NULL, 0);
     }
 }
 
-void api_client_add(struct api_server *server, struct api_client *client) {
+void operator_client_add(struct operator_server *server, struct operator_client *client) {
     client->server = server;
     client->active_ms = server_now_ms(server);
     frame_parser_init(&client->parser, FRAME_SET(FRAME_REQUEST), 0);
@@ -56,10 +56,10 @@ void api_client_add(struct api_server *server, struct api_client *client) {
     server->connection_count += client->stream != NULL;
 }
 
-static void remove_client(struct api_client *client) {
-    struct api_server *server = client->server;
+static void remove_client(struct operator_client *client) {
+    struct operator_server *server = client->server;
     if (client->request != NULL) {
-        api_request_abandon(client->request);
+        request_abandon(client->request);
     }
     if (client->previous == NULL) {
         server->clients = client->next;
@@ -76,18 +76,18 @@ static void remove_client(struct api_client *client) {
 }
 
 static void on_closed(struct tls_stream *stream, const struct error *error, void *context) {
-    struct api_client *client = context;
-    struct api_server *server = client->server;
+    struct operator_client *client = context;
+    struct operator_server *server = client->server;
     (void)stream;
     (void)error;
     remove_client(client);
-    api_server_settle(server);
+    operator_server_settle(server);
 }
 
 /* Clients without a stream whose request is answered: nobody tells that they are gone. */
-static void remove_answered(struct api_server *server) {
-    struct api_client *next;
-    for (struct api_client *c = server->clients; c != NULL; c = next) {
+static void remove_answered(struct operator_server *server) {
+    struct operator_client *next;
+    for (struct operator_client *c = server->clients; c != NULL; c = next) {
         next = c->next;
         if (c->stream == NULL && c->closing) {
             remove_client(c);
@@ -97,10 +97,10 @@ static void remove_answered(struct api_server *server) {
 
 static void on_data(struct tls_stream *stream, const void *bytes, size_t size_bytes,
                     void *context) {
-    struct api_client *client = context;
+    struct operator_client *client = context;
     (void)stream;
     if (!client->closing) {
-        api_session_take(client, bytes, size_bytes);
+        session_take(client, bytes, size_bytes);
     }
 }
 
@@ -113,21 +113,21 @@ static enum role role_of(const struct tls_peer *peer) {
 }
 
 /* Room for one more: the connection that has been idle longest goes. */
-static bool make_room(struct api_server *server) {
-    struct api_client *idlest = NULL;
-    for (struct api_client *c = server->clients; c != NULL; c = c->next) {
+static bool make_room(struct operator_server *server) {
+    struct operator_client *idlest = NULL;
+    for (struct operator_client *c = server->clients; c != NULL; c = c->next) {
         bool idle = !c->closing && c->stream != NULL && c->request == NULL && !c->watch.open;
         if (idle && (idlest == NULL || c->active_ms < idlest->active_ms)) {
             idlest = c;
         }
     }
     if (idlest != NULL) {
-        api_client_close(idlest);
+        operator_client_close(idlest);
     }
     return idlest != NULL;
 }
 
-static void log_refused(struct api_server *server, const char *address, const char *why) {
+static void log_refused(struct operator_server *server, const char *address, const char *why) {
     uint64_t now_ms = server_now_ms(server);
     if (server->refused_logged_ms == 0 || now_ms - server->refused_logged_ms >= REFUSED_LOG_MS) {
         server->refused_logged_ms = now_ms;
@@ -139,10 +139,10 @@ static void on_stream(struct tls_listener *listener, struct tls_stream *stream,
                       const struct tls_peer *peer, void *context) {
     static const struct tls_stream_callbacks callbacks = {.on_data = on_data,
                                                           .on_closed = on_closed};
-    struct api_server *server = context;
+    struct operator_server *server = context;
     (void)listener;
-    bool full = server->connection_count >= API_CLIENT_MAX && !make_room(server);
-    struct api_client *client = full || server->closing ? NULL : calloc(1, sizeof *client);
+    bool full = server->connection_count >= OPERATOR_CLIENT_MAX && !make_room(server);
+    struct operator_client *client = full || server->closing ? NULL : calloc(1, sizeof *client);
     if (client == NULL) {
         log_refused(server, tls_stream_address(stream), "too many connections");
         tls_stream_close(stream);
@@ -152,7 +152,7 @@ static void on_stream(struct tls_listener *listener, struct tls_stream *stream,
     client->role = role_of(peer);
     (void)TEXT_COPY(client->actor, peer->name);
     memcpy(client->owners, peer->owners, sizeof client->owners);
-    api_client_add(server, client);
+    operator_client_add(server, client);
     tls_stream_attach(stream, &callbacks, client);
 }
 
@@ -162,36 +162,36 @@ static void on_rejected(struct tls_listener *listener, const char *address,
     log_refused(context, address, error->message);
 }
 
-static void sweep_client(struct api_client *client, uint64_t now_ms) {
-    struct api_request *request = client->request;
-    if (request != NULL && now_ms - request->begun_ms >= API_REQUEST_MS) {
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "TIMEOUT",
-                         "no answer from the group in %d s; a command may still take effect: "
-                         "repeat it with the same id",
-                         API_REQUEST_MS / 1000);
+static void sweep_client(struct operator_client *client, uint64_t now_ms) {
+    struct operator_request *request = client->request;
+    if (request != NULL && now_ms - request->begun_ms >= OPERATOR_REQUEST_MS) {
+        request_fail(request, EXIT_CODE_UNREACHABLE, "TIMEOUT",
+                     "no answer from the group in %d s; a command may still take effect: "
+                     "repeat it with the same id",
+                     OPERATOR_REQUEST_MS / 1000);
     } else if (request == NULL && !client->watch.open &&
-               now_ms - client->active_ms >= API_IDLE_MS) {
-        api_client_close(client);
+               now_ms - client->active_ms >= OPERATOR_IDLE_MS) {
+        operator_client_close(client);
     }
 }
 
 static void on_sweep(uv_timer_t *timer) {
-    struct api_server *server = timer->data;
+    struct operator_server *server = timer->data;
     uint64_t now_ms = server_now_ms(server);
-    for (struct api_client *c = server->clients; c != NULL; c = c->next) {
+    for (struct operator_client *c = server->clients; c != NULL; c = c->next) {
         if (!c->closing) {
             sweep_client(c, now_ms); /* a connection's memory goes later, in on_closed */
         }
     }
     remove_answered(server);
-    api_pass_sweep(server);
-    api_server_on_applied(server); /* signs of life, and what was held back */
+    pass_sweep(server);
+    operator_server_on_applied(server); /* signs of life, and what was held back */
 }
 
-void api_server_on_applied(struct api_server *server) {
-    struct api_facts facts;
+void operator_server_on_applied(struct operator_server *server) {
+    struct facts facts;
     bool gathered = false;
-    for (struct api_client *c = server->clients; c != NULL; c = c->next) {
+    for (struct operator_client *c = server->clients; c != NULL; c = c->next) {
         if (!c->watch.open || c->closing) {
             continue;
         }
@@ -199,26 +199,26 @@ void api_server_on_applied(struct api_server *server) {
             gathered = true;
             server->calls.facts(server->calls.context, &facts);
         }
-        api_watch_feed(c, &facts);
+        watch_feed(c, &facts);
     }
 }
 
 static void on_sweep_closed(uv_handle_t *handle) {
-    struct api_server *server = handle->data;
+    struct operator_server *server = handle->data;
     server->sweep_closed = true;
     remove_answered(server);
-    api_server_settle(server);
+    operator_server_settle(server);
 }
 
 static void on_listener_closed(void *context) {
-    struct api_server *server = context;
+    struct operator_server *server = context;
     server->listener_closed = true;
-    api_server_settle(server);
+    operator_server_settle(server);
 }
 
-enum error_code api_server_create(const struct api_server_options *options,
-                                  struct api_server **ret_server, struct error *error) {
-    struct api_server *server = calloc(1, sizeof *server);
+enum error_code operator_server_create(const struct operator_server_options *options,
+                                       struct operator_server **ret_server, struct error *error) {
+    struct operator_server *server = calloc(1, sizeof *server);
     if (server == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the client API");
     }
@@ -230,8 +230,8 @@ enum error_code api_server_create(const struct api_server_options *options,
     struct tls_listener_options listen = {
         .host = options->host,
         .port = options->port,
-        .max_connections = 2 * API_CLIENT_MAX,
-        .max_buffered_bytes = API_OUTPUT_MAX_BYTES,
+        .max_connections = 2 * OPERATOR_CLIENT_MAX,
+        .max_buffered_bytes = OPERATOR_OUTPUT_MAX_BYTES,
         .on_stream = on_stream,
         .on_rejected = on_rejected,
         .context = server,
@@ -251,37 +251,38 @@ enum error_code api_server_create(const struct api_server_options *options,
     return ERROR_OK;
 }
 
-uint16_t api_server_port(const struct api_server *server) {
+uint16_t operator_server_port(const struct operator_server *server) {
     return tls_listener_port(server->listener);
 }
 
-void api_server_set_identity(struct api_server *server, struct tls_identity *identity) {
+void operator_server_set_identity(struct operator_server *server, struct tls_identity *identity) {
     struct error why;
     tls_listener_set_identity(server->listener, identity);
-    for (struct api_client *c = server->clients; c != NULL; c = c->next) {
+    for (struct operator_client *c = server->clients; c != NULL; c = c->next) {
         if (!c->closing && c->stream != NULL &&
             tls_stream_verify_again(c->stream, identity, &why) != ERROR_OK) {
             LOG_EVENT(API_CLIENT_CLOSED, LOG_TEXT("actor", c->actor),
                       LOG_TEXT("address", tls_stream_address(c->stream)),
                       LOG_TEXT("why", why.message));
-            api_client_close(c); /* its memory goes later, in on_closed */
+            operator_client_close(c); /* its memory goes later, in on_closed */
         }
     }
 }
 
-uint32_t api_server_request_count(const struct api_server *server) {
+uint32_t operator_server_request_count(const struct operator_server *server) {
     return server->request_count;
 }
 
-void api_server_close(struct api_server *server, void (*closed)(void *context), void *context) {
+void operator_server_close(struct operator_server *server, void (*closed)(void *context),
+                           void *context) {
     assert(!server->closing);
     server->closing = true;
     server->closed = closed;
     server->closed_context = context;
-    for (struct api_client *c = server->clients; c != NULL; c = c->next) {
-        api_client_close(c);
+    for (struct operator_client *c = server->clients; c != NULL; c = c->next) {
+        operator_client_close(c);
     }
-    api_pass_end(server);
+    pass_end(server);
     uv_close((uv_handle_t *)&server->sweep, on_sweep_closed);
     tls_listener_close(server->listener, on_listener_closed, server);
 }

@@ -13,8 +13,8 @@
 
 #define REQUEST_VERSION 1
 
-void api_request_end(struct api_request *request) {
-    struct api_server *server = request->server;
+void request_end(struct operator_request *request) {
+    struct operator_server *server = request->server;
     if (request->waiting) {
         return;
     }
@@ -25,24 +25,24 @@ void api_request_end(struct api_request *request) {
     free(request->preview);
     free(request);
     server->request_count--;
-    api_server_settle(server);
+    operator_server_settle(server);
 }
 
-void api_request_abandon(struct api_request *request) {
+void request_abandon(struct operator_request *request) {
     request->client->request = NULL;
     request->client = NULL;
 }
 
-bool api_request_resume(struct api_request *request) {
-    struct api_client *client = request->client;
+bool request_resume(struct operator_request *request) {
+    struct operator_client *client = request->client;
     request->waiting = false;
     if (client != NULL && !client->closing) {
         return true;
     }
     if (client != NULL) {
-        api_request_abandon(request);
+        request_abandon(request);
     }
-    api_request_end(request);
+    request_end(request);
     return false;
 }
 
@@ -58,7 +58,7 @@ static bool render_document(struct answer *answer, char **ret_text) {
     if (text == NULL) {
         return false;
     }
-    if (strlen(text) > API_REPLY_MAX_BYTES - 4096) {
+    if (strlen(text) > OPERATOR_REPLY_MAX_BYTES - 4096) {
         free(text);
         text = NULL;
         answer->exit_code = EXIT_CODE_REFUSED;
@@ -69,35 +69,35 @@ static bool render_document(struct answer *answer, char **ret_text) {
     return true;
 }
 
-void api_session_send_bytes(struct api_client *client, const uint8_t *bytes, size_t size_bytes) {
+void session_send_bytes(struct operator_client *client, const uint8_t *bytes, size_t size_bytes) {
     uint8_t header[FRAME_HEADER_BYTES];
     client->active_ms = clock_boottime_ms(&client->server->clock);
     frame_encode_header(FRAME_RESPONSE, size_bytes, header);
     uv_buf_t buffers[] = {uv_buf_init((char *)header, sizeof header),
                           uv_buf_init((char *)bytes, (unsigned)size_bytes)};
     if (tls_stream_write(client->stream, buffers, 2, NULL, NULL) != ERROR_OK) {
-        api_client_close(client); /* gone, or it doesn't read what it asked for */
+        operator_client_close(client); /* gone, or it doesn't read what it asked for */
     }
 }
 
-static void send_reply(struct api_client *client, const Noctua__Reply *reply) {
+static void send_reply(struct operator_client *client, const Noctua__Reply *reply) {
     size_t size = noctua__reply__get_packed_size(reply);
     uint8_t *bytes = malloc(size == 0 ? 1 : size);
     if (bytes == NULL) {
-        api_client_close(client);
+        operator_client_close(client);
         return;
     }
     (void)noctua__reply__pack(reply, bytes);
     if (client->stream != NULL) {
-        api_session_send_bytes(client, bytes, size);
+        session_send_bytes(client, bytes, size);
     } else {
-        api_pass_send_reply(client, bytes, size);
+        pass_send_reply(client, bytes, size);
     }
     free(bytes);
 }
 
-void api_session_send(struct api_client *client, uint64_t sequence, struct answer *answer) {
-    struct api_facts facts;
+void session_send(struct operator_client *client, uint64_t sequence, struct answer *answer) {
+    struct facts facts;
     if (client->closing) {
         json_decref(answer->document);
         return; /* the rest of the node may be closing, too */
@@ -108,7 +108,7 @@ void api_session_send(struct api_client *client, uint64_t sequence, struct answe
     (void)text_clean(answer->message);
     char *document = NULL;
     if (!render_document(answer, &document)) {
-        api_client_close(client); /* half an answer would be a wrong one: it may ask again */
+        operator_client_close(client); /* half an answer would be a wrong one: it may ask again */
         return;
     }
     Noctua__Reply reply = NOCTUA__REPLY__INIT;
@@ -126,20 +126,20 @@ void api_session_send(struct api_client *client, uint64_t sequence, struct answe
     free(document);
 }
 
-void api_request_answer(struct api_request *request, struct answer *answer) {
-    struct api_client *client = request->client;
+void request_answer(struct operator_request *request, struct answer *answer) {
+    struct operator_client *client = request->client;
     if (client == NULL) {
         json_decref(answer->document); /* nobody waits any more */
         answer->document = NULL;
         return;
     }
     uint64_t sequence = request->message->sequence;
-    api_request_abandon(request);
-    api_session_send(client, sequence, answer);
+    request_abandon(request);
+    session_send(client, sequence, answer);
 }
 
-void api_request_fail(struct api_request *request, enum exit_code exit_code, const char *error_code,
-                      const char *format, ...) {
+void request_fail(struct operator_request *request, enum exit_code exit_code,
+                  const char *error_code, const char *format, ...) {
     struct answer answer = {.exit_code = exit_code, .error_code = error_code};
     va_list arguments;
     va_start(arguments, format);
@@ -151,29 +151,29 @@ void api_request_fail(struct api_request *request, enum exit_code exit_code, con
         answer.exit_code = request->lacks_quorum ? EXIT_CODE_UNREACHABLE : exit_code;
         answer.stale = true;
     }
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
-void api_request_fail_not_leader(struct api_request *request) {
-    struct api_facts facts;
-    const struct api_calls *calls = &request->server->calls;
+void request_fail_not_leader(struct operator_request *request) {
+    struct facts facts;
+    const struct operator_calls *calls = &request->server->calls;
     calls->facts(calls->context, &facts);
     uint32_t leader = state_find_node(facts.state, facts.leader_id);
     const char *name = leader == NONE_INDEX ? NULL : facts.state->nodes[leader].name;
     if (name == NULL) {
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
-                         "%s knows no leader: is a majority of the nodes up?", facts.node);
+        request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
+                     "%s knows no leader: is a majority of the nodes up?", facts.node);
     } else if (text_equal(name, facts.node)) {
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
-                         "%s is becoming the leader: ask again", name);
+        request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
+                     "%s is becoming the leader: ask again", name);
     } else {
         const char *why = request->pass_error == ERROR_UNAVAILABLE
                               ? ", to which this node has no link"
                           : request->pass_error == ERROR_UNSUPPORTED
                               ? ", whose version takes no requests from other nodes"
                               : "";
-        api_request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER", "%s doesn't lead: ask %s%s",
-                         facts.node, name, why);
+        request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER", "%s doesn't lead: ask %s%s",
+                     facts.node, name, why);
     }
 }
 
@@ -183,39 +183,40 @@ static bool has_identity(const Noctua__Request *message) {
            message->sequence > 0;
 }
 
-static void dispatch(struct api_request *request) {
+static void dispatch(struct operator_request *request) {
     const Noctua__Request *message = request->message;
-    const struct api_client *client = request->client;
+    const struct operator_client *client = request->client;
     if (message->version != REQUEST_VERSION ||
         message->body_case == NOCTUA__REQUEST__BODY__NOT_SET) {
-        api_request_fail(request, EXIT_CODE_INTERNAL, "NOT_SUPPORTED",
-                         "this node doesn't know this request: noctuactl is newer than the node");
+        request_fail(request, EXIT_CODE_INTERNAL, "NOT_SUPPORTED",
+                     "this node doesn't know this request: noctuactl is newer than the node");
     } else if (client->stream == NULL && message->body_case == NOCTUA__REQUEST__BODY_WATCH) {
-        api_request_fail(request, EXIT_CODE_INTERNAL, "NOT_SUPPORTED",
-                         "a watch isn't passed on: each node has the events");
+        request_fail(request, EXIT_CODE_INTERNAL, "NOT_SUPPORTED",
+                     "a watch isn't passed on: each node has the events");
     } else if (client->role == ROLE_NODE || client->role == ROLE_NONE) {
-        api_request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-                         "a node's certificate may not act here. Use a user's: %s",
-                         ADVICE(pki_issue_user));
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
+                     "a node's certificate may not act here. Use a user's: %s",
+                     ADVICE(pki_issue_user));
     } else if (message->body_case == NOCTUA__REQUEST__BODY_OUTPUT) {
-        api_output_begin(request);
-    } else if (api_request_only_asks(message)) {
-        api_query_begin(request);
+        operator_output_begin(request);
+    } else if (request_only_asks(message)) {
+        query_begin(request);
     } else if (!has_identity(message)) {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "a command needs a client id of 16 bytes and a sequence above 0");
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "a command needs a client id of 16 bytes and a sequence above 0");
     } else {
-        api_command_begin(request);
+        operator_command_begin(request);
     }
 }
 
 /* One at a time, and none is so large: such a client is not ours. */
-static bool is_welcome(const struct api_client *client, size_t size_bytes) {
-    return client->request == NULL && !client->watch.open && size_bytes <= API_REQUEST_MAX_BYTES;
+static bool is_welcome(const struct operator_client *client, size_t size_bytes) {
+    return client->request == NULL && !client->watch.open &&
+           size_bytes <= OPERATOR_REQUEST_MAX_BYTES;
 }
 
-bool api_session_begin(struct api_client *client, const uint8_t *payload, size_t size_bytes) {
-    struct api_request *request =
+bool session_begin(struct operator_client *client, const uint8_t *payload, size_t size_bytes) {
+    struct operator_request *request =
         is_welcome(client, size_bytes) ? calloc(1, sizeof *request) : NULL;
     if (request != NULL) {
         request->message = noctua__request__unpack(NULL, size_bytes, payload);
@@ -231,25 +232,25 @@ bool api_session_begin(struct api_client *client, const uint8_t *payload, size_t
     client->active_ms = request->begun_ms;
     client->server->request_count++;
     dispatch(request);
-    api_request_end(request);
+    request_end(request);
     return true;
 }
 
 /* Handles one whole frame; false: the connection is done for. */
 static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_bytes,
                      void *context) {
-    struct api_client *client = context;
+    struct operator_client *client = context;
     (void)type;
-    if (!api_session_begin(client, payload, size_bytes)) {
-        api_client_close(client);
+    if (!session_begin(client, payload, size_bytes)) {
+        operator_client_close(client);
     }
     return !client->closing;
 }
 
-void api_session_take(struct api_client *client, const void *bytes, size_t size_bytes) {
+void session_take(struct operator_client *client, const void *bytes, size_t size_bytes) {
     struct error error;
     if (frame_parser_feed(&client->parser, bytes, size_bytes, on_frame, client, &error) !=
         ERROR_OK) {
-        api_client_close(client);
+        operator_client_close(client);
     }
 }

@@ -55,7 +55,7 @@ static json_t *changes(const struct spec *old, const struct spec *new) {
     return services;
 }
 
-static json_t *findings_document(const struct api_facts *facts, const struct spec *spec,
+static json_t *findings_document(const struct facts *facts, const struct spec *spec,
                                  const struct spec_findings *findings) {
     json_t *rows = json_array();
     for (uint32_t i = 0; i < findings->count; i++) {
@@ -71,7 +71,7 @@ static json_t *findings_document(const struct api_facts *facts, const struct spe
     return document;
 }
 
-static void fill_command(const struct api_request *request, const struct api_facts *facts,
+static void fill_command(const struct operator_request *request, const struct facts *facts,
                          struct command_spec *c) {
     const Noctua__SpecApplyRequest *apply = request->message->spec_apply;
     c->spec = request->spec;
@@ -81,11 +81,11 @@ static void fill_command(const struct api_request *request, const struct api_fac
 }
 
 /* A good text may yet be refused, as the group stands: by the rules of apply. */
-static void judge(const struct api_request *request, const struct api_facts *facts,
+static void judge(const struct operator_request *request, const struct facts *facts,
                   uint32_t warning_count, struct answer *answer) {
     struct command_spec c;
     fill_command(request, facts, &c);
-    if (!api_spec_is_readable(facts, &c, answer)) {
+    if (!operator_spec_is_readable(facts, &c, answer)) {
         return;
     }
     enum core_error error = state_judge_spec(facts->state, &c);
@@ -102,7 +102,7 @@ static void judge(const struct api_request *request, const struct api_facts *fac
 
 /* Parses into request->spec; false: answered, with what is wrong. With `only_check` a good one is
  * answered, too. */
-static bool parse(struct api_request *request, const struct api_facts *facts, bool only_check,
+static bool parse(struct operator_request *request, const struct facts *facts, bool only_check,
                   bool stale) {
     const Noctua__SpecApplyRequest *apply = request->message->spec_apply;
     const char *file = apply->file_name[0] == '\0' ? "spec" : apply->file_name;
@@ -110,7 +110,7 @@ static bool parse(struct api_request *request, const struct api_facts *facts, bo
     request->spec = calloc(1, sizeof *request->spec);
     if (findings == NULL || request->spec == NULL) {
         free(findings);
-        api_request_fail(request, EXIT_CODE_INTERNAL, "LIMIT", "out of memory");
+        request_fail(request, EXIT_CODE_INTERNAL, "LIMIT", "out of memory");
         return false;
     }
     enum error_code code = apply->text.len > SPEC_TEXT_MAX
@@ -144,30 +144,30 @@ static bool parse(struct api_request *request, const struct api_facts *facts, bo
     }
     free(findings);
     if (code != ERROR_OK || only_check) {
-        api_request_answer(request, &answer);
+        request_answer(request, &answer);
         return false;
     }
     return true;
 }
 
-void api_command_check_spec(struct api_request *request, const struct api_facts *facts,
-                            bool stale) {
+void operator_command_check_spec(struct operator_request *request, const struct facts *facts,
+                                 bool stale) {
     char reason[REASON_SIZE];
-    if (api_request_take_text(request, "the reason", request->message->spec_apply->reason, reason,
-                              sizeof reason)) {
+    if (request_take_text(request, "the reason", request->message->spec_apply->reason, reason,
+                          sizeof reason)) {
         (void)parse(request, facts, true, stale);
     }
 }
 
-bool api_spec_build(struct api_request *request, const struct api_facts *facts) {
+bool operator_spec_build(struct operator_request *request, const struct facts *facts) {
     if (!parse(request, facts, false, false)) {
         return false;
     }
     struct command_spec c;
     struct answer answer = {.index = facts->state->applied_index};
     fill_command(request, facts, &c);
-    if (!api_spec_is_readable(facts, &c, &answer)) {
-        api_request_answer(request, &answer);
+    if (!operator_spec_is_readable(facts, &c, &answer)) {
+        request_answer(request, &answer);
         return false;
     }
     request->command->spec = c;

@@ -59,7 +59,7 @@ static enum error_code check_level(const struct command_spec *c, uint32_t level,
 
 /* Lists the other nodes that keep the group's level from rising: those that report an older
  * version, or with `silent` those that have reported none. Only the leader knows them. */
-static void name_nodes(const struct api_facts *facts, bool silent, struct buffer *out) {
+static void name_nodes(const struct facts *facts, bool silent, struct buffer *out) {
     const struct state *state = facts->state;
     uint32_t count = 0;
     for (uint32_t n = 0; facts->policy != NULL && n < state->node_count; n++) {
@@ -80,7 +80,7 @@ static void name_nodes(const struct api_facts *facts, bool silent, struct buffer
     }
 }
 
-static void word_refusal(const struct api_facts *facts, const char *what, char *text, size_t size) {
+static void word_refusal(const struct facts *facts, const char *what, char *text, size_t size) {
     struct buffer nodes;
     buffer_init(&nodes, 0);
     name_nodes(facts, false, &nodes);
@@ -99,8 +99,8 @@ static void word_refusal(const struct api_facts *facts, const char *what, char *
     buffer_finish(&nodes);
 }
 
-bool api_spec_is_readable(const struct api_facts *facts, const struct command_spec *c,
-                          struct answer *answer) {
+bool operator_spec_is_readable(const struct facts *facts, const struct command_spec *c,
+                               struct answer *answer) {
     struct error error = {ERROR_OK, ""};
     enum error_code code = check_level(c, facts->state->feature_level, &error);
     if (code == ERROR_OK) {

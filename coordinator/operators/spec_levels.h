@@ -6,7 +6,7 @@
 
 /* Whether every member can read a spec that this node has parsed. False: `answer` has the refusal,
  * which names the key and the older nodes. */
-bool api_spec_is_readable(const struct api_facts *facts, const struct command_spec *c,
-                          struct answer *answer);
+bool operator_spec_is_readable(const struct facts *facts, const struct command_spec *c,
+                               struct answer *answer);
 
 #endif

@@ -9,45 +9,45 @@
 #include "base/text.h"
 #include "server_private.h"
 
-static void answer(struct api_request *request, const char *leader, const char *was) {
-    struct api_facts facts;
+static void answer(struct operator_request *request, const char *leader, const char *was) {
+    struct facts facts;
     request->server->calls.facts(request->server->calls.context, &facts);
     struct answer answer = {.document = json_object(), .index = facts.state->applied_index};
     if (answer.document != NULL) {
         (void)json_object_set_new(answer.document, "leader", json_string(leader));
     }
     (void)snprintf(answer.message, sizeof answer.message, "%s leads%s.", leader, was);
-    api_request_answer(request, &answer);
+    request_answer(request, &answer);
 }
 
 static void on_transferred(void *context, enum error_code error) {
-    struct api_request *request = context;
-    if (!api_request_resume(request)) {
+    struct operator_request *request = context;
+    if (!request_resume(request)) {
         return;
     }
     if (error == ERROR_OK) {
         answer(request, request->node_name, " now");
     } else if (error == ERROR_NOT_LEADER) {
-        api_request_fail_not_leader(request);
+        request_fail_not_leader(request);
     } else {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
-                         "%s didn't take over in time (%s), so nothing has changed. %s shows "
-                         "how far it is",
-                         request->node_name, error_text(error), ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
+                     "%s didn't take over in time (%s), so nothing has changed. %s shows "
+                     "how far it is",
+                     request->node_name, error_text(error), ADVICE(nodes));
     }
-    api_request_end(request);
+    request_end(request);
 }
 
 /* NONE_INDEX: refused, answered. */
-static uint32_t find_heir(struct api_request *request, const struct api_facts *facts) {
+static uint32_t find_heir(struct operator_request *request, const struct facts *facts) {
     const char *to = request->message->transfer_leader->to;
     if (to[0] == '\0') {
         uint32_t heir = heir_choose(facts);
         if (heir == NONE_INDEX) {
-            api_request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
-                             "no other node is up, up to date and has a correct clock, so %s stays "
-                             "the leader. %s shows the nodes",
-                             facts->node, ADVICE(nodes));
+            request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
+                         "no other node is up, up to date and has a correct clock, so %s stays "
+                         "the leader. %s shows the nodes",
+                         facts->node, ADVICE(nodes));
         }
         return heir;
     }
@@ -58,7 +58,7 @@ static uint32_t find_heir(struct api_request *request, const struct api_facts *f
         }
     }
     if (heir == NONE_INDEX) {
-        api_request_fail_node(request, facts, to);
+        request_fail_node(request, facts, to);
         return NONE_INDEX;
     }
     if (facts->state->nodes[heir].id == facts->leader_id) {
@@ -66,36 +66,36 @@ static uint32_t find_heir(struct api_request *request, const struct api_facts *f
         return NONE_INDEX;
     }
     if (!facts->links[heir].up) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
-                         "%s is silent, so it can't lead: choose another (%s)", to, ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
+                     "%s is silent, so it can't lead: choose another (%s)", to, ADVICE(nodes));
         return NONE_INDEX;
     }
     if (heir_behind(facts, heir) > HEIR_BEHIND_MAX) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
-                         "%s is %" PRIu64 " entries behind: wait until it has caught up (%s)", to,
-                         heir_behind(facts, heir), ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
+                     "%s is %" PRIu64 " entries behind: wait until it has caught up (%s)", to,
+                     heir_behind(facts, heir), ADVICE(nodes));
         return NONE_INDEX;
     }
     if (heir_has_wrong_clock(facts, heir)) {
-        api_request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
-                         "the clock of %s is wrong, so it would hand leadership on at once: mend "
-                         "its NTP",
-                         to);
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
+                     "the clock of %s is wrong, so it would hand leadership on at once: mend "
+                     "its NTP",
+                     to);
         return NONE_INDEX;
     }
     return heir;
 }
 
-void api_transfer_begin(struct api_request *request, const struct api_facts *facts) {
-    const struct api_client *client = request->client;
-    const struct api_calls *calls = &request->server->calls;
+void operator_transfer_begin(struct operator_request *request, const struct facts *facts) {
+    const struct operator_client *client = request->client;
+    const struct operator_calls *calls = &request->server->calls;
     if (client->role < ROLE_OPERATOR) {
-        api_request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
-                         "transfer-leader needs the role %s; the certificate of %s says %s",
-                         role_text(ROLE_OPERATOR), client->actor, role_text(client->role));
+        request_fail(request, EXIT_CODE_NOT_AUTHORISED, "ROLE",
+                     "transfer-leader needs the role %s; the certificate of %s says %s",
+                     role_text(ROLE_OPERATOR), client->actor, role_text(client->role));
         return;
     }
-    if (!api_request_may_act(request, facts, "")) {
+    if (!request_may_act(request, facts, "")) {
         return;
     }
     uint32_t heir = find_heir(request, facts);
@@ -109,7 +109,7 @@ void api_transfer_begin(struct api_request *request, const struct api_facts *fac
     request->waiting = true;
     if (!calls->transfer(calls->context, facts->state->nodes[heir].id, on_transferred, request)) {
         request->waiting = false;
-        api_request_fail(request, EXIT_CODE_REFUSED, "BUSY",
-                         "leadership is being handed over already: %s", ADVICE(nodes));
+        request_fail(request, EXIT_CODE_REFUSED, "BUSY",
+                     "leadership is being handed over already: %s", ADVICE(nodes));
     }
 }

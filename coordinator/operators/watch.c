@@ -12,13 +12,13 @@
 
 #define WATCH_BUFFERED_MAX_BYTES (1024 * 1024) /* unread by the client: hold events back */
 
-static bool event_fits(const struct api_watch *watch, const struct event *event) {
+static bool event_fits(const struct operator_watch *watch, const struct event *event) {
     return watch->service[0] == '\0' || event->service[0] == '\0' ||
            text_equal(watch->service, event->service);
 }
 
 /* The move that the watch waits for has ended. Nobody who waits for a repair waits for copies. */
-static bool move_has_ended(const struct api_watch *watch, const struct state *state) {
+static bool move_has_ended(const struct operator_watch *watch, const struct state *state) {
     uint32_t service = state_find_service(state, watch->service);
     if (watch->epoch == 0 || service == NONE_INDEX) {
         return watch->epoch != 0;
@@ -29,10 +29,10 @@ static bool move_has_ended(const struct api_watch *watch, const struct state *st
 }
 
 /* Takes up to a batch of events that fit; those of others are passed over. */
-static json_t *take_events(struct api_watch *watch, const struct state *state) {
+static json_t *take_events(struct operator_watch *watch, const struct state *state) {
     json_t *events = json_array();
     while (watch->next_number <= state->event_count &&
-           json_array_size(events) < API_WATCH_BATCH_MAX) {
+           json_array_size(events) < OPERATOR_WATCH_BATCH_MAX) {
         const struct event *event = document_find_event(state, watch->next_number);
         if (event != NULL && event_fits(watch, event)) {
             (void)json_array_append_new(events, document_timed_event(state, watch->next_number));
@@ -43,7 +43,7 @@ static json_t *take_events(struct api_watch *watch, const struct state *state) {
 }
 
 /* What is under way and not in the log: "app: 3 of 12 ready". Only the leader knows it. */
-static void add_progress(struct api_watch *watch, const struct api_facts *facts, json_t *events) {
+static void add_progress(struct operator_watch *watch, const struct facts *facts, json_t *events) {
     const struct state *state = facts->state;
     for (uint32_t s = 0; facts->trouble != NULL && s < state->spec.service_count; s++) {
         const struct execution *execution = &state->services[s].execution;
@@ -66,7 +66,7 @@ static void add_progress(struct api_watch *watch, const struct api_facts *facts,
     }
 }
 
-static void say(struct api_client *client, const struct api_facts *facts, json_t *events,
+static void say(struct operator_client *client, const struct facts *facts, json_t *events,
                 bool more) {
     struct answer answer = {.document = events,
                             .index = facts->state->applied_index,
@@ -74,10 +74,10 @@ static void say(struct api_client *client, const struct api_facts *facts, json_t
                             .stale = !facts->leads};
     client->watch.open = more;
     client->watch.said_ms = clock_boottime_ms(&client->server->clock);
-    api_session_send(client, client->watch.sequence, &answer);
+    session_send(client, client->watch.sequence, &answer);
 }
 
-static void end_behind(struct api_client *client, const struct api_facts *facts) {
+static void end_behind(struct operator_client *client, const struct facts *facts) {
     struct answer answer = {.exit_code = EXIT_CODE_REFUSED,
                             .error_code = "LIMIT",
                             .index = facts->state->applied_index};
@@ -85,11 +85,11 @@ static void end_behind(struct api_client *client, const struct api_facts *facts)
                    "%d events are kept, and this watch is further behind: start it again",
                    EVENT_MAX);
     client->watch.open = false;
-    api_session_send(client, client->watch.sequence, &answer);
+    session_send(client, client->watch.sequence, &answer);
 }
 
-static void feed(struct api_client *client, const struct api_facts *facts, bool first) {
-    struct api_watch *watch = &client->watch;
+static void feed(struct operator_client *client, const struct facts *facts, bool first) {
+    struct operator_watch *watch = &client->watch;
     const struct state *state = facts->state;
     if (watch->next_number > state->event_count + 1) {
         watch->next_number = state->event_count + 1; /* an older snapshot was restored */
@@ -106,7 +106,7 @@ static void feed(struct api_client *client, const struct api_facts *facts, bool 
         json_t *events = take_events(watch, state);
         if (document_memory_lacked()) {
             json_decref(events);
-            api_client_close(client); /* some are missing: it begins anew from what it has */
+            operator_client_close(client); /* some are missing: it begins anew from what it has */
             return;
         }
         bool all = watch->next_number > state->event_count;
@@ -115,7 +115,7 @@ static void feed(struct api_client *client, const struct api_facts *facts, bool 
         }
         bool ended = all && move_has_ended(watch, state);
         bool due = first || ended || json_array_size(events) > 0 ||
-                   now_ms - watch->said_ms >= API_WATCH_HEARTBEAT_MS;
+                   now_ms - watch->said_ms >= OPERATOR_WATCH_HEARTBEAT_MS;
         if (due) {
             say(client, facts, events, !ended);
         } else {
@@ -125,7 +125,7 @@ static void feed(struct api_client *client, const struct api_facts *facts, bool 
     } while (watch->open && !client->closing && watch->next_number <= state->event_count);
 }
 
-void api_watch_feed(struct api_client *client, const struct api_facts *facts) {
+void watch_feed(struct operator_client *client, const struct facts *facts) {
     feed(client, facts, false);
 }
 
@@ -142,18 +142,18 @@ static uint64_t first_behind(const struct state *state, uint64_t index) {
     return number;
 }
 
-void api_watch_begin(struct api_request *request, const struct api_facts *facts, bool stale) {
+void watch_begin(struct operator_request *request, const struct facts *facts, bool stale) {
     const Noctua__WatchRequest *wanted = request->message->watch;
-    struct api_client *client = request->client;
-    struct api_watch *watch = &client->watch;
+    struct operator_client *client = request->client;
+    struct operator_watch *watch = &client->watch;
     (void)stale; /* said in each reply */
     if (wanted->service[0] != '\0' &&
-        api_request_find_service(request, facts, wanted->service) == NONE_INDEX) {
+        request_find_service(request, facts, wanted->service) == NONE_INDEX) {
         return;
     }
     if (wanted->epoch != 0 && wanted->service[0] == '\0') {
-        api_request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
-                         "an epoch belongs to one service: name the service");
+        request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                     "an epoch belongs to one service: name the service");
         return;
     }
     memset(watch, 0, sizeof *watch);
@@ -163,6 +163,6 @@ void api_watch_begin(struct api_request *request, const struct api_facts *facts,
     watch->next_number = wanted->from_index == 0 ? facts->state->event_count + 1
                                                  : first_behind(facts->state, wanted->from_index);
     watch->open = true;
-    api_request_abandon(request);
+    request_abandon(request);
     feed(client, facts, true);
 }

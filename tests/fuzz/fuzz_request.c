@@ -20,8 +20,8 @@ static uint32_t place;     /* of this node */
 /* What the server waits for; it has one request at a time. */
 static struct {
     const struct command *command; /* NULL: a barrier */
-    api_proposed_cb proposed;
-    api_barrier_cb barrier;
+    operator_proposed_cb proposed;
+    operator_barrier_cb barrier;
     void *context;
 } call;
 
@@ -37,12 +37,12 @@ static uint64_t wall_ms(void *context) {
     return group.wall_ms;
 }
 
-static void facts_now(void *context, struct api_facts *ret) {
+static void facts_now(void *context, struct facts *ret) {
     (void)context;
     scene_facts(&group, place, ret);
 }
 
-static void propose(void *context, const struct command *command, api_proposed_cb callback,
+static void propose(void *context, const struct command *command, operator_proposed_cb callback,
                     void *callback_context) {
     (void)context;
     assert(call.context == NULL);
@@ -51,7 +51,7 @@ static void propose(void *context, const struct command *command, api_proposed_c
     call.context = callback_context;
 }
 
-static void wait_for_barrier(void *context, api_barrier_cb callback, void *callback_context) {
+static void wait_for_barrier(void *context, operator_barrier_cb callback, void *callback_context) {
     (void)context;
     assert(call.context == NULL);
     call.command = NULL;
@@ -59,14 +59,14 @@ static void wait_for_barrier(void *context, api_barrier_cb callback, void *callb
     call.context = callback_context;
 }
 
-static bool transfer(void *context, uint64_t node_id, api_barrier_cb callback,
+static bool transfer(void *context, uint64_t node_id, operator_barrier_cb callback,
                      void *callback_context) {
     (void)node_id;
     wait_for_barrier(context, callback, callback_context);
     return true;
 }
 
-static bool change(void *context, const char *node, bool add, api_barrier_cb callback,
+static bool change(void *context, const char *node, bool add, operator_barrier_cb callback,
                    void *callback_context) {
     (void)node;
     (void)add;
@@ -92,7 +92,7 @@ static enum error_code apply(const struct command *command, enum core_error *ret
 
 /* Until the server waits for nothing any more: a query waits for a barrier, a command for one and
  * then for its proposal. */
-static void complete_all(struct api_server *server) {
+static void complete_all(struct operator_server *server) {
     for (unsigned i = 0; call.context != NULL; i++) {
         assert(i < 8);
         void *context = call.context;
@@ -103,18 +103,18 @@ static void complete_all(struct api_server *server) {
         }
         enum core_error result = CORE_OK;
         enum error_code code = apply(call.command, &result);
-        api_server_on_applied(server);
+        operator_server_on_applied(server);
         call.proposed(context, code, result, group.index);
     }
 }
 
-static struct api_server *make_server(void) {
+static struct operator_server *make_server(void) {
     static const struct clock clock = {boottime_ms, wall_ms, NULL};
-    static struct api_server *server;
+    static struct operator_server *server;
     static uv_loop_t loop;
     if (server == NULL) {
         struct error error;
-        struct api_server_options options = {
+        struct operator_server_options options = {
             .loop = &loop,
             .clock = &clock,
             .cluster = "noctua",
@@ -128,7 +128,7 @@ static struct api_server *make_server(void) {
         int rv = uv_loop_init(&loop);
         assert(rv == 0);
         (void)rv;
-        assert(api_server_create(&options, &server, &error) == ERROR_OK);
+        assert(operator_server_create(&options, &server, &error) == ERROR_OK);
     }
     return server;
 }
@@ -174,7 +174,7 @@ static void send_frame(struct tls_stream *stream, const uint8_t *data, size_t si
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    struct api_server *server = make_server();
+    struct operator_server *server = make_server();
     uint8_t mode = fuzz_take(&data, &size);
     struct tls_peer peer = {.kind = TLS_KIND_USER, .role = (enum tls_role)(mode % 4)};
     (void)TEXT_COPY(peer.name, "alice");
@@ -189,9 +189,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     send_frame(stream, data, size);
     complete_all(server);
     unsigned replies = count_replies(stream);
-    bool watches = ((struct api_client *)stream->context)->watch.open;
+    bool watches = ((struct operator_client *)stream->context)->watch.open;
     assert(stream->closing || watches || replies == 1);
     streams_end(stream, true);
-    assert(api_server_request_count(server) == 0);
+    assert(operator_server_request_count(server) == 0);
     return 0;
 }

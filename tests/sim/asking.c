@@ -62,7 +62,7 @@ static void on_answer(void *context, enum error_code error, enum core_error resu
     free(asked);
 }
 
-static void propose(const struct api_calls *calls, const struct asked *wanted) {
+static void propose(const struct operator_calls *calls, const struct asked *wanted) {
     struct asked *asked = malloc(sizeof *asked);
     struct command *copy = malloc(sizeof *copy);
     if (asked == NULL || copy == NULL) {
@@ -127,8 +127,8 @@ static enum core_error draw_asker(struct sim *sim, bool tidies, struct command *
 void people_ask(struct sim_node *node, enum people_wish wish, bool tidies, struct command *command,
                 struct spec *spec) {
     struct sim *sim = node->sim;
-    struct api_calls *calls = &node->api->calls;
-    struct api_facts facts;
+    struct operator_calls *calls = &node->api->calls;
+    struct facts facts;
     calls->facts(calls->context, &facts);
     for (size_t i = 0; i < sizeof command->origin.client_id; i++) {
         command->origin.client_id[i] = (uint8_t)chance_next(&sim->chance);

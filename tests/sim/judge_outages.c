@@ -145,7 +145,7 @@ static void on_status(void *context) {
     struct sim_node *node = sim_current();
     struct sim_outage *outage = context;
     uint32_t s = (uint32_t)(outage - node->sim->outages);
-    struct api_facts facts;
+    struct facts facts;
     node->api->calls.shown_facts(node->api->calls.context, &facts);
     if (s >= facts.state->spec.service_count) {
         return;

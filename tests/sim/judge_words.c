@@ -29,7 +29,7 @@ static const char *text_of(const json_t *course) {
     return text == NULL ? "" : text;
 }
 
-static void compare(struct sim *sim, const struct api_facts *facts, uint32_t s, const char *shown) {
+static void compare(struct sim *sim, const struct facts *facts, uint32_t s, const char *shown) {
     json_t *explain = document_explain(facts, s, NULL);
     const char *explained =
         text_of(json_object_get(json_object_get(explain, "execution"), "course"));
@@ -47,7 +47,7 @@ static void compare(struct sim *sim, const struct api_facts *facts, uint32_t s, 
 }
 
 void judge_reasons(struct sim_node *node, const char *service) {
-    struct api_facts facts;
+    struct facts facts;
     if (node->api == NULL || node_state(node) == NULL) {
         return;
     }

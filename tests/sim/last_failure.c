@@ -71,7 +71,7 @@ static const char *reason(uint32_t closed) {
 
 /* What the leader has read of its targets since the faults ended: somebody has changed one, and
  * nobody has put it right, so that a step would be refused. */
-static uint32_t read_targets(const struct sim *sim, const struct api_facts *facts, uint32_t s) {
+static uint32_t read_targets(const struct sim *sim, const struct facts *facts, uint32_t s) {
     const struct spec_service *spec = &facts->state->spec.services[s];
     uint64_t healed_ms = (sim->now_us - sim->healed_us) / SIM_MS;
     uint32_t found = DUE;
@@ -87,7 +87,7 @@ static uint32_t read_targets(const struct sim *sim, const struct api_facts *fact
     return found;
 }
 
-static uint32_t closed_gate(struct sim *sim, const struct api_facts *facts, uint32_t s) {
+static uint32_t closed_gate(struct sim *sim, const struct facts *facts, uint32_t s) {
     static struct move_preview preview;
     const struct service *service = &facts->state->services[s];
     if (!service_is_managed(service)) {
@@ -131,7 +131,7 @@ static bool may_be_frozen(const struct execution *execution) {
 }
 
 /* The first step that isn't at an end, and what its target says. */
-static void name_open_step(const struct api_facts *facts, uint32_t s, struct standing *ret) {
+static void name_open_step(const struct facts *facts, uint32_t s, struct standing *ret) {
     const struct service *service = &facts->state->services[s];
     const struct execution *execution = &service->execution;
     for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
@@ -146,8 +146,8 @@ static void name_open_step(const struct api_facts *facts, uint32_t s, struct sta
 
 static void on_look(void *context) {
     struct look *look = context;
-    struct api_facts facts;
-    const struct api_calls *calls = &look->leader->api->calls;
+    struct facts facts;
+    const struct operator_calls *calls = &look->leader->api->calls;
     calls->facts(calls->context, &facts);
     look->service_count = facts.state->spec.service_count;
     for (uint32_t s = 0; s < look->service_count; s++) {

@@ -29,7 +29,7 @@ static void on_answer(void *context, enum error_code error) {
 }
 
 /* A majority of those that are left is seen, and one of them can be lost. */
-static bool keeps_quorum(const struct api_facts *facts, uint32_t without) {
+static bool keeps_quorum(const struct facts *facts, uint32_t without) {
     struct quorum left = document_quorum(facts, without);
     return facts->links[without].joining || (left.seen >= left.need && left.total >= NODE_LEAST);
 }
@@ -37,8 +37,8 @@ static bool keeps_quorum(const struct api_facts *facts, uint32_t without) {
 /* In the leader. What `noctuactl` refuses for the quorum's sake isn't asked for. */
 static void on_act(void *context) {
     struct member_act *act = context;
-    struct api_calls *calls = &act->leader->api->calls;
-    struct api_facts facts;
+    struct operator_calls *calls = &act->leader->api->calls;
+    struct facts facts;
     calls->facts(calls->context, &facts);
     const struct state *state = facts.state;
     uint32_t place = state_find_node(state, act->node->id);

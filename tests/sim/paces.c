@@ -120,7 +120,7 @@ uint64_t paces_notice_ms(struct sim *sim, uint32_t service) {
 /* Inside the leader. */
 static void on_status(void *context) {
     struct sim_node *leader = context;
-    struct api_facts facts;
+    struct facts facts;
     leader->api->calls.facts(leader->api->calls.context, &facts);
     json_t *status = document_status(&facts);
     for (uint32_t s = 0; s < leader->sim->service_count; s++) {

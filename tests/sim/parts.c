@@ -17,7 +17,7 @@
 #include "name_query.h"
 #include "world.h"
 
-struct api_server {
+struct operator_server {
     struct sim_api api; /* first */
 };
 
@@ -48,43 +48,44 @@ void parts_forget(struct sim_node *node) {
 
 /* --- operators/server.h --- */
 
-enum error_code api_server_create(const struct api_server_options *options,
-                                  struct api_server **ret_server, struct error *error) {
+enum error_code operator_server_create(const struct operator_server_options *options,
+                                       struct operator_server **ret_server, struct error *error) {
     struct sim_api *api = own_api(sim_current());
     (void)error;
     api->calls = options->calls;
-    *ret_server = (struct api_server *)api;
+    *ret_server = (struct operator_server *)api;
     return ERROR_OK;
 }
 
-uint16_t api_server_port(const struct api_server *server) {
+uint16_t operator_server_port(const struct operator_server *server) {
     (void)server;
     return 7601;
 }
 
-uint32_t api_server_request_count(const struct api_server *server) {
+uint32_t operator_server_request_count(const struct operator_server *server) {
     (void)server;
     return 0;
 }
 
-void api_server_on_applied(struct api_server *server) {
+void operator_server_on_applied(struct operator_server *server) {
     world_on_applied(server->api.node);
 }
 
 /* Nodes pass nothing on: requests are made where the leader is. */
-void api_server_on_passed(struct api_server *server, uint64_t from, bool answer,
-                          const uint8_t *bytes, size_t size_bytes) {
+void operator_server_on_passed(struct operator_server *server, uint64_t from, bool answer,
+                               const uint8_t *bytes, size_t size_bytes) {
     (void)server, (void)from, (void)answer, (void)bytes, (void)size_bytes;
     abort();
 }
 
 /* No browser opens a page. */
-void api_server_ask_for_page(struct api_server *server, uint64_t leader_id, const char *service) {
+void operator_server_ask_for_page(struct operator_server *server, uint64_t leader_id,
+                                  const char *service) {
     (void)server, (void)leader_id, (void)service;
     abort();
 }
 
-void api_server_on_link_lost(struct api_server *server, uint64_t id) {
+void operator_server_on_link_lost(struct operator_server *server, uint64_t id) {
     (void)server, (void)id;
 }
 
@@ -116,14 +117,15 @@ static void close_later(void (*closed)(void *context), void *context) {
 }
 
 /* Nobody gets an answer any more. */
-static void no_facts(void *context, struct api_facts *ret) {
+static void no_facts(void *context, struct facts *ret) {
     static const struct state nothing;
     (void)context;
     memset(ret, 0, sizeof *ret);
     ret->state = &nothing;
 }
 
-void api_server_close(struct api_server *server, void (*closed)(void *context), void *context) {
+void operator_server_close(struct operator_server *server, void (*closed)(void *context),
+                           void *context) {
     server->api.calls.facts = no_facts;
     close_later(closed, context);
 }
@@ -196,12 +198,12 @@ void messenger_close(struct messenger *messenger, void (*on_closed)(void *contex
     close_later(on_closed, context);
 }
 
-void node_look_at_messages(struct noctuad *node, const struct api_facts *facts) {
+void node_look_at_messages(struct noctuad *node, const struct facts *facts) {
     (void)node;
     (void)facts;
 }
 
-bool node_try_messages(void *context, const char *service, api_tried_cb callback,
+bool node_try_messages(void *context, const char *service, operator_tried_cb callback,
                        void *callback_context) {
     (void)context;
     (void)service;

@@ -11,7 +11,7 @@
 
 struct sim_api {
     struct sim_node *node;
-    struct api_calls calls;
+    struct operator_calls calls;
     struct http_endpoints *endpoints; /* NULL: nobody listens */
 };
 

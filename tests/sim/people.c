@@ -59,7 +59,7 @@ uint32_t people_region_of_record(struct sim *sim, uint32_t service) {
     return world_region_at(address) == NONE_INDEX ? EAST : world_region_at(address);
 }
 
-static void move(const struct act *act, const struct api_facts *facts, enum execution_kind kind) {
+static void move(const struct act *act, const struct facts *facts, enum execution_kind kind) {
     const struct state *state = facts->state;
     const struct service *service = &state->services[act->service];
     bool moves = execution_kind_moves(kind);
@@ -117,7 +117,7 @@ static uint32_t maintenance_region(const struct act *act, const struct state *st
     return moves ? world_draw_other(act->sim, service->execution.to) : WEST;
 }
 
-static void override(const struct act *act, const struct api_facts *facts, enum override_kind kind,
+static void override(const struct act *act, const struct facts *facts, enum override_kind kind,
                      bool end) {
     struct command *command = new_command(end ? COMMAND_OVERRIDE_END : COMMAND_OVERRIDE);
     struct command_override *c = &command->override;
@@ -136,7 +136,7 @@ static void override(const struct act *act, const struct api_facts *facts, enum 
     people_ask(act->node, act->wish, act->tidies, command, NULL);
 }
 
-static void choose(const struct act *act, const struct api_facts *facts, enum command_kind kind) {
+static void choose(const struct act *act, const struct facts *facts, enum command_kind kind) {
     const struct service *service = &facts->state->services[act->service];
     struct command *command = new_command(kind);
     struct command_choice *c = &command->choice;
@@ -161,7 +161,7 @@ static void choose(const struct act *act, const struct api_facts *facts, enum co
     people_ask(act->node, act->wish, act->tidies, command, NULL);
 }
 
-static void apply_spec(const struct act *act, const struct api_facts *facts) {
+static void apply_spec(const struct act *act, const struct facts *facts) {
     struct sim *sim = act->sim;
     struct spec *spec = world_make_spec(sim, facts->state->feature_level);
     bool is_first = facts->state->spec_index == 0;
@@ -209,7 +209,7 @@ static void on_read(void *context, enum error_code error) {
 
 /* As a query of the API does it. */
 static void read_state(const struct act *act) {
-    struct api_calls *calls = &act->node->api->calls;
+    struct operator_calls *calls = &act->node->api->calls;
     struct reading *reading = malloc(sizeof *reading);
     if (reading == NULL) {
         abort();
@@ -219,7 +219,7 @@ static void read_state(const struct act *act) {
     calls->barrier(calls->context, on_read, reading);
 }
 
-static void wish(const struct act *act, const struct api_facts *facts) {
+static void wish(const struct act *act, const struct facts *facts) {
     switch (act->wish) {
     case WISH_ADOPT:
         move(act, facts, EXECUTION_ADOPT);
@@ -284,8 +284,8 @@ static void wish(const struct act *act, const struct api_facts *facts) {
 /* In the node that led when it was asked. */
 static void on_act(void *context) {
     struct act *act = context;
-    struct api_facts facts;
-    struct api_calls *calls = &act->node->api->calls;
+    struct facts facts;
+    struct operator_calls *calls = &act->node->api->calls;
     calls->facts(calls->context, &facts);
     if (facts.leads && (act->wish == WISH_SPEC || act->service < facts.state->spec.service_count)) {
         wish(act, &facts);

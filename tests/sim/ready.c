@@ -99,8 +99,7 @@ static enum promise promise_despite(const struct sim *sim, const json_t *warning
     return PROMISE_ALL;
 }
 
-static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s,
-                      struct said *ret) {
+static void ask_about(struct sim *sim, const struct facts *facts, uint32_t s, struct said *ret) {
     static struct move_preview preview;
     bool passes = false;
     size_t i;
@@ -137,8 +136,8 @@ static void ask_about(struct sim *sim, const struct api_facts *facts, uint32_t s
 static void on_ask(void *context) {
     struct asking *asking = context;
     struct sim *sim = asking->leader->sim;
-    const struct api_calls *calls = &asking->leader->api->calls;
-    struct api_facts facts;
+    const struct operator_calls *calls = &asking->leader->api->calls;
+    struct facts facts;
     calls->facts(calls->context, &facts);
     asking->answered = facts.leads && facts.state->spec.service_count == sim->service_count;
     for (uint32_t s = 0; asking->answered && s < sim->service_count; s++) {

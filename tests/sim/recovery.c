@@ -122,7 +122,7 @@ static void on_loss_begins(void *context) {
 
 struct look {
     struct sim_node *node;
-    const struct api_facts *facts;
+    const struct facts *facts;
     struct sim_recovery *recovery;
     const struct service *service;
 };
@@ -482,7 +482,7 @@ static void act(const struct look *look) {
 }
 
 static void on_look_inside(void *context) {
-    struct api_facts facts;
+    struct facts facts;
     struct sim_node *node = sim_current();
     struct sim *sim = context;
     node->api->calls.facts(node->api->calls.context, &facts);

@@ -336,7 +336,7 @@ static struct command *new_command(enum command_kind kind) {
 }
 
 /* As the API does it. */
-static void start(const struct act *act, const struct api_facts *facts, uint32_t runbook) {
+static void start(const struct act *act, const struct facts *facts, uint32_t runbook) {
     const struct state *state = facts->state;
     uint64_t now_ms = state->time_ms > facts->wall_ms ? state->time_ms : facts->wall_ms;
     const struct spec_service *spec = &state->spec.services[act->service];
@@ -396,7 +396,7 @@ static const struct run *find_run(const struct act *act, const struct state *sta
 }
 
 /* An older run of the runbook that waits for a person would keep the new one from starting. */
-static void mend(const struct act *act, const struct api_facts *facts) {
+static void mend(const struct act *act, const struct facts *facts) {
     const struct state *state = facts->state;
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
@@ -408,7 +408,7 @@ static void mend(const struct act *act, const struct api_facts *facts) {
     start(act, facts, act->runbook);
 }
 
-static void do_something(const struct act *act, const struct api_facts *facts) {
+static void do_something(const struct act *act, const struct facts *facts) {
     const struct state *state = facts->state;
     struct chance *chance = &act->runbooks->chance;
     uint32_t count = state->spec.services[act->service].runbook_count;
@@ -427,8 +427,8 @@ static void do_something(const struct act *act, const struct api_facts *facts) {
 /* In the node that led when it was asked. */
 static void on_act(void *context) {
     struct act act = *(struct act *)context;
-    struct api_facts facts;
-    const struct api_calls *calls = &act.node->api->calls;
+    struct facts facts;
+    const struct operator_calls *calls = &act.node->api->calls;
     free(context);
     calls->facts(calls->context, &facts);
     if (facts.leads && act.service < facts.state->spec.service_count) {

@@ -28,7 +28,7 @@ static bool read_gauge(const struct backup_verdict *verdict, enum gauge gauge, u
                         : verdict->is_listed || (gauge == LISTED && verdict->is_unread);
 }
 
-static void render_gauge(const struct api_facts *facts, enum gauge gauge, struct buffer *out) {
+static void render_gauge(const struct facts *facts, enum gauge gauge, struct buffer *out) {
     const struct spec *spec = &facts->state->spec;
     bool has_family = false;
     for (uint32_t s = 0; s < spec->service_count; s++) {
@@ -50,7 +50,7 @@ static void render_gauge(const struct api_facts *facts, enum gauge gauge, struct
     }
 }
 
-void metrics_render_backups(const struct api_facts *facts, struct buffer *out) {
+void metrics_render_backups(const struct facts *facts, struct buffer *out) {
     for (enum gauge gauge = 0; gauge < GAUGE_COUNT; gauge++) {
         render_gauge(facts, gauge, out);
     }

@@ -192,7 +192,7 @@ static void append_label(struct buffer *out, const char *key, const char *value)
     buffer_append_text(out, "\"");
 }
 
-static void render_node(const struct api_facts *facts, struct buffer *out) {
+static void render_node(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     uint64_t age_ms = facts_age_ms(facts);
     metrics_family(out, "noctua_build_info", "gauge",
@@ -241,7 +241,7 @@ static void render_node(const struct api_facts *facts, struct buffer *out) {
 }
 
 /* Each alarm has a sample without `service`, and one more for each service that it holds for. */
-static void render_alarms(const struct api_facts *facts, struct buffer *out) {
+static void render_alarms(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     metrics_family(out, "noctua_alarm", "gauge", "Whether this alarm holds on this node.");
     for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
@@ -271,7 +271,7 @@ static uint32_t regions_of(const struct spec_service *spec) {
 }
 
 /* One family with a sample for each (service, region). */
-static void render_by_region(const struct api_facts *facts, struct buffer *out,
+static void render_by_region(const struct facts *facts, struct buffer *out,
                              void (*sample)(const struct state *, uint32_t, uint32_t,
                                             struct buffer *)) {
     const struct state *state = facts->state;
@@ -326,7 +326,7 @@ static void sample_opinions(const struct state *state, uint32_t s, uint32_t r, s
     }
 }
 
-static void render_regions(const struct api_facts *facts, struct buffer *out) {
+static void render_regions(const struct facts *facts, struct buffer *out) {
     metrics_family(out, "noctua_service_active", "gauge",
                    "1 for the region that serves, by committed state.");
     render_by_region(facts, out, sample_active);
@@ -340,7 +340,7 @@ static void render_regions(const struct api_facts *facts, struct buffer *out) {
     render_by_region(facts, out, sample_opinions);
 }
 
-static void per_service(const struct api_facts *facts, struct buffer *out, const char *name,
+static void per_service(const struct facts *facts, struct buffer *out, const char *name,
                         const char *help, uint64_t (*value)(const struct service *)) {
     const struct state *state = facts->state;
     metrics_family(out, name, "gauge", help);
@@ -375,7 +375,7 @@ static uint64_t value_debts(const struct service *service) {
     return service->debt_count;
 }
 
-static void render_services(const struct api_facts *facts, struct buffer *out) {
+static void render_services(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     if (state->spec.service_count == 0) {
         return;
@@ -409,7 +409,7 @@ static bool any_service(const struct state *state, uint64_t (*value)(const struc
     return any;
 }
 
-static void render_suspicions(const struct api_facts *facts, struct buffer *out) {
+static void render_suspicions(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     if (facts->policy == NULL || !any_service(state, value_suspect)) {
         return; /* only a leader reads gates */
@@ -433,7 +433,7 @@ static void render_suspicions(const struct api_facts *facts, struct buffer *out)
     }
 }
 
-static void render_steps(const struct api_facts *facts, struct buffer *out) {
+static void render_steps(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     if (!any_service(state, value_open)) {
         return;
@@ -515,7 +515,7 @@ static void render_probe_counters(const struct metrics *metrics, struct buffer *
     }
 }
 
-static void render_checks(const struct api_facts *facts, struct buffer *out) {
+static void render_checks(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     bool headed = false;
     for (uint32_t i = 0; i < facts->probe_count; i++) {
@@ -537,7 +537,7 @@ static void render_checks(const struct api_facts *facts, struct buffer *out) {
     }
 }
 
-static void render_shares(const struct api_facts *facts, bool of_day, struct buffer *out) {
+static void render_shares(const struct facts *facts, bool of_day, struct buffer *out) {
     const struct spec *spec = &facts->state->spec;
     const char *name = of_day ? "noctua_check_failure_day_max_ratio" : "noctua_check_failure_ratio";
     if (facts->probe_count > 0) {
@@ -558,7 +558,7 @@ static void render_shares(const struct api_facts *facts, bool of_day, struct buf
     }
 }
 
-static void render_overrides(const struct api_facts *facts, struct buffer *out) {
+static void render_overrides(const struct facts *facts, struct buffer *out) {
     uint32_t counts[OVERRIDE_KIND_COUNT] = {0};
     for (uint32_t i = 0; i < facts->state->override_count; i++) {
         counts[facts->state->overrides[i].kind]++;
@@ -570,8 +570,7 @@ static void render_overrides(const struct api_facts *facts, struct buffer *out) 
     }
 }
 
-void metrics_render(const struct metrics *metrics, const struct api_facts *facts,
-                    struct buffer *out) {
+void metrics_render(const struct metrics *metrics, const struct facts *facts, struct buffer *out) {
     render_node(facts, out);
     metrics_render_nodes(facts, out);
     metrics_render_backups(facts, out);

@@ -9,10 +9,10 @@ void metrics_family(struct buffer *out, const char *name, const char *type, cons
 void metrics_append_seconds(struct buffer *out, uint64_t ms);
 
 /* backups.c */
-void metrics_render_backups(const struct api_facts *facts, struct buffer *out);
+void metrics_render_backups(const struct facts *facts, struct buffer *out);
 /* mongo.c */
-void metrics_render_sets(const struct api_facts *facts, struct buffer *out);
+void metrics_render_sets(const struct facts *facts, struct buffer *out);
 /* nodes.c */
-void metrics_render_nodes(const struct api_facts *facts, struct buffer *out);
+void metrics_render_nodes(const struct facts *facts, struct buffer *out);
 
 #endif

@@ -23,7 +23,7 @@ enum set_family {
     SET_FAMILY_COUNT
 };
 
-static void render_set(const struct api_facts *facts, uint32_t s, enum set_family family_of,
+static void render_set(const struct facts *facts, uint32_t s, enum set_family family_of,
                        struct buffer *out) {
     const struct mongo_facts *set = &facts->own_report->mongo[s];
     const char *service = facts->state->services[s].name;
@@ -60,7 +60,7 @@ static void render_set(const struct api_facts *facts, uint32_t s, enum set_famil
 }
 
 /* Members by their place in the config: their hosts would be labels without a limit. */
-static void render_lags(const struct api_facts *facts, uint32_t s, struct buffer *out) {
+static void render_lags(const struct facts *facts, uint32_t s, struct buffer *out) {
     struct mongo_view view;
     document_view_set(facts, s, &view);
     for (uint32_t i = 0; i < view.facts.member_count; i++) {
@@ -79,7 +79,7 @@ static void render_lags(const struct api_facts *facts, uint32_t s, struct buffer
 }
 
 /* As this node observes them; the lag, on the leader, as all nodes do. */
-void metrics_render_sets(const struct api_facts *facts, struct buffer *out) {
+void metrics_render_sets(const struct facts *facts, struct buffer *out) {
     static const struct {
         const char *name, *help;
     } families[SET_FAMILY_COUNT] = {

@@ -4,7 +4,7 @@
 #include "core/clocks.h"
 #include "metrics_private.h"
 
-static void render_links(const struct api_facts *facts, struct buffer *out) {
+static void render_links(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     if (state->node_count == 0) {
         return;
@@ -30,7 +30,7 @@ static void render_links(const struct api_facts *facts, struct buffer *out) {
     }
 }
 
-static void render_clocks(const struct api_facts *facts, struct buffer *out) {
+static void render_clocks(const struct facts *facts, struct buffer *out) {
     const struct state *state = facts->state;
     struct clocks clocks;
     if (facts->policy == NULL || state->node_count == 0) {
@@ -55,7 +55,7 @@ static void render_clocks(const struct api_facts *facts, struct buffer *out) {
     buffer_append_format(out, "noctua_clocks_agree %d\n", clocks.agree);
 }
 
-void metrics_render_nodes(const struct api_facts *facts, struct buffer *out) {
+void metrics_render_nodes(const struct facts *facts, struct buffer *out) {
     render_links(facts, out);
     render_clocks(facts, out);
 }

@@ -6,7 +6,7 @@
 /* One failed listing is no reason to wake a person. */
 #define UNREAD_PAGE_AFTER_MS (15 * 60 * 1000)
 
-static bool find_backups(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+static bool find_backups(const struct facts *facts, uint32_t service, struct concern *concern) {
     for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {
         struct backup_verdict verdict;
         char text[BACKUP_TEXT_SIZE];
@@ -22,12 +22,11 @@ static bool find_backups(const struct api_facts *facts, uint32_t service, struct
     return concern->text[0] != '\0';
 }
 
-bool concern_backup_bad(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_backup_bad(const struct facts *facts, uint32_t service, struct concern *concern) {
     return find_backups(facts, service, concern);
 }
 
-bool concern_backup_unread(const struct api_facts *facts, uint32_t service,
-                           struct concern *concern) {
+bool concern_backup_unread(const struct facts *facts, uint32_t service, struct concern *concern) {
     concern->page_after_ms = UNREAD_PAGE_AFTER_MS;
     return find_backups(facts, service, concern);
 }

@@ -158,7 +158,7 @@ const struct concern_kind *concern_kind_at(uint32_t kind) {
 }
 
 struct search {
-    const struct api_facts *facts;
+    const struct facts *facts;
     uint64_t alarms;  /* bits of those that are wanted, ALARM_NONE among them */
     uint32_t service; /* NONE_INDEX: all of them */
     concern_visit visit;
@@ -187,12 +187,12 @@ static uint32_t service_of(const struct state *state, enum subject subject, uint
     }
 }
 
-static const char *service_name(const struct api_facts *facts, const struct concern *concern) {
+static const char *service_name(const struct facts *facts, const struct concern *concern) {
     return concern->service == NONE_INDEX ? "" : facts->state->services[concern->service].name;
 }
 
 static void judge(const struct search *search, uint32_t kind, uint32_t place) {
-    const struct api_facts *facts = search->facts;
+    const struct facts *facts = search->facts;
     const struct row *row = &rows[kind];
     struct concern concern = {.kind = kind,
                               .word = row->kind.word,
@@ -226,22 +226,22 @@ static void find(const struct search *search) {
     }
 }
 
-void concerns_each(const struct api_facts *facts, concern_visit visit, void *context) {
+void concerns_each(const struct facts *facts, concern_visit visit, void *context) {
     find(&(struct search){facts, UINT64_MAX, NONE_INDEX, visit, context});
 }
 
-void concerns_of_alarms(const struct api_facts *facts, uint64_t alarms, concern_visit visit,
+void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visit visit,
                         void *context) {
     find(&(struct search){facts, alarms & ~ALARM_BIT(ALARM_NONE), NONE_INDEX, visit, context});
 }
 
-void concerns_of_service(const struct api_facts *facts, uint32_t service, concern_visit visit,
+void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
                          void *context) {
     find(&(struct search){facts, UINT64_MAX, service, visit, context});
 }
 
 /* A node that has just started has no stopwatch and no probe yet. */
-static bool is_pending(const struct api_facts *facts, enum alarm alarm, uint32_t service) {
+static bool is_pending(const struct facts *facts, enum alarm alarm, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct report *own = facts->own_report;
     if (alarm == ALARM_BACKUP_LATE || alarm == ALARM_BACKUP_SMALL || alarm == ALARM_BACKUP_UNREAD) {
@@ -270,7 +270,7 @@ static bool is_pending(const struct api_facts *facts, enum alarm alarm, uint32_t
     }
 }
 
-bool concerns_can_tell(const struct api_facts *facts, enum alarm alarm, uint32_t service) {
+bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t service) {
     const struct policy_input *policy = facts->policy;
     if (!facts->was_caught_up) {
         return false;
@@ -314,7 +314,7 @@ void concern_take_line(struct concern *concern, const char *line) {
     concern_advise(concern, command == NULL ? "" : command);
 }
 
-void concern_line(const struct api_facts *facts, const struct concern *concern, char *line,
+void concern_line(const struct facts *facts, const struct concern *concern, char *line,
                   size_t size) {
     const char *name = service_name(facts, concern);
     size_t command_bytes = concern->command[0] == '\0' ? 0 : strlen(concern->command) + 2;

@@ -12,7 +12,7 @@
 
 /* Appends an adoption or a repair, with --skip for the gates that would refuse it. False: the
  * command would be refused all the same. */
-static bool say_command(const struct api_facts *facts, uint32_t service, enum execution_kind kind,
+static bool say_command(const struct facts *facts, uint32_t service, enum execution_kind kind,
                         char command[CONCERN_TEXT_SIZE]) {
     const struct service *s = &facts->state->services[service];
     struct move_preview move;
@@ -33,7 +33,7 @@ static bool say_command(const struct api_facts *facts, uint32_t service, enum ex
 }
 
 /* An adoption puts a lost fence back; a repair corrects the records. */
-static void advise(const struct api_facts *facts, uint32_t service, bool adopts, bool repairs,
+static void advise(const struct facts *facts, uint32_t service, bool adopts, bool repairs,
                    struct concern *concern) {
     if ((adopts && !say_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
         (repairs && !say_command(facts, service, EXECUTION_REPAIR, concern->command))) {
@@ -45,7 +45,7 @@ static bool needs(const struct target_facts *target, const char *remedy) {
     return target->remedy != NULL && text_equal(target->remedy, remedy);
 }
 
-void cure_target(const struct api_facts *facts, uint32_t service, const struct target_facts *target,
+void cure_target(const struct facts *facts, uint32_t service, const struct target_facts *target,
                  struct concern *concern) {
     concern_say(concern->text, "%s", target->words);
     if (target->is_newer) {
@@ -61,7 +61,7 @@ void cure_target(const struct api_facts *facts, uint32_t service, const struct t
     }
 }
 
-void cure_step(const struct api_facts *facts, uint32_t service, const struct step *step,
+void cure_step(const struct facts *facts, uint32_t service, const struct step *step,
                struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct execution *execution = &facts->state->services[service].execution;
@@ -90,8 +90,7 @@ void cure_step(const struct api_facts *facts, uint32_t service, const struct ste
     advise(facts, service, adopts, true, concern);
 }
 
-bool cure_find_elsewhere(const struct api_facts *facts, uint32_t service,
-                         struct target_facts *ret) {
+bool cure_find_elsewhere(const struct facts *facts, uint32_t service, struct target_facts *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
         facts->target(facts->trouble_context, spec->name, spec->zones[z].id, ret);
@@ -102,7 +101,7 @@ bool cure_find_elsewhere(const struct api_facts *facts, uint32_t service,
     return false;
 }
 
-void document_target_line(const struct api_facts *facts, uint32_t service,
+void document_target_line(const struct facts *facts, uint32_t service,
                           const struct target_facts *target, char *text, size_t size) {
     struct concern concern = {0};
     cure_target(facts, service, target, &concern);

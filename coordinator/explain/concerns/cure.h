@@ -6,14 +6,14 @@
 
 /* Appends what is wrong with a zone, a replica set or a latch to the concern's text, and sets its
  * command. */
-void cure_target(const struct api_facts *facts, uint32_t service, const struct target_facts *target,
+void cure_target(const struct facts *facts, uint32_t service, const struct target_facts *target,
                  struct concern *concern);
 
 /* The same for a step that was to write the active region's records, and has failed. */
-void cure_step(const struct api_facts *facts, uint32_t service, const struct step *step,
+void cure_step(const struct facts *facts, uint32_t service, const struct step *step,
                struct concern *concern);
 
 /* The first zone whose records send users to another region. False: this node knows none. */
-bool cure_find_elsewhere(const struct api_facts *facts, uint32_t service, struct target_facts *ret);
+bool cure_find_elsewhere(const struct facts *facts, uint32_t service, struct target_facts *ret);
 
 #endif

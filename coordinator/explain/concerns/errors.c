@@ -25,7 +25,7 @@ static bool moves_by_errors(const struct state *state, uint32_t service) {
 }
 
 /* The region that automation would choose if it is better, else the first better one. */
-static uint32_t find_better(const struct api_facts *facts, uint32_t service) {
+static uint32_t find_better(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     uint32_t chosen = preview_choose_target(facts, service);
     uint32_t better = NONE_INDEX;
@@ -38,7 +38,7 @@ static uint32_t find_better(const struct api_facts *facts, uint32_t service) {
     return better;
 }
 
-static void say_no_help(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+static void say_no_help(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     concern_say(concern->text, ", and moving won't help");
     const char *before = ": ";
@@ -63,7 +63,7 @@ static void say_no_help(const struct api_facts *facts, uint32_t service, struct 
 }
 
 /* Its alarm stays open until the active region is well, whatever windows come and go. */
-bool concern_errors(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_errors(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     if (!service_is_managed(s) || !errors_are_seen(state, service, s->active)) {
@@ -94,8 +94,7 @@ bool concern_errors(const struct api_facts *facts, uint32_t service, struct conc
     return true;
 }
 
-bool concern_standby_errors(const struct api_facts *facts, uint32_t service,
-                            struct concern *concern) {
+bool concern_standby_errors(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     if (!service_is_managed(s) || errors_are_seen(state, service, s->active)) {

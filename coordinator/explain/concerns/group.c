@@ -12,7 +12,7 @@
 #define CLOCKS_STEADY_MS 2000 /* a report that comes late makes a clock look wrong for a second */
 
 /* Appends the names of the nodes that this node doesn't see, behind `before`. */
-static void say_silent_nodes(const struct api_facts *facts, const char *before, char *text) {
+static void say_silent_nodes(const struct facts *facts, const char *before, char *text) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (!document_node_is_seen(facts, n)) {
             concern_say(text, "%s%s", before, facts->state->nodes[n].name);
@@ -21,7 +21,7 @@ static void say_silent_nodes(const struct api_facts *facts, const char *before, 
     }
 }
 
-bool concern_no_quorum(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     struct quorum quorum = document_quorum(facts, NONE_INDEX);
     uint64_t age_ms = facts_age_ms(facts);
@@ -50,7 +50,7 @@ bool concern_no_quorum(const struct api_facts *facts, uint32_t group, struct con
     return true;
 }
 
-bool concern_halted(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+bool concern_halted(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     if (!facts->state->halted) {
         return false;
@@ -63,8 +63,8 @@ bool concern_halted(const struct api_facts *facts, uint32_t group, struct concer
     return true;
 }
 
-static bool clocks_are(const struct api_facts *facts, enum clock_trouble trouble,
-                       const char *sentence, struct concern *concern) {
+static bool clocks_are(const struct facts *facts, enum clock_trouble trouble, const char *sentence,
+                       struct concern *concern) {
     if (document_clock_line(facts, concern->text, sizeof concern->text) != trouble) {
         return false;
     }
@@ -73,19 +73,19 @@ static bool clocks_are(const struct api_facts *facts, enum clock_trouble trouble
     return true;
 }
 
-bool concern_clocks_differ(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+bool concern_clocks_differ(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     return clocks_are(facts, CLOCKS_DIFFER, "Nothing moves by itself: the nodes' clocks differ.",
                       concern);
 }
 
-bool concern_clock_wrong(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+bool concern_clock_wrong(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     return clocks_are(facts, CLOCKS_WRONG, "A node's clock is wrong.", concern);
 }
 
 /* The leader shows every node's; each node pages about its own. */
-bool concern_certificate(const struct api_facts *facts, uint32_t node, struct concern *concern) {
+bool concern_certificate(const struct facts *facts, uint32_t node, struct concern *concern) {
     const char *name = facts->state->nodes[node].name;
     const struct report *report = document_report(facts, node);
     if (report == NULL || report->certificate_days >= CERTIFICATE_DAYS) {
@@ -101,7 +101,7 @@ bool concern_certificate(const struct api_facts *facts, uint32_t node, struct co
 }
 
 /* The group has its quorum, and still could not vote an active region down. */
-bool concern_few_observers(const struct api_facts *facts, uint32_t group, struct concern *concern) {
+bool concern_few_observers(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     if (document_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
         return false;
@@ -116,17 +116,17 @@ bool concern_few_observers(const struct api_facts *facts, uint32_t group, struct
 
 /* --- overrides --- */
 
-static bool is_in_force(const struct api_facts *facts, const struct override *held,
+static bool is_in_force(const struct facts *facts, const struct override *held,
                         enum override_kind kind) {
     return held->kind == kind && (held->until_ms == 0 || facts->state->time_ms < held->until_ms);
 }
 
-static bool is_forgotten(const struct api_facts *facts, const struct override *held) {
+static bool is_forgotten(const struct facts *facts, const struct override *held) {
     return facts->wall_ms > held->wall_ms + facts->page_after.pause_forgotten_ms;
 }
 
 /* "by alice until 04:10:00Z, \"bad deploy\"" */
-static void describe_override(const struct api_facts *facts, const struct override *held,
+static void describe_override(const struct facts *facts, const struct override *held,
                               struct concern *concern) {
     bool of_all = held->service[0] == '\0';
     bool of_region = held->region[0] != '\0';
@@ -154,7 +154,7 @@ static void describe_override(const struct api_facts *facts, const struct overri
                 is_veto ? "veto" : "pause", of_all ? "all services" : held->service, until);
 }
 
-static bool override_holds(const struct api_facts *facts, uint32_t place, enum override_kind kind,
+static bool override_holds(const struct facts *facts, uint32_t place, enum override_kind kind,
                            struct concern *concern) {
     const struct override *held = &facts->state->overrides[place];
     if (!is_in_force(facts, held, kind)) {
@@ -164,21 +164,20 @@ static bool override_holds(const struct api_facts *facts, uint32_t place, enum o
     return true;
 }
 
-bool concern_veto(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+bool concern_veto(const struct facts *facts, uint32_t place, struct concern *concern) {
     return override_holds(facts, place, OVERRIDE_VETO, concern);
 }
 
-bool concern_pause(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+bool concern_pause(const struct facts *facts, uint32_t place, struct concern *concern) {
     return !is_forgotten(facts, &facts->state->overrides[place]) &&
            override_holds(facts, place, OVERRIDE_PAUSE, concern);
 }
 
-bool concern_pause_forgotten(const struct api_facts *facts, uint32_t place,
-                             struct concern *concern) {
+bool concern_pause_forgotten(const struct facts *facts, uint32_t place, struct concern *concern) {
     return is_forgotten(facts, &facts->state->overrides[place]) &&
            override_holds(facts, place, OVERRIDE_PAUSE, concern);
 }
 
-bool concern_maintenance(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+bool concern_maintenance(const struct facts *facts, uint32_t place, struct concern *concern) {
     return override_holds(facts, place, OVERRIDE_MAINTENANCE, concern);
 }

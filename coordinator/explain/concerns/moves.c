@@ -38,7 +38,7 @@ static const struct step *find_failed_step(const struct execution *execution) {
     return NULL;
 }
 
-static bool has_stopped(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+static bool has_stopped(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const struct step *step = find_failed_step(execution);
@@ -69,11 +69,11 @@ static bool has_stopped(const struct api_facts *facts, uint32_t service, struct 
     return true;
 }
 
-bool concern_half_moved(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_half_moved(const struct facts *facts, uint32_t service, struct concern *concern) {
     return ending_left_half_moved(facts->state, service) && has_stopped(facts, service, concern);
 }
 
-bool concern_stopped(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_stopped(const struct facts *facts, uint32_t service, struct concern *concern) {
     return !ending_left_half_moved(facts->state, service) && has_stopped(facts, service, concern);
 }
 
@@ -92,7 +92,7 @@ static bool moved_by_latch(const struct service *s, const struct step *waiting) 
            waiting->zone != PLACE_OF_LATCH;
 }
 
-static void say_why_it_waits(const struct api_facts *facts, const struct service *s,
+static void say_why_it_waits(const struct facts *facts, const struct service *s,
                              const struct step *step, const char *trouble,
                              struct concern *concern) {
     const struct override *pause = state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL);
@@ -119,7 +119,7 @@ static void say_why_it_waits(const struct api_facts *facts, const struct service
 }
 
 /* A forgotten pause holds the step, or its target does. */
-bool concern_step_waits(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_step_waits(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct waiting_facts *waiting = &facts->waiting[service];
     if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count) {
@@ -149,7 +149,7 @@ bool concern_step_waits(const struct api_facts *facts, uint32_t service, struct 
     return true;
 }
 
-static void say_moving(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+static void say_moving(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const char *to = document_region_name(facts->state, s->execution.to);
     char words[CONCERN_TEXT_SIZE] = "";
@@ -168,7 +168,7 @@ static void say_moving(const struct api_facts *facts, uint32_t service, struct c
     concern_end_sentence(concern, words, "To stop it");
 }
 
-bool concern_moving(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_moving(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const char *from = document_region_name(facts->state, execution->from);
@@ -194,7 +194,7 @@ bool concern_moving(const struct api_facts *facts, uint32_t service, struct conc
     return true;
 }
 
-bool concern_capacity(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_capacity(const struct facts *facts, uint32_t service, struct concern *concern) {
     char line[TARGET_LINE_SIZE];
     if (facts->copies == NULL || !document_short_of_capacity(facts, service, line, sizeof line)) {
         return false;

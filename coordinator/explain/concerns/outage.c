@@ -14,22 +14,21 @@
 #define OVERDUE_AFTER_MS 55000 /* invariant 30 allows a minute */
 #define DECISION_MS 5000
 
-static const char *name_of(const struct api_facts *facts, const struct outage *outage) {
+static const char *name_of(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
 }
 
-static bool is_observed(const struct api_facts *facts, uint32_t service) {
+static bool is_observed(const struct facts *facts, uint32_t service) {
     return facts->state->spec.services[service].mode == MODE_OBSERVE;
 }
 
 /* Mode observe has a row of its own, which pages nobody. */
-static bool judge_paged(const struct api_facts *facts, uint32_t service, struct outage *ret) {
+static bool judge_paged(const struct facts *facts, uint32_t service, struct outage *ret) {
     return !is_observed(facts, service) && outage_judge(facts, service, ret);
 }
 
 /* Text and sentence both begin with the region. */
-static void begin(const struct api_facts *facts, const struct outage *outage,
-                  struct concern *concern) {
+static void begin(const struct facts *facts, const struct outage *outage, struct concern *concern) {
     concern->region = outage->region;
     concern->since_wall_ms = outage->since_wall_ms;
     outage_say_down(facts, outage, concern->text);
@@ -45,7 +44,7 @@ static void begin(const struct api_facts *facts, const struct outage *outage,
 }
 
 /* Only a person may say which members are dead: the page asks, with the command to answer. */
-static bool say_lost_majority(const struct api_facts *facts, const struct outage *outage,
+static bool say_lost_majority(const struct facts *facts, const struct outage *outage,
                               struct concern *concern) {
     char line[CONCERN_TEXT_SIZE];
     if (outage->is_alone || !document_majority_line(facts, outage->service, line, sizeof line)) {
@@ -60,7 +59,7 @@ static bool say_lost_majority(const struct api_facts *facts, const struct outage
 }
 
 /* Says why the service stays, and what moves it. False: nothing holds it. */
-static bool say_stays(const struct api_facts *facts, const struct outage *outage,
+static bool say_stays(const struct facts *facts, const struct outage *outage,
                       struct concern *concern) {
     const char *name = name_of(facts, outage);
     char why[CONCERN_TEXT_SIZE] = "";
@@ -84,7 +83,7 @@ static bool say_stays(const struct api_facts *facts, const struct outage *outage
     return true;
 }
 
-static void say_approval(const struct api_facts *facts, const struct outage *outage,
+static void say_approval(const struct facts *facts, const struct outage *outage,
                          struct concern *concern) {
     const char *name = name_of(facts, outage);
     const char *to =
@@ -118,7 +117,7 @@ static void say_when(uint64_t soonest_ms, uint64_t latest_ms, char text[CONCERN_
 }
 
 /* Nothing holds the move: says when it comes, and how to stop it. */
-static void say_next(const struct api_facts *facts, const struct outage *outage,
+static void say_next(const struct facts *facts, const struct outage *outage,
                      struct concern *concern) {
     const struct service *s = &facts->state->services[outage->service];
     const struct spec_service *spec = &facts->state->spec.services[outage->service];
@@ -145,7 +144,7 @@ static void say_next(const struct api_facts *facts, const struct outage *outage,
     }
 }
 
-void concern_describe_outage(const struct api_facts *facts, const struct outage *outage,
+void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern) {
     begin(facts, outage, concern);
     if (!say_stays(facts, outage, concern)) {
@@ -153,7 +152,7 @@ void concern_describe_outage(const struct api_facts *facts, const struct outage 
     }
 }
 
-bool concern_blocked(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!judge_paged(facts, service, &outage) || outage.stage != OUTAGE_BLOCKED ||
         outage_is_declined(facts, &outage)) {
@@ -164,21 +163,21 @@ bool concern_blocked(const struct api_facts *facts, uint32_t service, struct con
 }
 
 /* The window should have ended by then, and a move or a note should have followed. */
-static uint64_t overdue_ms(const struct api_facts *facts, uint32_t service) {
+static uint64_t overdue_ms(const struct facts *facts, uint32_t service) {
     uint64_t end_ms = facts->state->spec.services[service].policy.confirm_ms + DECISION_MS;
     return end_ms > OVERDUE_AFTER_MS ? end_ms : OVERDUE_AFTER_MS;
 }
 
 /* After false alarms, or with slow probes, the window is longer than the spec's `confirm`. People
  * must then hear of the outage before the window ends. */
-static bool is_drawn_out(const struct api_facts *facts, const struct outage *outage) {
+static bool is_drawn_out(const struct facts *facts, const struct outage *outage) {
     const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
     return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
            pace_window_ms(facts->state, outage->service) > policy->confirm_ms;
 }
 
 /* Every outage that the group's own decision doesn't page about. */
-bool concern_down(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_down(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!judge_paged(facts, service, &outage)) {
         return false;
@@ -196,7 +195,7 @@ bool concern_down(const struct api_facts *facts, uint32_t service, struct concer
     return true;
 }
 
-bool concern_approval(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_approval(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!judge_paged(facts, service, &outage) || outage.stage != OUTAGE_ASKS ||
         outage_is_declined(facts, &outage)) {
@@ -207,7 +206,7 @@ bool concern_approval(const struct api_facts *facts, uint32_t service, struct co
 }
 
 /* Its alarm stays open for as long as the window does. */
-bool concern_suspect(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_suspect(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!facts->state->services[service].suspect.open || !judge_paged(facts, service, &outage) ||
         outage_is_declined(facts, &outage)) {
@@ -222,7 +221,7 @@ bool concern_suspect(const struct api_facts *facts, uint32_t service, struct con
     return true;
 }
 
-bool concern_observed(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_observed(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
     if (!is_observed(facts, service) || !outage_judge(facts, service, &outage)) {
         return false;

@@ -10,7 +10,7 @@
 
 #define STEP_LATE_MS 30000 /* for the yes of a step's target */
 
-typedef bool concern_test(const struct api_facts *facts, uint32_t place, struct concern *concern);
+typedef bool concern_test(const struct facts *facts, uint32_t place, struct concern *concern);
 
 /* outage.c */
 concern_test concern_blocked, concern_down, concern_approval, concern_suspect, concern_observed;
@@ -52,12 +52,12 @@ void concern_take_line(struct concern *concern, const char *line);
 
 /* Text, sentence and command for an outage, whichever row it belongs to. */
 struct outage;
-void concern_describe_outage(const struct api_facts *facts, const struct outage *outage,
+void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern);
 
 /* Whether the leader has read each of the service's zones, and its replica set, in this epoch. */
-bool concern_targets_are_read(const struct api_facts *facts, uint32_t service);
+bool concern_targets_are_read(const struct facts *facts, uint32_t service);
 /* Whether the last reading of each zone has succeeded. */
-bool concern_zones_are_readable(const struct api_facts *facts, uint32_t service);
+bool concern_zones_are_readable(const struct facts *facts, uint32_t service);
 
 #endif

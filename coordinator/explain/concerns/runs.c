@@ -42,7 +42,7 @@ static const struct run_step *say_step(const struct state *state, const struct r
 }
 
 /* The node of a program under way is silent: only a person can know whether it is dead. */
-static bool waits_for_node(const struct api_facts *facts, const struct run *run,
+static bool waits_for_node(const struct facts *facts, const struct run *run,
                            struct concern *concern) {
     const struct node *silent = run->phase == RUN_OPEN ? run_silent_node(facts->state, run) : NULL;
     char number[NUMBER_SIZE];
@@ -57,7 +57,7 @@ static bool waits_for_node(const struct api_facts *facts, const struct run *run,
     return true;
 }
 
-bool concern_run_waits(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+bool concern_run_waits(const struct facts *facts, uint32_t place, struct concern *concern) {
     const struct run *run = &facts->state->runs[place];
     char number[NUMBER_SIZE];
     char step[NUMBER_SIZE];
@@ -95,7 +95,7 @@ static bool has_run_again(const struct state *state, const struct run *run) {
     return false;
 }
 
-bool concern_run_failed(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+bool concern_run_failed(const struct facts *facts, uint32_t place, struct concern *concern) {
     const struct run *run = &facts->state->runs[place];
     char number[NUMBER_SIZE];
     if (run->phase != RUN_STOPPED || run->step_count == 0 || concern->service == NONE_INDEX ||
@@ -113,7 +113,7 @@ bool concern_run_failed(const struct api_facts *facts, uint32_t place, struct co
 }
 
 /* The time by the clocks of a majority, which only the leader hears; 0: not known. */
-static uint64_t agreed_wall_ms(const struct api_facts *facts) {
+static uint64_t agreed_wall_ms(const struct facts *facts) {
     struct clocks clocks;
     if (facts->policy == NULL) {
         return 0;
@@ -122,7 +122,7 @@ static uint64_t agreed_wall_ms(const struct api_facts *facts) {
     return clocks.agree ? clocks.wall_ms : 0;
 }
 
-bool concern_run_late(const struct api_facts *facts, uint32_t place, struct concern *concern) {
+bool concern_run_late(const struct facts *facts, uint32_t place, struct concern *concern) {
     const struct run *run = &facts->state->runs[place];
     char number[NUMBER_SIZE];
     char expected[TEXT_DURATION_SIZE];
@@ -142,8 +142,7 @@ bool concern_run_late(const struct api_facts *facts, uint32_t place, struct conc
     return true;
 }
 
-bool concern_backup_missing(const struct api_facts *facts, uint32_t service,
-                            struct concern *concern) {
+bool concern_backup_missing(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];
     uint64_t wall_ms = spec->runbook_count > 0 && service_is_managed(s) ? agreed_wall_ms(facts) : 0;
@@ -159,7 +158,7 @@ bool concern_backup_missing(const struct api_facts *facts, uint32_t service,
 }
 
 /* Until the runbook runs again, by its schedule or by a person's command. */
-bool concern_run_missed(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_run_missed(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];
     uint32_t count = 0;

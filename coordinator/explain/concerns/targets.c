@@ -15,13 +15,13 @@
 #define UNWATCHED_PAGE_AFTER_MS 45000
 
 /* A service's zones, then its replica set if that has a fence. */
-static uint32_t count_places(const struct api_facts *facts, uint32_t service) {
+static uint32_t count_places(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     return facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
 }
 
 /* Returns the zone's id; NULL for the replica set. The place behind all others is the latch's. */
-static const char *read_place(const struct api_facts *facts, uint32_t service, uint32_t place,
+static const char *read_place(const struct facts *facts, uint32_t service, uint32_t place,
                               struct target_facts *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const char *zone = place < spec->zone_count               ? spec->zones[place].id
@@ -31,7 +31,7 @@ static const char *read_place(const struct api_facts *facts, uint32_t service, u
     return zone;
 }
 
-bool concern_targets_are_read(const struct api_facts *facts, uint32_t service) {
+bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
     bool all = facts->target != NULL;
     for (uint32_t place = 0; all && place < count_places(facts, service); place++) {
         struct target_facts target;
@@ -41,7 +41,7 @@ bool concern_targets_are_read(const struct api_facts *facts, uint32_t service) {
     return all;
 }
 
-bool concern_zones_are_readable(const struct api_facts *facts, uint32_t service) {
+bool concern_zones_are_readable(const struct facts *facts, uint32_t service) {
     bool all = facts->target != NULL;
     for (uint32_t zone = 0; all && zone < facts->state->spec.services[service].zone_count; zone++) {
         struct target_facts target;
@@ -64,7 +64,7 @@ static void say_why_not_repaired(const struct state *state, uint32_t service,
     }
 }
 
-bool concern_records_elsewhere(const struct api_facts *facts, uint32_t service,
+bool concern_records_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     struct target_facts target;
     if (!cure_find_elsewhere(facts, service, &target)) {
@@ -76,7 +76,7 @@ bool concern_records_elsewhere(const struct api_facts *facts, uint32_t service,
 }
 
 /* Whatever changed the records will do so again, so each repair is news. */
-bool concern_records_repaired(const struct api_facts *facts, uint32_t service,
+bool concern_records_repaired(const struct facts *facts, uint32_t service,
                               struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct repairs *repairs = &s->repairs;
@@ -100,7 +100,7 @@ bool concern_records_repaired(const struct api_facts *facts, uint32_t service,
 }
 
 /* The records name the active region, or haven't been read yet, and Route 53 answers otherwise. */
-bool concern_answers_elsewhere(const struct api_facts *facts, uint32_t service,
+bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct dns_answers answers = dns_find_facts(facts, service).answers;
@@ -121,7 +121,7 @@ bool concern_answers_elsewhere(const struct api_facts *facts, uint32_t service,
     return true;
 }
 
-static void describe_target(const struct api_facts *facts, uint32_t service, const char *zone,
+static void describe_target(const struct facts *facts, uint32_t service, const char *zone,
                             const struct target_facts *target, struct concern *concern) {
     bool is_zone = zone != NULL && !text_equal(zone, LATCH_NAME);
     concern_say(concern->text, "%s%s: ", is_zone ? "zone " : "",
@@ -129,8 +129,7 @@ static void describe_target(const struct api_facts *facts, uint32_t service, con
     cure_target(facts, service, target, concern);
 }
 
-bool concern_foreign_change(const struct api_facts *facts, uint32_t service,
-                            struct concern *concern) {
+bool concern_foreign_change(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     uint32_t count = count_places(facts, service);
     bool has_latch = facts->target != NULL && spec_has_latch(spec);
@@ -148,7 +147,7 @@ bool concern_foreign_change(const struct api_facts *facts, uint32_t service,
     return false;
 }
 
-bool concern_immovable(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_immovable(const struct facts *facts, uint32_t service, struct concern *concern) {
     for (uint32_t place = 0; place < count_places(facts, service); place++) {
         struct target_facts target;
         const char *zone = read_place(facts, service, place, &target);
@@ -161,7 +160,7 @@ bool concern_immovable(const struct api_facts *facts, uint32_t service, struct c
 }
 
 /* A person or an election moved the primary. Priorities may bring it back, so the page waits. */
-bool concern_primary_elsewhere(const struct api_facts *facts, uint32_t service,
+bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -195,7 +194,7 @@ bool concern_primary_elsewhere(const struct api_facts *facts, uint32_t service,
 }
 
 /* No node has an opinion of the active region, so an outage would go unnoticed. */
-bool concern_unwatched(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_unwatched(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     if (facts->policy == NULL || !service_is_managed(s) || s->active >= state->spec.region_count ||
@@ -221,7 +220,7 @@ bool concern_unwatched(const struct api_facts *facts, uint32_t service, struct c
 }
 
 /* After a failback, say: the next outage would need Route 53's control plane. */
-bool concern_unprepared(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_unprepared(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];
     if (!spec_has_latch(spec) || !service_is_managed(s) || s->armed || s->active != spec->home ||
@@ -235,7 +234,7 @@ bool concern_unprepared(const struct api_facts *facts, uint32_t service, struct 
 
 /* A leader reads the targets within seconds of its election and of each move. Until then `ready`
  * can't pass, though nothing is wrong. */
-bool concern_not_ready(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_not_ready(const struct facts *facts, uint32_t service, struct concern *concern) {
     char why[REASON_SIZE];
     if (facts->policy == NULL || !document_should_be_ready(facts, service) ||
         !concern_targets_are_read(facts, service) ||

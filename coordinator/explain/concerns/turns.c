@@ -16,8 +16,8 @@
 
 /* --- a move that waits --- */
 
-static void describe_wait(const struct api_facts *facts, uint32_t service,
-                          const struct course *course, struct concern *concern) {
+static void describe_wait(const struct facts *facts, uint32_t service, const struct course *course,
+                          struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const char *to = document_region_name(facts->state, execution->to);
@@ -31,7 +31,7 @@ static void describe_wait(const struct api_facts *facts, uint32_t service,
     concern_end_sentence(concern, words, course->purpose);
 }
 
-static bool waits_for(const struct api_facts *facts, uint32_t service, enum course_wait wait,
+static bool waits_for(const struct facts *facts, uint32_t service, enum course_wait wait,
                       struct concern *concern) {
     struct course course;
     if (!course_judge(facts, service, &course) || course.wait != wait) {
@@ -41,19 +41,17 @@ static bool waits_for(const struct api_facts *facts, uint32_t service, enum cour
     return true;
 }
 
-bool concern_turn_blocked(const struct api_facts *facts, uint32_t service,
-                          struct concern *concern) {
+bool concern_turn_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
     concern->page_after_ms = GATE_PAGE_AFTER_MS;
     return waits_for(facts, service, COURSE_GATE, concern);
 }
 
-bool concern_turn_approval(const struct api_facts *facts, uint32_t service,
-                           struct concern *concern) {
+bool concern_turn_approval(const struct facts *facts, uint32_t service, struct concern *concern) {
     return waits_for(facts, service, COURSE_APPROVAL, concern);
 }
 
 /* The destination is in trouble, or the move has made no progress for a minute (invariant 30). */
-static bool move_waits(const struct api_facts *facts, uint32_t service, bool has_switched,
+static bool move_waits(const struct facts *facts, uint32_t service, bool has_switched,
                        struct concern *concern) {
     uint64_t stalled_ms = facts->waiting[service].stalled_ms;
     struct course course;
@@ -71,13 +69,11 @@ static bool move_waits(const struct api_facts *facts, uint32_t service, bool has
     return true;
 }
 
-bool concern_switch_waits(const struct api_facts *facts, uint32_t service,
-                          struct concern *concern) {
+bool concern_switch_waits(const struct facts *facts, uint32_t service, struct concern *concern) {
     return move_waits(facts, service, false, concern);
 }
 
-bool concern_records_wait(const struct api_facts *facts, uint32_t service,
-                          struct concern *concern) {
+bool concern_records_wait(const struct facts *facts, uint32_t service, struct concern *concern) {
     return move_waits(facts, service, true, concern);
 }
 
@@ -98,7 +94,7 @@ static uint64_t ended_wall_ms(const struct state *state, const struct move *move
     return move->wall_ms + move->took_ms;
 }
 
-static struct ending find_recent_turn(const struct api_facts *facts, const char *service) {
+static struct ending find_recent_turn(const struct facts *facts, const char *service) {
     const struct state *state = facts->state;
     for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
@@ -110,7 +106,7 @@ static struct ending find_recent_turn(const struct api_facts *facts, const char 
     return ending_of(state, NULL);
 }
 
-static bool was_given_up(const struct api_facts *facts, uint32_t service, enum move_ending kind,
+static bool was_given_up(const struct facts *facts, uint32_t service, enum move_ending kind,
                          struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -140,24 +136,22 @@ static bool was_given_up(const struct api_facts *facts, uint32_t service, enum m
     return true;
 }
 
-bool concern_move_ended(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_move_ended(const struct facts *facts, uint32_t service, struct concern *concern) {
     return was_given_up(facts, service, ENDING_ENDED, concern);
 }
 
-bool concern_move_undone(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_move_undone(const struct facts *facts, uint32_t service, struct concern *concern) {
     return was_given_up(facts, service, ENDING_UNDONE, concern);
 }
 
-bool concern_move_redirected(const struct api_facts *facts, uint32_t service,
-                             struct concern *concern) {
+bool concern_move_redirected(const struct facts *facts, uint32_t service, struct concern *concern) {
     return was_given_up(facts, service, ENDING_REDIRECTED, concern);
 }
 
 /* --- a store that `before_switch` may have left writable --- */
 
 /* A move to the active region runs the runbook, and puts the rest right as well. */
-static void advise_move_home(const struct api_facts *facts, uint32_t service,
-                             struct concern *concern) {
+static void advise_move_home(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     struct move_preview move;
     if (preview_move(facts, service, EXECUTION_SWITCHOVER, s->active, 0, &move) == CORE_OK &&
@@ -169,8 +163,7 @@ static void advise_move_home(const struct api_facts *facts, uint32_t service,
     }
 }
 
-bool concern_store_writable(const struct api_facts *facts, uint32_t service,
-                            struct concern *concern) {
+bool concern_store_writable(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const char *runbook = state->spec.services[service].before_switch;

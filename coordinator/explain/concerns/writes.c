@@ -11,7 +11,7 @@
 /* A node that can't log in, or hasn't asked yet, sees no primary either, but its check doesn't
  * fail.
  */
-static bool is_missed_by_a_check(const struct api_facts *facts, uint32_t service) {
+static bool is_missed_by_a_check(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     bool is_missed = false;
@@ -23,7 +23,7 @@ static bool is_missed_by_a_check(const struct api_facts *facts, uint32_t service
 }
 
 /* With `steer: none` the check `mongo` casts no vote, so no outage pages for it. */
-bool concern_no_primary(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_no_primary(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
@@ -47,13 +47,13 @@ bool concern_no_primary(const struct api_facts *facts, uint32_t service, struct 
     return true;
 }
 
-static bool would_move(const struct api_facts *facts, uint32_t service, enum execution_kind kind,
+static bool would_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
                        uint32_t to) {
     struct move_preview move;
     return preview_move(facts, service, kind, to, 0, &move) == CORE_OK && move.failing == 0;
 }
 
-static void advise_move(const struct api_facts *facts, uint32_t service, uint32_t primary_region,
+static void advise_move(const struct facts *facts, uint32_t service, uint32_t primary_region,
                         struct concern *concern) {
     const char *name = facts->state->services[service].name;
     uint32_t to = preview_choose_target(facts, service);
@@ -71,7 +71,7 @@ static void advise_move(const struct api_facts *facts, uint32_t service, uint32_
 
 /* A primary that answers and finishes no write. The set elects nobody for that, and a health URL
  * may pass: only the nodes' `write_check` shows it. */
-bool concern_writes_fail(const struct api_facts *facts, uint32_t service, struct concern *concern) {
+bool concern_writes_fail(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];

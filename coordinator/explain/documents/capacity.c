@@ -13,7 +13,7 @@
  * number. */
 #define FLOOR_WATCHED_MS (UINT64_C(24) * 3600 * 1000)
 
-struct copies_facts document_read_copies(const struct api_facts *facts, uint32_t service,
+struct copies_facts document_read_copies(const struct facts *facts, uint32_t service,
                                          uint32_t capacity, uint32_t region) {
     struct copies_facts copies = {.words = "only the leader reads it"};
     if (facts->copies != NULL && region < facts->state->spec.region_count) {
@@ -22,13 +22,13 @@ struct copies_facts document_read_copies(const struct api_facts *facts, uint32_t
     return copies;
 }
 
-json_t *document_copies_now(const struct api_facts *facts, uint32_t service, uint32_t capacity,
+json_t *document_copies_now(const struct facts *facts, uint32_t service, uint32_t capacity,
                             uint32_t region) {
     struct copies_facts copies = document_read_copies(facts, service, capacity, region);
     return copies.known ? document_format("%" PRIu32, copies.asked) : document_text("?");
 }
 
-json_t *document_copies_then(const struct api_facts *facts, uint32_t service, enum step_kind kind,
+json_t *document_copies_then(const struct facts *facts, uint32_t service, enum step_kind kind,
                              uint32_t capacity) {
     uint32_t copies = kind == STEP_LOWER
                           ? facts->state->spec.services[service].capacity[capacity].standby
@@ -45,7 +45,7 @@ static json_t *trouble_of(const struct copies_facts *copies) {
                            copies->caution);
 }
 
-static json_t *region_row(const struct api_facts *facts, uint32_t service, uint32_t capacity,
+static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t capacity,
                           uint32_t region) {
     struct copies_facts copies = document_read_copies(facts, service, capacity, region);
     json_t *row = json_object();
@@ -60,7 +60,7 @@ static json_t *region_row(const struct api_facts *facts, uint32_t service, uint3
     return row;
 }
 
-json_t *document_capacities(const struct api_facts *facts, uint32_t service) {
+json_t *document_capacities(const struct facts *facts, uint32_t service) {
     static const char *const kinds[TARGET_KIND_COUNT] = {
 #define X(number, NAME, word, ...) [number] = #word,
 #include "core/target_kinds.def"
@@ -90,7 +90,7 @@ json_t *document_capacities(const struct api_facts *facts, uint32_t service) {
     return rows;
 }
 
-struct copies_line document_copies_line(const struct api_facts *facts, uint32_t service,
+struct copies_line document_copies_line(const struct facts *facts, uint32_t service,
                                         uint32_t capacity, uint32_t region) {
     const struct state *state = facts->state;
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
@@ -154,7 +154,7 @@ static uint32_t find_raising_step(const struct state *state, uint32_t service, u
 }
 
 /* The copies that the move wanted have never all come. The spec may want fewer by now. */
-static bool is_unmet(const struct api_facts *facts, uint32_t service, uint32_t capacity,
+static bool is_unmet(const struct facts *facts, uint32_t service, uint32_t capacity,
                      const struct raise *raise, char why[REASON_SIZE]) {
     const struct service *s = &facts->state->services[service];
     struct copies_facts copies = document_read_copies(facts, service, capacity, s->active);
@@ -177,7 +177,7 @@ static bool is_unmet(const struct api_facts *facts, uint32_t service, uint32_t c
 
 /* The copies came, and somebody has asked for fewer since. Only a reading from after the raise
  * counts. The tenth that a peak has to spare may go: a deployment restores the usual number. */
-static bool is_set_back(const struct api_facts *facts, uint32_t service, uint32_t capacity,
+static bool is_set_back(const struct facts *facts, uint32_t service, uint32_t capacity,
                         const struct raise *raise, char why[REASON_SIZE]) {
     const struct state *state = facts->state;
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
@@ -199,7 +199,7 @@ static bool is_set_back(const struct api_facts *facts, uint32_t service, uint32_
     return true;
 }
 
-bool document_short_of_capacity(const struct api_facts *facts, uint32_t service, char *text,
+bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
                                 size_t size) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -235,7 +235,7 @@ static uint32_t count_at_step(const struct run *run, uint32_t step, uint32_t cop
     return copies;
 }
 
-bool document_append_restart_warnings(const struct api_facts *facts, const struct run *run,
+bool document_append_restart_warnings(const struct facts *facts, const struct run *run,
                                       uint32_t region, json_t *warnings) {
     const struct state *state = facts->state;
     uint32_t service = state_find_service(state, run->service);

@@ -41,14 +41,14 @@ static const struct reason *reason_of(const char *code) {
 }
 
 /* The node's opinion of the region under the current spec; NULL: it has none. */
-static const struct report_opinion *opinion_of(const struct api_facts *facts, uint32_t node,
+static const struct report_opinion *opinion_of(const struct facts *facts, uint32_t node,
                                                uint32_t service, uint32_t region) {
     const struct report *report = document_report(facts, node);
     bool usable = report != NULL && report->spec_index == facts->state->spec_index;
     return usable ? &report->opinions[service][region] : NULL;
 }
 
-const struct report_opinion *document_worst_opinion(const struct api_facts *facts, uint32_t service,
+const struct report_opinion *document_worst_opinion(const struct facts *facts, uint32_t service,
                                                     uint32_t region) {
     const struct report_opinion *worst = NULL;
     const struct report_opinion *unmade = NULL;
@@ -65,7 +65,7 @@ const struct report_opinion *document_worst_opinion(const struct api_facts *fact
     return worst != NULL ? worst : unmade;
 }
 
-json_t *document_worst_check(const struct api_facts *facts, uint32_t service, uint32_t region) {
+json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct report_opinion *worst = document_worst_opinion(facts, service, region);
     if (worst == NULL) {
         return json_null();
@@ -84,7 +84,7 @@ json_t *document_worst_check(const struct api_facts *facts, uint32_t service, ui
     return check;
 }
 
-bool document_node_is_probing(const struct api_facts *facts, uint32_t node, uint32_t service,
+bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t service,
                               uint32_t region) {
     const struct spec_revision *revision = state_find_revision(facts->state, 0);
     if (!document_node_is_seen(facts, node)) {
@@ -113,8 +113,8 @@ static const char *file_of(const struct spec_check *check, const char *code) {
 }
 
 /* The first reason that a node gives in any region; NULL: it can make the check. */
-static const struct reason *find_reason(const struct api_facts *facts, uint32_t node,
-                                        uint32_t service, const char *check) {
+static const struct reason *find_reason(const struct facts *facts, uint32_t node, uint32_t service,
+                                        const char *check) {
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         const struct report_opinion *opinion = opinion_of(facts, node, service, r);
         const struct reason *reason = opinion != NULL && text_equal(opinion->worst_check, check)
@@ -128,7 +128,7 @@ static const struct reason *find_reason(const struct api_facts *facts, uint32_t 
 }
 
 /* Appends a sentence for each reason: nodes may have different ones. */
-static void tell(const struct api_facts *facts, uint32_t service, const struct spec_check *check,
+static void tell(const struct facts *facts, uint32_t service, const struct spec_check *check,
                  json_t *sentences) {
     for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
         const struct reason *reason = &reasons[i];
@@ -151,7 +151,7 @@ static void tell(const struct api_facts *facts, uint32_t service, const struct s
     }
 }
 
-void document_append_unmade(const struct api_facts *facts, uint32_t service, bool with_set,
+void document_append_unmade(const struct facts *facts, uint32_t service, bool with_set,
                             json_t *sentences) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     for (uint32_t c = 0; c < spec->check_count; c++) {

@@ -8,7 +8,7 @@
 #include "explain/document_mongo.h"
 
 struct stuck {
-    const struct api_facts *facts;
+    const struct facts *facts;
     const struct spec_service *spec;
     uint32_t service;
     struct mongo_view view;
@@ -26,7 +26,7 @@ static bool may_be_declared(const struct stuck *stuck) {
            stuck->view.facts.member_total == stuck->view.facts.member_count;
 }
 
-static void begin_stuck(struct stuck *stuck, const struct api_facts *facts, uint32_t service,
+static void begin_stuck(struct stuck *stuck, const struct facts *facts, uint32_t service,
                         json_t *choices) {
     struct mongo_verdict verdict;
     stuck->facts = facts;
@@ -238,7 +238,7 @@ static void say_who_is_waited_for(const struct stuck *stuck) {
 }
 
 /* Whether the replica set blocks the move, or leaves the move without a target. */
-static bool set_holds(const struct api_facts *facts, const struct move_preview *move) {
+static bool set_holds(const struct facts *facts, const struct move_preview *move) {
     const uint32_t of_member = GATE_BIT(GATE_MONGO_MEMBER) | GATE_BIT(GATE_REPLICATION_LAG);
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
@@ -254,8 +254,8 @@ static bool set_holds(const struct api_facts *facts, const struct move_preview *
     return holds;
 }
 
-bool document_choose_of_set(const struct api_facts *facts, const struct move_preview *move,
-                            bool calm, json_t *choices) {
+bool document_choose_of_set(const struct facts *facts, const struct move_preview *move, bool calm,
+                            json_t *choices) {
     struct stuck stuck;
     if (!facts->state->spec.services[move->service].mongo.used) {
         return false;
@@ -286,7 +286,7 @@ bool document_choose_of_set(const struct api_facts *facts, const struct move_pre
     return true;
 }
 
-bool document_choose_after_force(const struct api_facts *facts, uint32_t service, json_t *choices) {
+bool document_choose_after_force(const struct facts *facts, uint32_t service, json_t *choices) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
     struct mongo_verdict verdict;
@@ -341,8 +341,7 @@ static uint32_t find_way_out(const struct stuck *stuck, struct reading *ret) {
     return NONE_INDEX;
 }
 
-bool document_majority_line(const struct api_facts *facts, uint32_t service, char *text,
-                            size_t size) {
+bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size) {
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
     struct stuck stuck;

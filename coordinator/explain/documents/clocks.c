@@ -38,7 +38,7 @@ static uint32_t append_wrong(const struct state *state, const struct clocks *clo
 }
 
 /* No clock is known to be right then, so the differences are those to the leader's clock. */
-static void append_disagreement(const struct api_facts *facts, const struct clocks *clocks,
+static void append_disagreement(const struct facts *facts, const struct clocks *clocks,
                                 struct buffer *line) {
     const struct state *state = facts->state;
     char than[NAME_SIZE + 4];
@@ -54,7 +54,7 @@ static void append_disagreement(const struct api_facts *facts, const struct cloc
     }
 }
 
-enum clock_trouble document_clock_line(const struct api_facts *facts, char *text, size_t size) {
+enum clock_trouble document_clock_line(const struct facts *facts, char *text, size_t size) {
     struct clocks clocks;
     struct buffer line;
     enum clock_trouble trouble = CLOCKS_FINE;

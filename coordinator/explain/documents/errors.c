@@ -10,7 +10,7 @@ static uint32_t percent_of(const struct report_opinion *opinion, bool of_day) {
 
 /* The opinion with the highest share that a majority of the reports has reached: one node with a
  * bad network says nothing about the region. NULL: no node reports. */
-static const struct report_opinion *find_median(const struct api_facts *facts, uint32_t service,
+static const struct report_opinion *find_median(const struct facts *facts, uint32_t service,
                                                 uint32_t region, bool of_day) {
     const struct report_opinion *sorted[NODE_MAX];
     uint32_t count = 0;
@@ -30,14 +30,14 @@ static const struct report_opinion *find_median(const struct api_facts *facts, u
     return count == 0 ? NULL : sorted[count / 2];
 }
 
-static const char *check_of(const struct api_facts *facts, uint32_t service,
+static const char *check_of(const struct facts *facts, uint32_t service,
                             const struct report_opinion *opinion) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     return opinion->errors_check < spec->check_count ? spec->checks[opinion->errors_check].name
                                                      : MONGO_CHECK_NAME;
 }
 
-json_t *document_errors(const struct api_facts *facts, uint32_t service) {
+json_t *document_errors(const struct facts *facts, uint32_t service) {
     json_t *rows = json_array();
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         const struct report_opinion *now = find_median(facts, service, r, false);
@@ -56,7 +56,7 @@ json_t *document_errors(const struct api_facts *facts, uint32_t service) {
     return rows;
 }
 
-void document_say_errors(const struct api_facts *facts, uint32_t service, uint32_t region,
+void document_say_errors(const struct facts *facts, uint32_t service, uint32_t region,
                          char text[CONCERN_TEXT_SIZE]) {
     const struct report_opinion *opinion = find_median(facts, service, region, false);
     const char *name = document_region_name(facts->state, region);

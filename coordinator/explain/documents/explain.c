@@ -19,7 +19,7 @@
 #define EVIDENCE_MAX 16
 
 struct story {
-    const struct api_facts *facts;
+    const struct facts *facts;
     uint32_t service;
     const struct move_preview *asked; /* a person's move, or NULL */
     struct move_preview automatic;    /* what policy would do now */
@@ -79,7 +79,7 @@ static void begin_automatic(struct story *story) {
     }
 }
 
-static void begin_story(struct story *story, const struct api_facts *facts, uint32_t service,
+static void begin_story(struct story *story, const struct facts *facts, uint32_t service,
                         const struct move_preview *asked) {
     const struct service *s = &facts->state->services[service];
     memset(story, 0, sizeof *story);
@@ -539,7 +539,7 @@ static json_t *outage_line(const struct story *story) {
     return document_text(concern.text);
 }
 
-json_t *document_explain(const struct api_facts *facts, uint32_t service,
+json_t *document_explain(const struct facts *facts, uint32_t service,
                          const struct move_preview *preview) {
     const struct state *state = facts->state;
     struct story story;

@@ -106,7 +106,7 @@ static uint32_t find_losing_votes(const struct mongo_view *view) {
     return bits & ~view->dead;
 }
 
-static json_t *sentences_of(const struct api_facts *facts, const struct move_preview *preview,
+static json_t *sentences_of(const struct facts *facts, const struct move_preview *preview,
                             const struct mongo_verdict *verdict) {
     const struct mongo_view *view = &preview->mongo;
     const struct mongo_facts *set = &view->facts;
@@ -146,7 +146,7 @@ static json_t *sentences_of(const struct api_facts *facts, const struct move_pre
     return sentences;
 }
 
-json_t *document_forced(const struct api_facts *facts, const struct move_preview *preview) {
+json_t *document_forced(const struct facts *facts, const struct move_preview *preview) {
     const struct state *state = facts->state;
     const struct mongo_view *view = &preview->mongo;
     struct mongo_verdict verdict;
@@ -177,7 +177,7 @@ json_t *document_forced(const struct api_facts *facts, const struct move_preview
     return object;
 }
 
-bool document_choose_of_old_side(const struct api_facts *facts, uint32_t service,
+bool document_choose_of_old_side(const struct facts *facts, uint32_t service,
                                  const struct mongo_view *view, json_t *choices) {
     const struct service *s = &facts->state->services[service];
     if (!mongo_is_old_side(s, view)) {

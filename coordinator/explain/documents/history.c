@@ -314,7 +314,7 @@ static json_t *history_events(const struct state *state, const struct history_qu
     return rows;
 }
 
-json_t *document_history(const struct api_facts *facts, const struct history_query *query) {
+json_t *document_history(const struct facts *facts, const struct history_query *query) {
     json_t *history = json_object();
     document_set(history, "moves", history_moves(facts->state, query));
     document_set(history, "events",

@@ -65,7 +65,7 @@ static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bo
 
 /* An adopted config wins over the forced one: members with the forced config roll back when they
  * return. */
-static json_t *loss_of_adoption(const struct api_facts *facts, uint32_t service) {
+static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
     struct target_facts set = {.result = TARGET_NOT_READ};
     if (facts->target != NULL) {
         facts->target(facts->trouble_context, facts->state->spec.services[service].name, NULL,
@@ -83,7 +83,7 @@ static json_t *loss_of_adoption(const struct api_facts *facts, uint32_t service)
     return object;
 }
 
-json_t *document_loss(const struct api_facts *facts, const struct move_preview *preview) {
+json_t *document_loss(const struct facts *facts, const struct move_preview *preview) {
     const struct spec_mongo *mongo = &facts->state->spec.services[preview->service].mongo;
     const struct mongo_view *view = &preview->mongo;
     struct mongo_verdict verdict;

@@ -6,12 +6,12 @@
 #include "base/text.h"
 #include "core/mongo_count.h"
 
-void document_view_set(const struct api_facts *facts, uint32_t service, struct mongo_view *ret) {
+void document_view_set(const struct facts *facts, uint32_t service, struct mongo_view *ret) {
     struct policy_input own;
     policy_view_set(facts->state, document_policy(facts, &own), service, ret);
 }
 
-uint64_t document_set_lag_ms(const struct api_facts *facts, uint32_t service, uint32_t to) {
+uint64_t document_set_lag_ms(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_mongo *mongo = &facts->state->spec.services[service].mongo;
     struct mongo_view view;
     struct mongo_verdict verdict;
@@ -44,7 +44,7 @@ static bool is_login(const char *trouble) {
            text_equal(trouble, "key_encrypted");
 }
 
-const char *document_set_login_trouble(const struct api_facts *facts, uint32_t service) {
+const char *document_set_login_trouble(const struct facts *facts, uint32_t service) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = document_report(facts, n);
         if (report == NULL || report->spec_index != facts->state->spec_index) {
@@ -126,7 +126,7 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
 }
 
 /* Before any node has read a config: the hosts that were asked, and why they didn't answer. */
-static void take_seeds(const struct api_facts *facts, uint32_t service, struct mongo_view *view) {
+static void take_seeds(const struct facts *facts, uint32_t service, struct mongo_view *view) {
     for (uint32_t n = 0; n < facts->state->node_count && view->facts.member_count == 0; n++) {
         const struct report *report = document_report(facts, n);
         if (report != NULL && report->spec_index == facts->state->spec_index &&
@@ -136,8 +136,7 @@ static void take_seeds(const struct api_facts *facts, uint32_t service, struct m
     }
 }
 
-bool document_set_is_none(const struct api_facts *facts, uint32_t service, char *text,
-                          size_t size) {
+bool document_set_is_none(const struct facts *facts, uint32_t service, char *text, size_t size) {
     struct mongo_view view;
     document_view_set(facts, service, &view);
     if (!facts->state->spec.services[service].mongo.used || view.facts.member_total > 0) {
@@ -154,7 +153,7 @@ bool document_set_is_none(const struct api_facts *facts, uint32_t service, char 
     return view.facts.member_count > 0;
 }
 
-struct failing_writes document_failing_writes(const struct api_facts *facts, uint32_t service,
+struct failing_writes document_failing_writes(const struct facts *facts, uint32_t service,
                                               const struct mongo_view *view) {
     const struct state *state = facts->state;
     struct failing_writes failing = {0, ""};
@@ -180,7 +179,7 @@ struct failing_writes document_failing_writes(const struct api_facts *facts, uin
                : (struct failing_writes){0, ""};
 }
 
-json_t *document_set_of(const struct api_facts *facts, uint32_t service) {
+json_t *document_set_of(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     struct mongo_view view;
     if (!state->spec.services[service].mongo.used) {

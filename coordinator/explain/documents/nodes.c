@@ -7,7 +7,7 @@
 #include "summary.h"
 #include "explain/outage.h"
 
-static const char *node_role(const struct api_facts *facts, uint32_t node) {
+static const char *node_role(const struct facts *facts, uint32_t node) {
     if (facts->state->nodes[node].id == facts->leader_id) {
         return "leader";
     }
@@ -17,8 +17,7 @@ static const char *node_role(const struct api_facts *facts, uint32_t node) {
 }
 
 /* How old the leader's knowledge of a node is; 0 while the node reports in time. */
-static json_t *behind_ms(const struct api_facts *facts, uint32_t node,
-                         const struct report *report) {
+static json_t *behind_ms(const struct facts *facts, uint32_t node, const struct report *report) {
     const struct policy_input *policy = facts->policy;
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
         return document_known(facts->leads ? 0 : facts_age_ms(facts));
@@ -31,7 +30,7 @@ static json_t *behind_ms(const struct api_facts *facts, uint32_t node,
     return document_number(current ? 0 : silent_ms);
 }
 
-static json_t *node_row(const struct api_facts *facts, uint32_t node) {
+static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct state *state = facts->state;
     const struct report *report = document_report(facts, node);
     const struct policy_input *policy = facts->policy;
@@ -67,7 +66,7 @@ static json_t *node_row(const struct api_facts *facts, uint32_t node) {
 }
 
 /* A node that isn't in the group yet: it is joining, or waits to be added. */
-static json_t *stranger_row(const struct api_facts *facts, const struct stranger_facts *stranger) {
+static json_t *stranger_row(const struct facts *facts, const struct stranger_facts *stranger) {
     json_t *row = json_object();
     document_set(row, "name", document_text(stranger->name));
     document_set(row, "region", json_null());
@@ -85,7 +84,7 @@ static json_t *stranger_row(const struct api_facts *facts, const struct stranger
 }
 
 /* Why no failover would start by itself, though the group has its quorum; NULL: one would. */
-static const char *why_automation_stopped(const struct api_facts *facts) {
+static const char *why_automation_stopped(const struct facts *facts) {
     char clocks[REASON_SIZE];
     if (facts->state->halted) {
         return "nodes hold different states";
@@ -96,7 +95,7 @@ static const char *why_automation_stopped(const struct api_facts *facts) {
     return outage_least_spare_observers(facts, false) < 0 ? "too few regions vote" : NULL;
 }
 
-static json_t *quorum_sentence(const struct api_facts *facts, const struct quorum *votes) {
+static json_t *quorum_sentence(const struct facts *facts, const struct quorum *votes) {
     uint32_t seen = votes->seen;
     uint32_t need = votes->need;
     uint32_t total = votes->total;
@@ -124,7 +123,7 @@ static json_t *quorum_sentence(const struct api_facts *facts, const struct quoru
                            total, seen - need);
 }
 
-json_t *document_nodes(const struct api_facts *facts) {
+json_t *document_nodes(const struct facts *facts) {
     struct quorum votes = document_quorum(facts, NONE_INDEX);
     json_t *rows = json_array();
     for (uint32_t i = 0; i < facts->state->node_count; i++) {
@@ -146,7 +145,7 @@ json_t *document_nodes(const struct api_facts *facts) {
     return nodes;
 }
 
-json_t *document_version(const struct api_facts *facts) {
+json_t *document_version(const struct facts *facts) {
     json_t *version = json_object();
     document_set(version, "version", document_text(facts->version));
     document_set(version, "cluster", document_text(facts->state->cluster));
@@ -171,7 +170,7 @@ json_t *document_spec(const struct spec_revision *revision) {
     return spec;
 }
 
-json_t *document_revisions(const struct api_facts *facts) {
+json_t *document_revisions(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *rows = json_array();
     for (uint64_t i = 0; i < SPEC_REVISION_MAX && i < state->revision_count; i++) {

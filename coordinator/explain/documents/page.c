@@ -74,7 +74,7 @@ static bool time_earlier_steps(const struct state *state, const struct execution
 
 /* The open execution, else the last one. Before a service's first move, its usual times are the
  * estimates of steps.def. */
-static json_t *operation_of(const struct api_facts *facts, uint32_t service) {
+static json_t *operation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     if (execution->phase == EXECUTION_NONE) {
@@ -107,7 +107,7 @@ static json_t *operation_of(const struct api_facts *facts, uint32_t service) {
 
 /* The leader reads copies once a minute: a reading from before an operation's end may show the
  * standby's two copies where twelve run. */
-static bool is_outdated(const struct api_facts *facts, uint32_t service, uint32_t region,
+static bool is_outdated(const struct facts *facts, uint32_t service, uint32_t region,
                         const struct copies_facts *copies) {
     const struct execution *execution = &facts->state->services[service].execution;
     uint64_t age_ms = facts->now_ms - copies->read_ms;
@@ -116,7 +116,7 @@ static bool is_outdated(const struct api_facts *facts, uint32_t service, uint32_
 }
 
 /* All capacities together; null unless the leader has read each of them. */
-static json_t *copies_in(const struct api_facts *facts, uint32_t service, uint32_t region) {
+static json_t *copies_in(const struct facts *facts, uint32_t service, uint32_t region) {
     uint32_t count = facts->state->spec.services[service].capacity_count;
     uint64_t ready = 0;
     for (uint32_t c = 0; c < count; c++) {
@@ -129,7 +129,7 @@ static json_t *copies_in(const struct api_facts *facts, uint32_t service, uint32
     return count == 0 ? NULL : document_number(ready);
 }
 
-static json_t *places_of(const struct api_facts *facts, uint32_t service) {
+static json_t *places_of(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const struct primary_facts *primary = &facts->primaries[service];
@@ -223,7 +223,7 @@ static json_t *timeline_of(const struct state *state, const char *service) {
 
 /* --- the documents --- */
 
-static json_t *page_of_group(const struct api_facts *facts) {
+static json_t *page_of_group(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *status = document_status(facts);
     json_t *page = document_pick(status, "cluster leader node wall_at age_ms automation outlook "
@@ -259,7 +259,7 @@ static json_t *page_of_group(const struct api_facts *facts) {
 
 /* While nothing happens, `explain` shows the gates of the last operation. The page shows those of
  * the next failover. */
-static json_t *explanation_of(const struct api_facts *facts, uint32_t service) {
+static json_t *explanation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     json_t *explanation =
         pick_keys(document_explain(facts, service, NULL), "to gates loss choices unmade_checks");
@@ -280,7 +280,7 @@ static json_t *explanation_of(const struct api_facts *facts, uint32_t service) {
     return explanation;
 }
 
-static json_t *page_of_service(const struct api_facts *facts, uint32_t service) {
+static json_t *page_of_service(const struct facts *facts, uint32_t service) {
     const char *name = facts->state->services[service].name;
     const struct history_query history = {.service = name, .limit = PAGE_MOVE_MAX};
     json_t *page =
@@ -296,8 +296,8 @@ static json_t *page_of_service(const struct api_facts *facts, uint32_t service) 
     return page;
 }
 
-json_t *document_page(const struct api_facts *facts, const char *service, const char *shown_by) {
-    struct api_facts shown = *facts;
+json_t *document_page(const struct facts *facts, const char *service, const char *shown_by) {
+    struct facts shown = *facts;
     uint32_t place = state_find_service(facts->state, service);
     if (service[0] != '\0' && place == NONE_INDEX) {
         return NULL;

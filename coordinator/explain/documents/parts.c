@@ -81,7 +81,7 @@ char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]) {
     return text;
 }
 
-char *document_clock_or_date(const struct api_facts *facts, uint64_t wall_ms,
+char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]) {
     bool soon = wall_ms < facts->wall_ms + UINT64_C(86400000);
     return soon ? document_clock(wall_ms, text) : clock_format_utc(wall_ms, text);
@@ -120,7 +120,7 @@ char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
     return two_units(seconds / 86400, "d", 0, "", text);
 }
 
-const struct policy_input *document_policy(const struct api_facts *facts,
+const struct policy_input *document_policy(const struct facts *facts,
                                            struct policy_input *nothing) {
     if (facts->policy != NULL) {
         return facts->policy;
@@ -138,7 +138,7 @@ const struct policy_input *document_policy(const struct api_facts *facts,
     return nothing;
 }
 
-const struct report *document_report(const struct api_facts *facts, uint32_t node) {
+const struct report *document_report(const struct facts *facts, uint32_t node) {
     const struct policy_input *policy = facts->policy;
     const struct report *report = NULL;
     bool is_self = text_equal(facts->state->nodes[node].name, facts->node);
@@ -151,14 +151,14 @@ const struct report *document_report(const struct api_facts *facts, uint32_t nod
     return report;
 }
 
-bool document_node_is_seen(const struct api_facts *facts, uint32_t node) {
+bool document_node_is_seen(const struct facts *facts, uint32_t node) {
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
         return true;
     }
     return facts->policy != NULL ? document_report(facts, node) != NULL : facts->links[node].up;
 }
 
-struct quorum document_quorum(const struct api_facts *facts, uint32_t without) {
+struct quorum document_quorum(const struct facts *facts, uint32_t without) {
     struct quorum quorum = {0};
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (n != without && !facts->links[n].joining) {
@@ -170,13 +170,13 @@ struct quorum document_quorum(const struct api_facts *facts, uint32_t without) {
     return quorum;
 }
 
-bool document_lacks_quorum(const struct api_facts *facts) {
+bool document_lacks_quorum(const struct facts *facts) {
     struct quorum quorum = document_quorum(facts, NONE_INDEX);
     bool electing = !facts->leads && facts->leader_id == 0;
     return quorum.seen < quorum.need || electing || facts_age_ms(facts) > QUORUM_RECENT_MS;
 }
 
-uint64_t document_confirming_ms(const struct api_facts *facts, uint32_t service) {
+uint64_t document_confirming_ms(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     if (!state->services[service].suspect.open) {
         return UINT64_MAX;
@@ -198,7 +198,7 @@ bool document_is_moving(const struct service *service) {
            (execution_is_open(execution) && !service->suspect.open);
 }
 
-bool document_waits_for_approval(const struct api_facts *facts, uint32_t service,
+bool document_waits_for_approval(const struct facts *facts, uint32_t service,
                                  const struct move_preview *preview) {
     const struct suspect *suspect = &facts->state->services[service].suspect;
     /* Each TICK renews the evidence, and only the leader has it; the note is committed and
@@ -209,7 +209,7 @@ bool document_waits_for_approval(const struct api_facts *facts, uint32_t service
            preview->to != NONE_INDEX && (preview->failing & ~renewed) == GATE_BIT(GATE_MODE);
 }
 
-uint64_t document_moves_in_ms(const struct api_facts *facts, uint32_t service,
+uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
                               const struct move_preview *preview, uint64_t window_ms) {
     uint64_t confirming_ms = document_confirming_ms(facts, service);
     uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);

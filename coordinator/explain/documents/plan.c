@@ -12,8 +12,7 @@
 #include "explain/document_parts.h"
 
 /* What is there before the step; NULL: nothing. */
-static json_t *text_now(const struct api_facts *facts, const struct move_preview *preview,
-                        uint32_t i) {
+static json_t *text_now(const struct facts *facts, const struct move_preview *preview, uint32_t i) {
     const struct state *state = facts->state;
     const char *from = document_region_name(state, preview->from);
     const struct service *s = &state->services[preview->service];
@@ -32,7 +31,7 @@ static json_t *text_now(const struct api_facts *facts, const struct move_preview
     }
 }
 
-static json_t *text_then(const struct api_facts *facts, const struct move_preview *preview,
+static json_t *text_then(const struct facts *facts, const struct move_preview *preview,
                          uint32_t i) {
     const struct state *state = facts->state;
     char fence[EID_SIZE];
@@ -57,7 +56,7 @@ static json_t *text_then(const struct api_facts *facts, const struct move_previe
                              : document_region_name(state, preview->to));
 }
 
-static json_t *plan_steps(const struct api_facts *facts, const struct move_preview *preview) {
+static json_t *plan_steps(const struct facts *facts, const struct move_preview *preview) {
     const struct plan *plan = &preview->plan;
     json_t *rows = json_array();
     for (uint32_t i = 0; i < plan->count; i++) {
@@ -86,7 +85,7 @@ static json_t *plan_steps(const struct api_facts *facts, const struct move_previ
 
 /* How long the service's last move of this kind took; before the first one, how long its steps
  * usually take. */
-static uint64_t expected_ms(const struct api_facts *facts, const struct move_preview *preview) {
+static uint64_t expected_ms(const struct facts *facts, const struct move_preview *preview) {
     const struct state *state = facts->state;
     uint64_t sum_ms = 0;
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
@@ -115,7 +114,7 @@ static json_t *decision_ms(const struct state *state, const struct move_preview 
     return document_number(pace_promise_ms(spec, steady_confirm_ms(state, preview->service)));
 }
 
-json_t *document_plan(const struct api_facts *facts, const struct move_preview *preview) {
+json_t *document_plan(const struct facts *facts, const struct move_preview *preview) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[preview->service];
     uint32_t passing = 0;

@@ -7,14 +7,14 @@
 #include "core/run_nodes.h"
 #include "explain/document_parts.h"
 
-const struct node *document_unsure_node(const struct api_facts *facts, const struct run *run) {
+const struct node *document_unsure_node(const struct facts *facts, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     bool is_over = step->phase != RUN_STEP_STARTED &&
                    facts->wall_ms >= step->started_wall_ms + step->what.timeout_ms + RUN_SILENT_MS;
     return is_over ? NULL : run_silent_node(facts->state, run);
 }
 
-static json_t *warning_of(const struct api_facts *facts, const struct run *run, uint32_t step) {
+static json_t *warning_of(const struct facts *facts, const struct run *run, uint32_t step) {
     const struct state *state = facts->state;
     const struct spec_run_step *what = &run->steps[step].what;
     char lacking[NODE_MAX * (NAME_SIZE + 2)] = "";
@@ -50,7 +50,7 @@ static json_t *warning_of(const struct api_facts *facts, const struct run *run, 
                                  what->text);
 }
 
-void document_append_program_warnings(const struct api_facts *facts, const struct run *run,
+void document_append_program_warnings(const struct facts *facts, const struct run *run,
                                       json_t *warnings) {
     for (uint32_t i = 0; i < run->step_count; i++) {
         json_t *warning = run->steps[i].what.kind == RUN_PROGRAM ? warning_of(facts, run, i) : NULL;

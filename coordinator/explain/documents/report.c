@@ -31,12 +31,12 @@ static const struct outage_record *outage_at(const struct state *state, uint64_t
                : NULL;
 }
 
-static uint64_t end_of(const struct api_facts *facts, const struct outage_record *outage) {
+static uint64_t end_of(const struct facts *facts, const struct outage_record *outage) {
     return outage->ended_wall_ms != 0 ? outage->ended_wall_ms
                                       : later_of(facts->wall_ms, outage->began_wall_ms);
 }
 
-static json_t *outage_row(const struct api_facts *facts, const struct outage_record *outage) {
+static json_t *outage_row(const struct facts *facts, const struct outage_record *outage) {
     bool has_moved = outage->epoch != 0;
     json_t *row = json_object();
     document_set(row, "service", document_text(outage->service));
@@ -94,7 +94,7 @@ static uint64_t reach_wall_ms(const struct state *state, uint32_t service) {
 }
 
 /* An outage that began before from_ms counts whole, but for the time down. */
-static void add_outage(const struct api_facts *facts, const struct outage_record *outage,
+static void add_outage(const struct facts *facts, const struct outage_record *outage,
                        struct figures *figures) {
     uint64_t end_ms = end_of(facts, outage);
     uint64_t lasted_ms = between(outage->began_wall_ms, end_ms);
@@ -202,7 +202,7 @@ static json_t *mean(uint64_t sum_ms, uint64_t count) {
     return count == 0 ? NULL : document_number(sum_ms / count);
 }
 
-static json_t *figures_row(const struct api_facts *facts, uint32_t service, uint64_t wanted_ms) {
+static json_t *figures_row(const struct facts *facts, uint32_t service, uint64_t wanted_ms) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     uint64_t reach_ms = reach_wall_ms(state, service);
@@ -232,8 +232,7 @@ static bool is_asked_for(const char *wanted, const char *service) {
     return service[0] != '\0' && (wanted[0] == '\0' || text_equal(wanted, service));
 }
 
-json_t *document_report_since(const struct api_facts *facts, const char *service,
-                              uint64_t since_ms) {
+json_t *document_report_since(const struct facts *facts, const char *service, uint64_t since_ms) {
     const struct state *state = facts->state;
     uint64_t wanted_ms = since_ms == 0 ? 0 : later_of(1, between(since_ms, facts->wall_ms));
     json_t *services = json_array();
@@ -273,8 +272,7 @@ const struct move *document_find_move(const struct state *state, const char *ser
 }
 
 /* The outage that the move ended, or else the newest one that the move overlaps; NULL: none. */
-static const struct outage_record *find_outage(const struct api_facts *facts,
-                                               const struct move *move) {
+static const struct outage_record *find_outage(const struct facts *facts, const struct move *move) {
     const struct outage_record *found = NULL;
     const struct outage_record *outage;
     for (uint64_t n = 0; (outage = outage_at(facts->state, n)) != NULL; n++) {
@@ -312,8 +310,7 @@ static void fill_timeline(const struct state *state, const struct move *move, ui
     document_set(document, "timeline_is_cut", document_bool(is_cut));
 }
 
-json_t *document_post_mortem(const struct api_facts *facts, uint32_t service,
-                             const struct move *move) {
+json_t *document_post_mortem(const struct facts *facts, uint32_t service, const struct move *move) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct outage_record *outage = find_outage(facts, move);
     const struct history_query query = {.service = move->service, .epoch = move->epoch, .limit = 1};

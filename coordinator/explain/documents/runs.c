@@ -35,7 +35,7 @@ static uint64_t usual_ms(const struct state *state, const struct run *run, uint3
 }
 
 /* UINT64_MAX: it hasn't begun. */
-static uint64_t took_ms(const struct api_facts *facts, uint64_t begun_ms, uint64_t ended_ms) {
+static uint64_t took_ms(const struct facts *facts, uint64_t begun_ms, uint64_t ended_ms) {
     uint64_t end_ms = ended_ms == 0 ? facts->wall_ms : ended_ms;
     return begun_ms == 0 ? UINT64_MAX : end_ms > begun_ms ? end_ms - begun_ms : 0;
 }
@@ -59,7 +59,7 @@ static json_t *step_text(const struct run *run, uint32_t index) {
     }
 }
 
-static json_t *step_row(const struct api_facts *facts, const struct run *run, uint32_t index) {
+static json_t *step_row(const struct facts *facts, const struct run *run, uint32_t index) {
     const struct run_step *step = &run->steps[index];
     bool is_current = run_is_open(run) && index == run->step;
     json_t *row = json_object();
@@ -84,7 +84,7 @@ static json_t *step_row(const struct api_facts *facts, const struct run *run, ui
     return row;
 }
 
-static json_t *choices(const struct api_facts *facts, const struct run *run) {
+static json_t *choices(const struct facts *facts, const struct run *run) {
     const struct node *unsure = run_is_open(run) && facts->state->feature_level >= 3
                                     ? document_unsure_node(facts, run)
                                     : NULL;
@@ -107,7 +107,7 @@ static json_t *choices(const struct api_facts *facts, const struct run *run) {
     return rows;
 }
 
-static json_t *run_row(const struct api_facts *facts, const struct run *run) {
+static json_t *run_row(const struct facts *facts, const struct run *run) {
     json_t *row = json_object();
     json_t *steps = json_array();
     json_t *inputs = json_object();
@@ -143,7 +143,7 @@ static bool comes_before(const struct run *a, const struct run *b) {
     return run_is_open(a) != run_is_open(b) ? run_is_open(a) : a->number > b->number;
 }
 
-json_t *document_runs(const struct api_facts *facts, const char *service, uint64_t number) {
+json_t *document_runs(const struct facts *facts, const char *service, uint64_t number) {
     const struct run *found[RUN_MAX];
     uint32_t count = 0;
     for (uint32_t i = 0; i < facts->state->run_count; i++) {
@@ -182,7 +182,7 @@ static json_t *outline(const struct spec_runbook *runbook) {
     return line;
 }
 
-static json_t *report_row(const struct api_facts *facts, uint32_t service, uint32_t runbook) {
+static json_t *report_row(const struct facts *facts, uint32_t service, uint32_t runbook) {
     static const char *const purposes[RUN_PURPOSE_COUNT] = {"run", "backup", "drill"};
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct spec_runbook *wanted = &spec->runbooks[runbook];
@@ -206,7 +206,7 @@ static json_t *report_row(const struct api_facts *facts, uint32_t service, uint3
     return row;
 }
 
-json_t *document_runbooks(const struct api_facts *facts, const char *service) {
+json_t *document_runbooks(const struct facts *facts, const char *service) {
     const struct spec *spec = &facts->state->spec;
     json_t *rows = json_array();
     for (uint32_t s = 0; s < spec->service_count; s++) {
@@ -220,7 +220,7 @@ json_t *document_runbooks(const struct api_facts *facts, const char *service) {
     return document;
 }
 
-json_t *document_runbook(const struct api_facts *facts, const struct run *run) {
+json_t *document_runbook(const struct facts *facts, const struct run *run) {
     json_t *row = run_row(facts, run);
     json_t *warnings = json_array();
     uint32_t active = facts->state->services[state_find_service(facts->state, run->service)].active;

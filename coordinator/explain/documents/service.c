@@ -21,7 +21,7 @@
 #include "explain/ending.h"
 #include "summary.h"
 
-static json_t *opinions_row(const struct api_facts *facts, uint32_t service, uint32_t region) {
+static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
     json_t *row = json_array();
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -57,7 +57,7 @@ static const char *standing_word(enum standing standing) {
     return words[standing];
 }
 
-static json_t *region_row(const struct api_facts *facts, uint32_t service, uint32_t region) {
+static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct votes votes;
@@ -79,7 +79,7 @@ static json_t *region_row(const struct api_facts *facts, uint32_t service, uint3
     return row;
 }
 
-static json_t *regions_of(const struct api_facts *facts, uint32_t service) {
+static json_t *regions_of(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     json_t *rows = json_array();
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
@@ -91,7 +91,7 @@ static json_t *regions_of(const struct api_facts *facts, uint32_t service) {
 }
 
 /* By this node's wall clock; 0: not known, or not by itself. */
-static uint64_t moves_at_ms(const struct api_facts *facts, uint32_t service,
+static uint64_t moves_at_ms(const struct facts *facts, uint32_t service,
                             const struct move_preview *preview, uint64_t window_ms) {
     uint64_t in_ms = document_moves_in_ms(facts, service, preview, window_ms);
     return in_ms == UINT64_MAX ? 0 : facts->wall_ms + in_ms;
@@ -102,7 +102,7 @@ static const char *note_word(uint32_t note) {
     return note < ARRAY_LENGTH(words) ? words[note] : "";
 }
 
-static json_t *suspect_object(const struct api_facts *facts, uint32_t service,
+static json_t *suspect_object(const struct facts *facts, uint32_t service,
                               const struct move_preview *preview) {
     const struct state *state = facts->state;
     const struct suspect *suspect = &state->services[service].suspect;
@@ -134,7 +134,7 @@ static const char *first_failing(uint32_t failing) {
     return NULL;
 }
 
-static json_t *window_sentence(const struct api_facts *facts, uint32_t service,
+static json_t *window_sentence(const struct facts *facts, uint32_t service,
                                const struct move_preview *preview) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
@@ -191,7 +191,7 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
                            s->epoch, to, document_region_name(state, execution->from), lease);
 }
 
-static json_t *service_sentence(const struct api_facts *facts, uint32_t service,
+static json_t *service_sentence(const struct facts *facts, uint32_t service,
                                 const struct move_preview *preview) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -284,7 +284,7 @@ static json_t *took(uint64_t start_ms, uint64_t end_ms) {
 
 /* The last trouble that this leader's executor had with the step, while the step is open; else
  * "". */
-static const char *trouble_of(const struct api_facts *facts, uint32_t service, uint32_t i) {
+static const char *trouble_of(const struct facts *facts, uint32_t service, uint32_t i) {
     const struct service *s = &facts->state->services[service];
     if (facts->trouble == NULL || !execution_is_open(&s->execution) ||
         step_is_ended(s->execution.steps[i].phase)) {
@@ -293,7 +293,7 @@ static const char *trouble_of(const struct api_facts *facts, uint32_t service, u
     return facts->trouble(facts->trouble_context, s->name, i);
 }
 
-static json_t *step_row(const struct api_facts *facts, uint32_t service, uint32_t i) {
+static json_t *step_row(const struct facts *facts, uint32_t service, uint32_t i) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
     const struct step *step = &execution->steps[i];
@@ -330,7 +330,7 @@ static json_t *declared_dead(const struct mongo_view *view) {
     return hosts;
 }
 
-json_t *document_execution(const struct api_facts *facts, uint32_t service) {
+json_t *document_execution(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
     if (execution->phase == EXECUTION_NONE) {
@@ -381,7 +381,7 @@ static json_t *node_names(const struct state *state) {
 }
 
 /* What can't wait until somebody asks why. */
-static json_t *choices_of(const struct api_facts *facts, const struct move_preview *preview) {
+static json_t *choices_of(const struct facts *facts, const struct move_preview *preview) {
     const struct service *s = &facts->state->services[preview->service];
     json_t *choices = json_array();
     if (service_is_managed(s) && !document_is_moving(s) &&
@@ -395,7 +395,7 @@ static json_t *choices_of(const struct api_facts *facts, const struct move_previ
     return json_null();
 }
 
-json_t *document_service(const struct api_facts *facts, uint32_t service) {
+json_t *document_service(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];

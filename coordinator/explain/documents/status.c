@@ -15,7 +15,7 @@
 #include "summary.h"
 #include "explain/outage.h"
 
-static const struct override *find_override(const struct api_facts *facts, enum override_kind kind,
+static const struct override *find_override(const struct facts *facts, enum override_kind kind,
                                             uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
     const char *name = document_region_name(state, region);
@@ -23,7 +23,7 @@ static const struct override *find_override(const struct api_facts *facts, enum 
                           name[0] == '\0' ? NULL : name);
 }
 
-static const char *suspect_state(const struct api_facts *facts, uint32_t service) {
+static const char *suspect_state(const struct facts *facts, uint32_t service) {
     const struct suspect *suspect = &facts->state->services[service].suspect;
     struct votes votes;
     votes_count(facts->state, service, suspect->region, &votes);
@@ -40,7 +40,7 @@ static bool is_moving(const struct service *service) {
     return document_is_moving(service) && service->execution.kind != EXECUTION_STANDBY;
 }
 
-const char *document_service_state(const struct api_facts *facts, uint32_t service) {
+const char *document_service_state(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     if (is_moving(s)) {
         return "moving";
@@ -82,7 +82,7 @@ const char *document_service_state(const struct api_facts *facts, uint32_t servi
 }
 
 /* If the region is already suspected: what the open window will lead to. */
-static json_t *if_window_ends(const struct api_facts *facts, uint32_t service) {
+static json_t *if_window_ends(const struct facts *facts, uint32_t service) {
     struct move_preview preview;
     preview_automatic(facts, service, &preview);
     if (document_waits_for_approval(facts, service, &preview)) {
@@ -95,7 +95,7 @@ static json_t *if_window_ends(const struct api_facts *facts, uint32_t service) {
                : document_format("moves in ~%llus", (unsigned long long)(in_ms + 999) / 1000);
 }
 
-static json_t *if_active_died(const struct api_facts *facts, uint32_t service, uint32_t to) {
+static json_t *if_active_died(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct service *s = &facts->state->services[service];
     if (!s->adopted) {
@@ -138,7 +138,7 @@ static json_t *if_active_died(const struct api_facts *facts, uint32_t service, u
         (unsigned long long)pace_promise_ms(spec, steady_confirm_ms(facts->state, service)) / 1000);
 }
 
-static uint32_t choose_target(const struct api_facts *facts, uint32_t service) {
+static uint32_t choose_target(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     return is_moving(s) ? s->execution.to : preview_choose_target(facts, service);
 }
@@ -162,7 +162,7 @@ static const char *current_step(const struct execution *execution) {
 }
 
 /* The open execution, or the last one, in short. */
-static json_t *move_of_service(const struct api_facts *facts, uint32_t service) {
+static json_t *move_of_service(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
     bool open = execution_is_open(execution);
@@ -206,7 +206,7 @@ static json_t *verdict_of_active(const struct state *state, uint32_t service) {
     return document_text(opinion_text(votes_verdict(&votes)));
 }
 
-static json_t *status_of_service(const struct api_facts *facts, uint32_t service) {
+static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
@@ -247,12 +247,12 @@ static json_t *regions_of(const struct state *state) {
     return rows;
 }
 
-static json_t *spare_observers(const struct api_facts *facts) {
+static json_t *spare_observers(const struct facts *facts) {
     int least = outage_least_spare_observers(facts, false);
     return least == INT_MAX ? json_null() : json_integer(least);
 }
 
-static const char *automation_word(const struct api_facts *facts) {
+static const char *automation_word(const struct facts *facts) {
     const struct state *state = facts->state;
     if (state->halted) {
         return "halted";
@@ -271,7 +271,7 @@ static const char *automation_word(const struct api_facts *facts) {
     return "on";
 }
 
-static json_t *nodes_seen(const struct api_facts *facts) {
+static json_t *nodes_seen(const struct facts *facts) {
     uint32_t seen = 0;
     for (uint32_t i = 0; i < facts->state->node_count; i++) {
         seen += document_node_is_seen(facts, i);
@@ -282,7 +282,7 @@ static json_t *nodes_seen(const struct api_facts *facts) {
     return nodes;
 }
 
-json_t *document_status(const struct api_facts *facts) {
+json_t *document_status(const struct facts *facts) {
     const struct state *state = facts->state;
     uint32_t leader = state_find_node(state, facts->leader_id);
     uint64_t age_ms = facts_age_ms(facts);

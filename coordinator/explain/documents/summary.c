@@ -12,7 +12,7 @@
 #define NAMED_MAX 3 /* other services in the sentence */
 
 struct summary {
-    const struct api_facts *facts;
+    const struct facts *facts;
     json_t *rows;
     bool has_first;
     struct concern first;        /* the one that the sentence tells */
@@ -133,7 +133,7 @@ static json_t *level_of(const struct summary *summary) {
     return summary->has_first ? document_text(concern_level_text(summary->first.level)) : NULL;
 }
 
-json_t *document_outlook(const struct api_facts *facts) {
+json_t *document_outlook(const struct facts *facts) {
     int spare = outage_least_spare_observers(facts, false);
     if (spare == INT_MAX || document_lacks_quorum(facts)) {
         return NULL;
@@ -149,7 +149,7 @@ json_t *document_outlook(const struct api_facts *facts) {
                            spare == 1 ? " stops" : "s stop");
 }
 
-void document_summarize(const struct api_facts *facts, json_t *status) {
+void document_summarize(const struct facts *facts, json_t *status) {
     struct summary summary = {.facts = facts, .rows = json_array()};
     concerns_each(facts, add_row, &summary);
     document_set(status, "summary",
@@ -158,8 +158,7 @@ void document_summarize(const struct api_facts *facts, json_t *status) {
     document_set(status, "concerns", summary.rows);
 }
 
-json_t *document_summarize_service(const struct api_facts *facts, uint32_t service,
-                                   json_t *object) {
+json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object) {
     struct summary summary = {.facts = facts, .rows = json_array()};
     concerns_of_service(facts, service, add_line, &summary);
     document_set(object, "summary", summary.has_first ? sentence_of(&summary) : NULL);

@@ -5,13 +5,13 @@
 #include "explain/document_parts.h"
 
 /* Sets `summary`, `level` and `concerns` of `status`. */
-void document_summarize(const struct api_facts *facts, json_t *status);
+void document_summarize(const struct facts *facts, json_t *status);
 
 /* Sets `summary` and `level` of a document about one service, and returns its concerns as lines. */
-json_t *document_summarize_service(const struct api_facts *facts, uint32_t service, json_t *object);
+json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object);
 
 /* What the number of voting regions means for the next failure; NULL: there is nothing to vote on,
  * or no quorum. */
-json_t *document_outlook(const struct api_facts *facts);
+json_t *document_outlook(const struct facts *facts);
 
 #endif

@@ -14,13 +14,13 @@ static int length_before_output(const char *detail) {
     return (int)(output == NULL ? strlen(detail) : (size_t)(output - detail));
 }
 
-int document_shown_length(const struct api_facts *facts, const struct run_step *step) {
+int document_shown_length(const struct facts *facts, const struct run_step *step) {
     return facts->for_http && step->what.kind == RUN_PROGRAM ? length_before_output(step->detail)
                                                              : (int)strlen(step->detail);
 }
 
-json_t *document_status_for_http(const struct api_facts *facts) {
-    struct api_facts shown = *facts;
+json_t *document_status_for_http(const struct facts *facts) {
+    struct facts shown = *facts;
     shown.for_http = true;
     return document_status(&shown);
 }
@@ -97,7 +97,7 @@ static json_t *step_for_http(const json_t *step) {
     return row;
 }
 
-json_t *document_runs_for_http(const struct api_facts *facts, const char *service) {
+json_t *document_runs_for_http(const struct facts *facts, const char *service) {
     json_t *document = document_runs(facts, service, 0);
     json_t *rows = json_array();
     size_t r, s;

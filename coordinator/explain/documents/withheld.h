@@ -9,6 +9,6 @@ json_t *document_pick(const json_t *from, const char *keys);
 
 /* The runs of a service ("": of all), without programs' output and arguments, and with only the
  * host of a URL. */
-json_t *document_runs_for_http(const struct api_facts *facts, const char *service);
+json_t *document_runs_for_http(const struct facts *facts, const char *service);
 
 #endif

@@ -9,7 +9,7 @@
     "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: \"majority\"}, "            \
     "writeConcern: {w: 1}})"
 
-bool document_writes_alone(const struct api_facts *facts, const struct move_preview *preview) {
+bool document_writes_alone(const struct facts *facts, const struct move_preview *preview) {
     return execution_kind_moves(preview->kind) &&
            mongo_writes_alone(&facts->state->spec.services[preview->service].mongo, &preview->mongo,
                               preview->to, preview->skipped_gates);
@@ -57,7 +57,7 @@ json_t *document_priority_warning(const struct state *state, uint32_t service,
         document_region_name(state, region));
 }
 
-json_t *document_write_warnings(const struct api_facts *facts, const struct move_preview *preview) {
+json_t *document_write_warnings(const struct facts *facts, const struct move_preview *preview) {
     const struct spec_mongo *mongo = &facts->state->spec.services[preview->service].mongo;
     const struct mongo_view *view = &preview->mongo;
     struct mongo_verdict verdict;

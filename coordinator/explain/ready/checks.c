@@ -65,7 +65,7 @@ static void add_source(struct ready *ready, uint32_t place, uint32_t region) {
 
 /* Nodes may reach different servers: the certificate that ends first counts. */
 static void add_certificate(struct ready *ready, uint32_t region) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     const struct report_checks *first = NULL;
     const char *node = "";

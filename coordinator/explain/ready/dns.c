@@ -3,7 +3,7 @@
 #include "ready.h"
 
 static void add_check(struct ready *ready, const struct set_checks *checks, uint32_t region) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const struct set_check *check = &checks->regions[region];
     char age[DURATION_TEXT_SIZE];
     if (check->result == SET_CHECK_NONE) {

@@ -7,7 +7,7 @@
 #include "ready.h"
 
 /* "14s, until 03:37:20Z (in 29m46s)" */
-static json_t *passing_value(const struct api_facts *facts, const char *value, uint64_t end_ms) {
+static json_t *passing_value(const struct facts *facts, const char *value, uint64_t end_ms) {
     char at[CLOCK_TEXT_SIZE];
     char left[DURATION_TEXT_SIZE];
     if (end_ms >= TIME_MAX_MS) {

@@ -127,7 +127,7 @@ static void add_pages(struct ready *ready) {
 }
 
 void ready_add_reach(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     size_t rows_before = json_array_size(ready->rows);
     uint32_t reporting = 0;
     struct policy_input nothing;

@@ -36,7 +36,7 @@ static void add_checks(struct ready *ready) {
 
 /* A certificate stops nothing until it has expired, and then its node is missing in the quorum. */
 static void add_certificates(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const struct state *state = facts->state;
     uint32_t least = UINT32_MAX;
     const char *whose = "";
@@ -55,7 +55,7 @@ static void add_certificates(struct ready *ready) {
 
 /* A node that can't read a secret sends no pages, or no heartbeat. */
 static void add_secrets(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = document_report(facts, n);
         if (report != NULL && report->unread_secret[0] != '\0') {
@@ -99,7 +99,7 @@ static void add_survivors(struct ready *ready) {
 }
 
 static void add_receivers(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     for (uint32_t i = 0; i < facts->trouble_count; i++) {
         ready_add(ready, "messages",
                   document_format("%s can't be told: %s", facts->troubles[i].receiver,
@@ -144,7 +144,7 @@ static void add_runbooks(struct ready *ready) {
     add_warnings(ready, "restart", restarts, "no obstacle");
 }
 
-enum core_error document_ready_move(const struct api_facts *facts, uint32_t service, uint32_t to,
+enum core_error document_ready_move(const struct facts *facts, uint32_t service, uint32_t to,
                                     struct move_preview *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct service *s = &facts->state->services[service];
@@ -190,7 +190,7 @@ static json_t *summary_of(const struct ready *ready, const struct move_preview *
                                  service, to);
 }
 
-json_t *document_ready(const struct api_facts *facts, const struct move_preview *preview,
+json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[preview->service];
@@ -230,7 +230,7 @@ json_t *document_ready(const struct api_facts *facts, const struct move_preview 
     return object;
 }
 
-bool document_should_be_ready(const struct api_facts *facts, uint32_t service) {
+bool document_should_be_ready(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     bool held = state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL ||
@@ -253,7 +253,7 @@ static void name_failing(const json_t *rows, char *text, size_t size) {
     }
 }
 
-bool document_is_ready(const struct api_facts *facts, uint32_t service, char *why, size_t size) {
+bool document_is_ready(const struct facts *facts, uint32_t service, char *why, size_t size) {
     struct move_preview preview;
     bool ready = false;
     enum core_error error = document_ready_move(facts, service, NONE_INDEX, &preview);

@@ -12,7 +12,7 @@ enum ready_result {
 };
 
 struct ready {
-    const struct api_facts *facts;
+    const struct facts *facts;
     uint32_t service;
     const struct rehearsal *rehearsal; /* its `to` is a region */
     json_t *rows;

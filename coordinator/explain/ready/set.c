@@ -107,7 +107,7 @@ static void name_concern(const struct mongo_facts *set, char *command, size_t si
 
 /* A config is forced when there is no primary left to set it at. */
 static void add_write_concern(struct ready *ready, const struct mongo_facts *set) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const struct service *s = &facts->state->services[ready->service];
     const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
     struct target_facts target = {.write_concern = MONGO_CONCERN_UNNEEDED};
@@ -234,7 +234,7 @@ static void add_config(struct ready *ready, const struct mongo_facts *set) {
 }
 
 void ready_add_set(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const struct spec_mongo *mongo = &facts->state->spec.services[ready->service].mongo;
     struct mongo_view view;
     if (!mongo->used) {

@@ -11,7 +11,7 @@
 
 /* zone NULL: the replica set. */
 static void add_target(struct ready *ready, const char *zone, const char *limit) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const char *service = facts->state->spec.services[ready->service].name;
     struct target_facts target = {.result = TARGET_NOT_READ, .words = "only the leader reads it"};
     char wrong[TARGET_LINE_SIZE];
@@ -86,7 +86,7 @@ static void add_rights(struct ready *ready, const struct latch_facts *latch) {
 /* None of it stands in the way of a move: without a latch, that only needs Route 53's control
  * plane. */
 void ready_add_latch(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     struct latch_facts latch;
     char age[DURATION_TEXT_SIZE];
     if (!spec_has_latch(&facts->state->spec.services[ready->service]) || facts->latch == NULL) {
@@ -110,7 +110,7 @@ void ready_add_latch(struct ready *ready) {
 }
 
 static void add_record_sets(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
         struct target_facts target;
@@ -124,7 +124,7 @@ static void add_record_sets(struct ready *ready) {
 
 /* Resolvers see the zone's TTL until a move or a repair writes the spec's. */
 static bool add_ttl_of_zones(struct ready *ready) {
-    const struct api_facts *facts = ready->facts;
+    const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     bool any = false;
     for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {

@@ -22,11 +22,11 @@
 #include "set_scene.h"
 
 static struct group group;
-static struct api_facts facts;
+static struct facts facts;
 static struct move_preview preview;
 static struct metrics *metrics;
 static struct group lost_group; /* whose replica set has lost its majority */
-static struct api_facts lost_facts;
+static struct facts lost_facts;
 static struct move_preview forced;
 
 static char whole[256 * 1024]; /* what the scenario gives when nothing fails; "": not known yet */

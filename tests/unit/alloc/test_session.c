@@ -24,7 +24,7 @@ static const char room[128 * 1024];
 static struct group group;
 static struct state *before;   /* each request */
 static struct command applied; /* a copy: applying completes it */
-static struct api_server *server;
+static struct operator_server *server;
 static bool server_closed;
 static uv_loop_t loop;
 
@@ -35,8 +35,8 @@ static Noctua__Reply *right; /* NULL: not known yet */
 /* What the server waits for. */
 static struct {
     const struct command *command; /* NULL: a barrier */
-    api_proposed_cb proposed;
-    api_barrier_cb barrier;
+    operator_proposed_cb proposed;
+    operator_barrier_cb barrier;
     void *context; /* NULL: for nothing */
 } call;
 
@@ -52,12 +52,12 @@ static uint64_t wall_ms(void *context) {
     return group.wall_ms;
 }
 
-static void facts_now(void *context, struct api_facts *ret) {
+static void facts_now(void *context, struct facts *ret) {
     (void)context;
     scene_facts(&group, 1, ret); /* n2 leads */
 }
 
-static void propose(void *context, const struct command *command, api_proposed_cb callback,
+static void propose(void *context, const struct command *command, operator_proposed_cb callback,
                     void *callback_context) {
     (void)context;
     call.command = command;
@@ -65,7 +65,7 @@ static void propose(void *context, const struct command *command, api_proposed_c
     call.context = callback_context;
 }
 
-static void wait_for_barrier(void *context, api_barrier_cb callback, void *callback_context) {
+static void wait_for_barrier(void *context, operator_barrier_cb callback, void *callback_context) {
     (void)context;
     call.command = NULL;
     call.barrier = callback;
@@ -83,7 +83,7 @@ static void complete_all(void) {
         applied = *call.command;
         enum core_error result = group_apply(&group, &applied);
         assert_int_equal(result, CORE_OK);
-        api_server_on_applied(server);
+        operator_server_on_applied(server);
         call.proposed(context, ERROR_OK, result, group.index);
     }
 }
@@ -166,7 +166,7 @@ static bool end_stream(struct tls_stream *stream) {
     streams_end(stream, true);
     ERR_clear_error(); /* the library keeps what went wrong until somebody asks */
     failing_pause(false);
-    assert_int_equal(api_server_request_count(server), 0);
+    assert_int_equal(operator_server_request_count(server), 0);
     return answer == 1;
 }
 
@@ -187,7 +187,7 @@ static bool news(void) {
     applied.override.kind = OVERRIDE_VETO;
     assert_int_equal(group_ask(&group, &applied), CORE_OK);
     failing_pause(false);
-    api_server_on_applied(server);
+    operator_server_on_applied(server);
     return end_stream(stream);
 }
 
@@ -302,7 +302,7 @@ static void test_spec(void **state) {
 static int set_up(void **state) {
     static const struct clock clock = {boottime_ms, wall_ms, NULL};
     struct error error;
-    struct api_server_options options = {
+    struct operator_server_options options = {
         .loop = &loop,
         .clock = &clock,
         .cluster = "prod",
@@ -315,7 +315,7 @@ static int set_up(void **state) {
     assert_non_null(before);
     memcpy(before, group.state, sizeof *before);
     assert_int_equal(uv_loop_init(&loop), 0);
-    assert_int_equal(api_server_create(&options, &server, &error), ERROR_OK);
+    assert_int_equal(operator_server_create(&options, &server, &error), ERROR_OK);
     ERR_raise(ERR_LIB_USER, 1); /* makes the place where it keeps that */
     ERR_clear_error();
     return 0;
@@ -328,7 +328,7 @@ static void on_closed(void *context) {
 
 static int tear_down(void **state) {
     (void)state;
-    api_server_close(server, on_closed, NULL);
+    operator_server_close(server, on_closed, NULL);
     while (!server_closed) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }

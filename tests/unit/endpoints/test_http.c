@@ -42,8 +42,8 @@ static uint64_t test_wall(void *context) {
 
 static const struct clock test_clock = {test_boottime, test_wall, &world};
 
-static void publish_as(uint32_t node, void (*change)(struct api_facts *)) {
-    struct api_facts facts;
+static void publish_as(uint32_t node, void (*change)(struct facts *)) {
+    struct facts facts;
     scene_facts(&world.group, node, &facts);
     if (change != NULL) {
         change(&facts);
@@ -113,7 +113,7 @@ static void test_nothing_published(void **state) {
 
 static struct lease_facts leases[SERVICE_MAX];
 
-static void with_lease(struct api_facts *facts) {
+static void with_lease(struct facts *facts) {
     facts->leases = leases;
 }
 
@@ -142,11 +142,11 @@ static void test_lease(void **state) {
     memset(leases, 0, sizeof leases);
 }
 
-static void with_primary(struct api_facts *facts) {
+static void with_primary(struct facts *facts) {
     facts->primaries[0] = (struct primary_facts){true, 1, world.now_ms + 100};
 }
 
-static void without_primary(struct api_facts *facts) {
+static void without_primary(struct facts *facts) {
     facts->primaries[0] = (struct primary_facts){true, NONE_INDEX, 0};
 }
 
@@ -208,7 +208,7 @@ static void test_public_listener(void **state) {
     }
 }
 
-static void not_caught_up(struct api_facts *facts) {
+static void not_caught_up(struct facts *facts) {
     facts->caught_up = false;
     facts->was_caught_up = false;
 }

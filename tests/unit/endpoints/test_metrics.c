@@ -58,7 +58,7 @@ static void check_metrics(char *text) {
 
 static void test_metrics(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     struct buffer out;
     struct metrics *metrics = metrics_create();
     assert_non_null(metrics);
@@ -123,7 +123,7 @@ static void test_at_the_limits(void **state) {
             spec->services[i].targets[spec->services[i].target_count++] = r;
         }
     }
-    struct api_facts facts;
+    struct facts facts;
     struct metrics *metrics = metrics_create();
     scene_facts(&group, LEADER_PLACE, &facts);
     clock_t before = clock();

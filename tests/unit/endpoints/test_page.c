@@ -46,7 +46,7 @@ static void test_files_need_no_state_and_are_not_public(void **state) {
 
 static void test_only_a_fresh_document_is_served(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     struct view *view = view_build(&facts, NULL, NULL);
     struct http_scene scene = {.view = view, .now_ms = facts.now_ms};
@@ -93,7 +93,7 @@ static void expect_withheld(json_t *made) {
 static void test_output_and_arguments_are_withheld(void **state) {
     (void)state;
     static const enum run_phase phases[] = {RUN_ASKS, RUN_STOPPED};
-    struct api_facts facts;
+    struct facts facts;
     for (size_t i = 0; i < ARRAY_LENGTH(phases); i++) {
         group.state->run_count = 0;
         (void)fail_a_program(phases[i]);

@@ -92,7 +92,7 @@ static void test_a_view_from_the_disk(void **state) {
     (void)state;
     static struct lease_facts leases[SERVICE_MAX] = {
         {.region = "us-east-1", .until_ms = INT64_MAX}};
-    static struct api_facts facts;
+    static struct facts facts;
     scene_facts(&group, 0, &facts);
     (void)TEXT_COPY(leases[0].service, group.state->spec.services[0].name);
     facts.leases = leases;
@@ -112,7 +112,7 @@ static void test_a_view_from_the_disk(void **state) {
 
 static void test_a_change_waits_for_the_disk(void **state) {
     (void)state;
-    static struct api_facts facts;
+    static struct facts facts;
     struct service *service = &group.state->services[0];
     scene_facts(&group, 0, &facts);
     struct view *earlier = view_build(&facts, NULL, NULL);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-void scene_facts(struct group *group, uint32_t node, struct api_facts *ret) {
+void scene_facts(struct group *group, uint32_t node, struct facts *ret) {
     const struct state *state = group->state;
     memset(ret, 0, sizeof *ret);
     group->input.now_ms = group->now_ms;

@@ -7,6 +7,6 @@
 
 /* Facts as node `node` (place) has them; it leads when it is the group's leader. A quorum was seen
  * 20 ms ago. Valid as long as the group isn't changed. */
-void scene_facts(struct group *group, uint32_t node, struct api_facts *ret);
+void scene_facts(struct group *group, uint32_t node, struct facts *ret);
 
 #endif

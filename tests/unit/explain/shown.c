@@ -38,20 +38,20 @@ void keep(json_t *made) {
     document = made;
 }
 
-void show(json_t *(*build)(const struct api_facts *), uint32_t node) {
-    struct api_facts facts;
+void show(json_t *(*build)(const struct facts *), uint32_t node) {
+    struct facts facts;
     scene_facts(&group, node, &facts);
     keep(build(&facts));
 }
 
-void show_service(json_t *(*build)(const struct api_facts *, uint32_t), uint32_t node) {
-    struct api_facts facts;
+void show_service(json_t *(*build)(const struct facts *, uint32_t), uint32_t node) {
+    struct facts facts;
     scene_facts(&group, node, &facts);
     keep(build(&facts, 0));
 }
 
 void explain(void) {
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     keep(document_explain(&facts, 0, NULL));
 }
@@ -107,7 +107,7 @@ void let_east_die(uint64_t then_ms) {
 }
 
 enum core_error preview_failover(uint32_t to, uint32_t skip, struct move_preview *ret) {
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     return preview_move(&facts, 0, EXECUTION_FAILOVER, to, skip, ret);
 }

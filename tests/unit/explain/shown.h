@@ -25,8 +25,8 @@ int tear_down(void **state);
 /* `made` is the document from now on; the one before is freed. */
 void keep(json_t *made);
 /* What a node (place) shows; of service 0; and what the leader explains of that. */
-void show(json_t *(*build)(const struct api_facts *), uint32_t node);
-void show_service(json_t *(*build)(const struct api_facts *, uint32_t), uint32_t node);
+void show(json_t *(*build)(const struct facts *), uint32_t node);
+void show_service(json_t *(*build)(const struct facts *, uint32_t), uint32_t node);
 void explain(void);
 
 /* "a.b.0" in the document. */

@@ -24,9 +24,9 @@ static void tell_backup(const void *context, uint32_t service, uint32_t backup,
     *ret = listed;
 }
 
-static struct api_facts look(void) {
+static struct facts look(void) {
     struct spec_service *service = &group.state->spec.services[0];
-    struct api_facts facts;
+    struct facts facts;
     service->backup_count = 1;
     service->backups[0] = (struct spec_backup){.every_ms = 60 * MINUTE,
                                                .grace_ms = 30 * MINUTE,
@@ -57,14 +57,14 @@ static void keep_concern(void *context, const struct concern *concern) {
 /* The text of the alarm's concern; "": it doesn't hold. */
 static const char *page(enum alarm alarm) {
     static struct concern concern;
-    struct api_facts facts = look();
+    struct facts facts = look();
     concern.text[0] = '\0';
     concerns_of_alarms(&facts, ALARM_BIT(alarm), keep_concern, &concern);
     return concern.text;
 }
 
 static bool can_tell(enum alarm alarm) {
-    struct api_facts facts = look();
+    struct facts facts = look();
     return concerns_can_tell(&facts, alarm, 0);
 }
 

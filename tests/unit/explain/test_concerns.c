@@ -47,7 +47,7 @@ static void test_well(void **state) {
 /* Two of three nodes are gone: nothing that is shown may look well. */
 static void test_no_quorum(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, 0, &facts);
     facts.leader_id = 0;
     facts.links[1].up = false;
@@ -106,7 +106,7 @@ static void test_votes_are_the_same_everywhere(void **state) {
     let_east_die(12000);
     assert_int_equal(group_tick(&group), CORE_OK);
     for (uint32_t node = 1; node < 3; node++) {
-        struct api_facts facts;
+        struct facts facts;
         scene_facts(&group, node, &facts);
         keep(document_explain(&facts, 0, NULL));
         expect_text("headline", "NOT MOVED YET: confirming 12s of 30s");
@@ -148,7 +148,7 @@ static void target(const void *context, const char *service, const char *zone,
 
 static void test_foreign_change(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = target;
     facts.trouble_context = "repair";
@@ -163,7 +163,7 @@ static void test_foreign_change(void **state) {
 }
 
 /* The failover has switched, and its DNS step was refused before anything was sent. */
-static void refuse_dns(const char *why, struct api_facts *ret) {
+static void refuse_dns(const char *why, struct facts *ret) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
     struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED};
@@ -175,7 +175,7 @@ static void refuse_dns(const char *why, struct api_facts *ret) {
 /* Neither `adopt` nor `repair` can write an address back into an alias. */
 static void test_a_record_that_only_a_person_can_correct(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     refuse_dns("record a.com A is no alias", &facts);
     keep(document_status(&facts));
     expect_text("concerns.0.text",
@@ -194,7 +194,7 @@ static void test_a_record_that_only_a_person_can_correct(void **state) {
 
 static void test_a_zone_that_is_gone(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     refuse_dns("NoSuchHostedZone", &facts);
     keep(document_status(&facts));
     assert_non_null(strstr(json_string_value(at("concerns.0.text")), "Correct that first"));
@@ -203,7 +203,7 @@ static void test_a_zone_that_is_gone(void **state) {
 
 static void test_a_cure_skips_what_would_refuse_it(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     refuse_dns("there is no fence f: run noctuactl adopt nocturnal first", &facts);
     keep(document_status(&facts));
     expect_text("concerns.0.command", "noctuactl adopt nocturnal, then noctuactl repair nocturnal");
@@ -228,7 +228,7 @@ static void immovable(const void *context, const char *service, const char *zone
 /* Nobody has changed anything, and only the zone's owner can mend it. */
 static void test_records_that_can_not_be_moved(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = immovable;
     keep(document_status(&facts));
@@ -250,7 +250,7 @@ static void unread(const void *context, const char *service, const char *zone,
 /* Right after an adoption, a move or an election. */
 static void test_what_is_not_read_yet_is_no_concern(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = unread;
     keep(document_status(&facts));
@@ -271,7 +271,7 @@ static const char *trouble(const void *context, const char *service, uint32_t st
 /* The region serves, and nobody can write its records: told after 30 s, with the target's words. */
 static void test_a_step_that_waits(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.trouble = trouble;
@@ -305,7 +305,7 @@ static bool tell_copies(const void *context, uint32_t service, uint32_t capacity
 static void test_too_little_capacity(void **state) {
     (void)state;
     struct copies_facts copies = {.known = true, .ready = 5, .read_ms = 1, .words = ""};
-    struct api_facts facts;
+    struct facts facts;
     char text[512];
     struct spec_service *spec = &group.state->spec.services[0];
     spec_add_capacity(&group.state->spec, "app")->replicas = 12;
@@ -331,7 +331,7 @@ static void test_a_number_that_is_set_back(void **state) {
     (void)state;
     struct copies_facts copies = {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .manager = "argocd"};
-    struct api_facts facts;
+    struct facts facts;
     char text[512];
     (void)spec_add_capacity(&group.state->spec, "app");
     group_service(&group)->peaks[0] = 13;
@@ -365,7 +365,7 @@ static void test_an_upgrade_does_not_page_for_an_old_move(void **state) {
     (void)state;
     struct copies_facts copies = {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .epoch = UINT64_MAX};
-    struct api_facts facts;
+    struct facts facts;
     char text[512];
     (void)spec_add_capacity(&group.state->spec, "app");
     group.state->spec.services[0].capacity[0].replicas = 6;

@@ -112,7 +112,7 @@ static void begin_failover(const enum opinion_value seen[REGION_MAX]) {
     assert_true(group_run(&group, EVERYBODY, seen, 60, 1000, is_moving));
 }
 
-static void look(struct api_facts *ret, uint32_t node) {
+static void look(struct facts *ret, uint32_t node) {
     scene_facts(&group, node, ret);
     ret->waiting[0] = (struct waiting_facts){.step = NONE_INDEX, .stalled_ms = stalled_ms};
 }
@@ -126,7 +126,7 @@ static void expect_alarms(uint64_t expected) {
     const uint64_t of_moves = HELP | TURNED | ALARM_BIT(ALARM_STORE_WRITABLE) |
                               ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_APPROVAL_WANTED);
     for (uint32_t node = 1; node < 3; node++) {
-        struct api_facts facts;
+        struct facts facts;
         uint64_t alarms = 0;
         look(&facts, node);
         concerns_of_alarms(&facts, of_moves, hear, &alarms);
@@ -136,7 +136,7 @@ static void expect_alarms(uint64_t expected) {
 
 /* The first sentence of `status`, and the word of its first concern. */
 static void expect_status(const char *word, const char *summary) {
-    struct api_facts facts;
+    struct facts facts;
     look(&facts, LEADER_PLACE);
     keep(document_status(&facts));
     expect_text("summary", summary);
@@ -144,7 +144,7 @@ static void expect_status(const char *word, const char *summary) {
 }
 
 static void expect_course(const char *waits_for, const char *text) {
-    struct api_facts facts;
+    struct facts facts;
     look(&facts, LEADER_PLACE);
     keep(course_document(&facts, 0));
     expect_text("text", text);
@@ -152,7 +152,7 @@ static void expect_course(const char *waits_for, const char *text) {
 }
 
 static void expect_ending(const char *word) {
-    struct api_facts facts;
+    struct facts facts;
     look(&facts, LEADER_PLACE);
     keep(document_history(&facts, &(struct history_query){.service = "nocturnal", .epoch = 2}));
     if (word == NULL) {
@@ -472,7 +472,7 @@ static void test_a_failover_of_a_person_waits(void **state) {
 }
 
 static void expect_course_part(uint32_t node, const char *part) {
-    struct api_facts facts;
+    struct facts facts;
     look(&facts, node);
     keep(course_document(&facts, 0));
     if (strstr(json_string_value(at("text")), part) == NULL) {

@@ -10,7 +10,7 @@
 #include "explain/concerns.h"
 #include "shown.h"
 
-static struct api_facts facts;
+static struct facts facts;
 static struct move_preview preview;
 static struct target_facts zone, object;
 static struct latch_facts latch;

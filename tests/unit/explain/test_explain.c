@@ -96,7 +96,7 @@ static void test_explain_lapsed(void **state) {
 
 static void test_plan(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     static struct move_preview move;
     assert_int_equal(preview_failover(WEST, 0, &move), CORE_OK);
     assert_int_equal(move.failing, 0);
@@ -152,7 +152,7 @@ static void test_plan_hash(void **state) {
 
 static void test_history(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     group.wall_ms += 72000;
     group_carry_out(&group);

@@ -14,7 +14,7 @@ static struct heir_memory memory;
 
 /* After so long: NONE_INDEX, or whom it hands over to. */
 static uint32_t ask_after(uint64_t ms) {
-    struct api_facts facts;
+    struct facts facts;
     group.now_ms += ms;
     group.wall_ms += ms;
     group_report(&group, EVERYBODY, all_up);
@@ -75,7 +75,7 @@ static void test_no_ping_pong(void **state) {
 
 static void test_whom(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     begin(EU);
     scene_facts(&group, LEADER_PLACE, &facts);
     assert_int_equal(heir_choose(&facts), EAST);

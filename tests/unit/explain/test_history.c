@@ -32,7 +32,7 @@ static int tear_down(void **state) {
 
 /* Of the newest row; NULL: the key is missing. */
 static const json_t *field(const char *key) {
-    struct api_facts facts;
+    struct facts facts;
     const struct history_query query = {.limit = 1};
     scene_facts(&group, LEADER_PLACE, &facts);
     json_decref(document);
@@ -130,7 +130,7 @@ static void test_a_move(void **state) {
 }
 
 static const char *result_of_epoch(uint64_t epoch) {
-    struct api_facts facts;
+    struct facts facts;
     const struct history_query query = {.service = "nocturnal", .epoch = epoch};
     scene_facts(&group, LEADER_PLACE, &facts);
     json_decref(document);

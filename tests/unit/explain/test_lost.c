@@ -46,7 +46,7 @@ static void view(struct mongo_view *ret) {
 }
 
 /* A move to the west without those. */
-static enum core_error preview_without(uint32_t dead, uint32_t skipped, struct api_facts *facts,
+static enum core_error preview_without(uint32_t dead, uint32_t skipped, struct facts *facts,
                                        struct move_preview *ret) {
     static struct mongo_view seen;
     scene_facts(&group, LEADER_PLACE, facts);
@@ -58,7 +58,7 @@ static enum core_error preview_without(uint32_t dead, uint32_t skipped, struct a
 /* What is said of a move that is asked for. */
 static const char *choices_of_move(uint32_t dead) {
     static struct move_preview preview;
-    struct api_facts facts;
+    struct facts facts;
     (void)preview_without(dead, 0, &facts, &preview);
     keep(document_explain(&facts, 0, &preview));
     return lines(at("choices"));
@@ -254,7 +254,7 @@ static struct step *force_until(enum step_phase phase) {
 }
 
 static const char *sentence(void) {
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     keep(document_service(&facts, 0));
     return json_string_value(json_object_get(document, "sentence"));
@@ -327,7 +327,7 @@ static void test_after_a_repair_of_a_half_move(void **state) {
 
 static const char *forced_plan(uint32_t dead) {
     static struct move_preview preview;
-    struct api_facts facts;
+    struct facts facts;
     assert_int_equal(preview_without(dead, GATE_BIT(GATE_REPLICATION_LAG), &facts, &preview),
                      CORE_OK);
     keep(document_plan(&facts, &preview));
@@ -346,7 +346,7 @@ static void old_side_answers(const void *context, const char *service, const cha
 /* It would roll back what was acknowledged meanwhile, by members that may only be away. */
 static void test_an_old_side_is_not_adopted_unwarned(void **state) {
     static struct move_preview preview;
-    struct api_facts facts;
+    struct facts facts;
     (void)state;
     group_service(&group)->forced_epoch = 2;
     scene_facts(&group, LEADER_PLACE, &facts);
@@ -387,7 +387,7 @@ static void test_a_forced_config_needs_a_write_concern(void **state) {
     };
     (void)state;
     for (size_t r = 0; r < ARRAY_LENGTH(rows); r++) {
-        struct api_facts facts;
+        struct facts facts;
         struct move_preview preview;
         bool ready = false;
         const char *result = "";
@@ -463,7 +463,7 @@ static void test_the_loss_line(void **state) {
 
 static const char *page(size_t size) {
     static char text[256];
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     text[0] = '\0';
     return document_majority_line(&facts, 0, text, size) ? text : "none";
@@ -497,7 +497,7 @@ static void test_one_line_for_a_page(void **state) {
 
 static void test_members_without_their_vote(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     struct move_preview preview;
     bool ready = false;
     set.members[E2].kept_out = true;
@@ -541,7 +541,7 @@ static void test_members_without_their_vote(void **state) {
 
 /* How many members are said to bring their old config back; the value of the last such row. */
 static uint32_t imposing(char *words, size_t size) {
-    struct api_facts facts;
+    struct facts facts;
     struct move_preview preview;
     bool ready = false;
     uint32_t count = 0;

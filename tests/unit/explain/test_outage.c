@@ -31,7 +31,7 @@ static void hear(void *context, const struct concern *concern) {
     *(concern->told_once ? &heard->told_once : &heard->alarms) |= ALARM_BIT(concern->alarm);
 }
 
-static struct heard heard_of(const struct api_facts *facts) {
+static struct heard heard_of(const struct facts *facts) {
     struct heard heard = {0};
     concerns_of_alarms(facts, UINT64_MAX, hear, &heard);
     return heard;
@@ -39,7 +39,7 @@ static struct heard heard_of(const struct api_facts *facts) {
 
 /* On the leader, and on a follower that lives. */
 static void expect_alarms(uint32_t follower, uint64_t alarms) {
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, follower, &facts);
     assert_int_equal(heard_of(&facts).alarms, alarms);
     scene_facts(&group, LEADER_PLACE, &facts);
@@ -78,7 +78,7 @@ static void test_slow_probes_draw_the_window_out(void **state) {
 /* Otherwise each window would restart the wait, and a quorum that comes and goes could put the page
  * off without end. */
 static void test_the_wait_for_down_goes_on_during_a_window(void **state) {
-    struct api_facts facts;
+    struct facts facts;
     (void)state;
     let_east_die(12000);
     scene_facts(&group, EU, &facts);
@@ -102,7 +102,7 @@ static void test_the_window_runs(void **state) {
  * again, however long ago the move was. */
 static void test_a_clock_that_is_behind_pages_no_old_move(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group_carry_out(&group);
     scene_facts(&group, EU, &facts);
@@ -154,7 +154,7 @@ static void test_the_witness_leaves_during_the_window(void **state) {
 /* Leaders come and go, and none lasts long enough to commit an opinion. */
 static void test_nothing_is_committed(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     struct report_opinion *own = &group.reports[EU]->opinions[0][EAST];
     *own = (struct report_opinion){.value = OPINION_DOWN, .failing_ms = 3000};
     scene_facts(&group, EU, &facts);
@@ -182,7 +182,7 @@ static void test_nodes_disagree(void **state) {
 
 static void test_without_a_quorum(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     group_report(&group, BIT(EU), east_down);
     scene_facts(&group, EU, &facts);
     facts.leader_id = 0;
@@ -200,7 +200,7 @@ static void test_without_a_quorum(void **state) {
 /* The service has switched to the west, but the records still name the east. */
 static void test_without_a_quorum_the_region_of_the_users_counts(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     group_service(&group)->active = WEST;
     group_service(&group)->users_behind = BIT(EAST);
     group_service(&group)->half_moved = true;
@@ -222,7 +222,7 @@ static void test_an_old_veto_silences_nothing(void **state) {
 
 static void test_a_veto_of_tonight_is_told_once(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     let_east_die(5000);
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     pass_seconds(WITHOUT_EAST, east_down, 40);
@@ -298,7 +298,7 @@ static void test_cooldown(void **state) {
 
 static void test_clocks_differ(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     group.ahead_ms[EAST] = 7200000;
     group.ahead_ms[EU] = 3600000;
     pass_seconds(EVERYBODY, east_down, 60);
@@ -350,7 +350,7 @@ static void test_mode_observe_pages_nobody(void **state) {
 
 static void test_nobody_can_probe(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     pass_seconds(EVERYBODY, nothing_known, 20);
     scene_facts(&group, LEADER_PLACE, &facts);
     assert_int_equal(heard_of(&facts).alarms, ALARM_BIT(ALARM_NOT_READY));
@@ -388,7 +388,7 @@ static void test_the_sentence_names_every_service(void **state) {
 
 static void test_a_page_keeps_its_command_whole(void **state) {
     (void)state;
-    struct api_facts facts;
+    struct facts facts;
     struct concern concern = {.text = "a text that is too long", .command = "noctuactl nodes"};
     char line[40];
     scene_facts(&group, LEADER_PLACE, &facts);

@@ -14,7 +14,7 @@
 
 #define NEWCOMER 3
 
-static struct api_facts facts;
+static struct facts facts;
 
 static void open_four(bool joining) {
     struct node *newcomer = &group.state->nodes[NEWCOMER];

@@ -83,7 +83,7 @@ static void target_is_right(const void *context, const char *service, const char
 /* All rows about reach that don't pass, a line each. */
 static void expect_doubts(const char *expected) {
     static struct move_preview preview;
-    struct api_facts facts;
+    struct facts facts;
     char lines[1024] = "";
     bool ready = false;
     size_t i;
@@ -176,7 +176,7 @@ static void test_ready_names_who_lacks_members(void **state) {
 /* --- who leads --- */
 
 static uint32_t ask_after(uint64_t ms) {
-    struct api_facts facts;
+    struct facts facts;
     const struct report *own = group.reports[LEADER_PLACE];
     group.now_ms += ms;
     group.wall_ms += ms;

@@ -20,7 +20,7 @@ static void target_is_right(const void *context, const char *service, const char
 }
 
 static bool is_ready(void) {
-    struct api_facts facts;
+    struct facts facts;
     static struct move_preview preview;
     bool ready = false;
     group_report(&group, EVERYBODY, all_up);
@@ -214,7 +214,7 @@ static void look_at_latch(const void *context, uint32_t service, struct latch_fa
 }
 
 static const char *latch_row(const char *what, const char *words) {
-    struct api_facts facts;
+    struct facts facts;
     static struct move_preview preview;
     const char *value = "";
     bool ready = false;

@@ -30,7 +30,7 @@ static bool read_copies(const void *context, uint32_t service, uint32_t capacity
     return ret->known;
 }
 
-static void leaders_facts(struct api_facts *ret) {
+static void leaders_facts(struct facts *ret) {
     scene_facts(&group, LEADER_PLACE, ret);
     ret->target = target_is_right;
     ret->copies = read_copies;
@@ -39,7 +39,7 @@ static void leaders_facts(struct api_facts *ret) {
 /* Asks `ready`, and keeps its document. */
 static bool is_ready(void) {
     static struct move_preview preview;
-    struct api_facts facts;
+    struct facts facts;
     bool ready = false;
     leaders_facts(&facts);
     assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
@@ -123,7 +123,7 @@ static void test_a_good_group_gets_no_warning(void **state) {
 
 static void test_the_plan_is_that_of_the_disaster(void **state) {
     static struct rehearsal rehearsal;
-    struct api_facts facts;
+    struct facts facts;
     (void)state;
     add_good_set();
     leaders_facts(&facts);
@@ -257,7 +257,7 @@ static void cut_link(uint32_t a, uint32_t b) {
 
 static const char *obstacle(void) {
     static struct rehearsal rehearsal;
-    struct api_facts facts;
+    struct facts facts;
     leaders_facts(&facts);
     rehearse(&facts, 0, NONE_INDEX, &rehearsal);
     const char *word = rehearsal_obstacle(&rehearsal);
@@ -277,7 +277,7 @@ static void test_survivors_that_are_cut_apart(void **state) {
 static void test_the_survivor_in_the_middle_leads(void **state) {
     static struct rehearsal rehearsal;
     struct spec *spec = spec_example();
-    struct api_facts facts;
+    struct facts facts;
     (void)state;
     reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-east-1",
                                        "us-west-2", NULL});
@@ -448,7 +448,7 @@ static void test_control_hosts_that_die_with_the_region(void **state) {
 static void test_a_joining_node_has_an_opinion_and_no_vote(void **state) {
     static struct rehearsal rehearsal;
     struct spec *spec = spec_example();
-    struct api_facts facts;
+    struct facts facts;
     (void)state;
     reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-west-2", NULL});
     free(spec);

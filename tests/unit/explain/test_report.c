@@ -17,7 +17,7 @@
 #define HOUR (3600 * SECOND)
 
 static void report(uint64_t since_ms) {
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     keep(document_report_since(&facts, "", since_ms));
 }
@@ -140,7 +140,7 @@ static void test_success_rates(void **state) {
 }
 
 static void test_post_mortem(void **state) {
-    struct api_facts facts;
+    struct facts facts;
     (void)state;
     live_through_two_outages();
     scene_facts(&group, LEADER_PLACE, &facts);

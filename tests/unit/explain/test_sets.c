@@ -75,7 +75,7 @@ static void test_service_without_a_config(void **state) {
 
 /* The value of the row of that name; NULL: there is none. */
 static const char *ready_row(const char *what, const char *result) {
-    struct api_facts facts;
+    struct facts facts;
     struct move_preview *preview = calloc(1, sizeof *preview);
     bool ready;
     assert_non_null(preview);
@@ -217,7 +217,7 @@ static void lag_west(uint64_t lag_ms, uint32_t age_ms) {
 
 /* What the plan of a move to the west says of losses; NULL: nothing. */
 static const char *planned_loss(void) {
-    struct api_facts facts;
+    struct facts facts;
     static struct move_preview move;
     (void)preview_failover(WEST, 0, &move);
     scene_facts(&group, LEADER_PLACE, &facts);
@@ -287,7 +287,7 @@ static void test_no_loss(void **state) {
     set.members[W1].state = MONGO_PRIMARY;
     assert_string_equal(loss_text(), "none, the primary is there already");
     /* Nothing is promoted by taking note of where it is. */
-    struct api_facts facts;
+    struct facts facts;
     static struct move_preview move;
     scene_facts(&group, LEADER_PLACE, &facts);
     assert_int_equal(preview_move(&facts, 0, EXECUTION_ADOPT, EAST, 0, &move), CORE_OK);
@@ -296,7 +296,7 @@ static void test_no_loss(void **state) {
 }
 
 static void test_explain_tells_losses(void **state) {
-    struct api_facts facts;
+    struct facts facts;
     static struct move_preview move;
     (void)state;
     explain();

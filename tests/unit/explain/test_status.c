@@ -229,7 +229,7 @@ static void test_modes(void **state) {
     expect_text("choices.0", "noctuactl approve nocturnal --to us-west-2");
     set_mode(MODE_OBSERVE);
     (void)group_run(&group, WITHOUT_EAST, east_down, 1, 1000, NULL);
-    struct api_facts facts;
+    struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     struct history_query query = {.service = "nocturnal"};
     keep(document_history(&facts, &query));

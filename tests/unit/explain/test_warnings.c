@@ -21,7 +21,7 @@ static void keep_concern(void *context, const struct concern *concern) {
 
 /* Its alarm is NONE when nothing would be paged. */
 static struct concern paged(void) {
-    struct api_facts facts;
+    struct facts facts;
     struct concern concern = {.alarm = ALARM_NONE};
     scene_facts(&group, LEADER_PLACE, &facts);
     concerns_of_alarms(&facts, ALARM_BIT(ALARM_WRITES_FAIL) | ALARM_BIT(ALARM_NO_PRIMARY),
@@ -107,7 +107,7 @@ static void test_an_unsteered_set_without_a_primary_pages(void **state) {
 
 /* The one warning of that name; "": there is none. */
 static const char *warning(const char *what) {
-    struct api_facts facts;
+    struct facts facts;
     struct move_preview *preview = calloc(1, sizeof *preview);
     const char *value = "";
     bool ready;

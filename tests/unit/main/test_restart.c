@@ -40,16 +40,16 @@ enum error_code replica_read_loaded(struct replica *replica, struct state **ret_
     return ERROR_OK;
 }
 
-void node_facts_of(struct noctuad *node, const struct state *state, struct api_facts *ret) {
+void node_facts_of(struct noctuad *node, const struct state *state, struct facts *ret) {
     (void)node;
-    *ret = (struct api_facts){.state = state,
-                              .now_ms = now_ms,
-                              .wall_ms = now_ms,
-                              .was_caught_up = has_quorum,
-                              .quorum_contact_ms = has_quorum ? now_ms : 0};
+    *ret = (struct facts){.state = state,
+                          .now_ms = now_ms,
+                          .wall_ms = now_ms,
+                          .was_caught_up = has_quorum,
+                          .quorum_contact_ms = has_quorum ? now_ms : 0};
 }
 
-void node_facts(struct noctuad *node, struct api_facts *ret) {
+void node_facts(struct noctuad *node, struct facts *ret) {
     node_facts_of(node, &empty_state, ret);
 }
 
@@ -91,7 +91,7 @@ static struct noctuad *start(bool with_quorum) {
 
 /* Returns whether the endpoints give routing answers. */
 static bool publish(struct noctuad *node) {
-    struct api_facts facts;
+    struct facts facts;
     node_endpoint_facts(node, &facts);
     return node_store_routes(node, &facts) && facts_give_routes(&facts);
 }

@@ -30,12 +30,12 @@ static int start_alone(void **context) {
         execution->steps[i] = (struct step){.kind = STEP_DNS, .phase = STEP_ATTEMPTED, .zone = i};
     }
     waiting_steps = (struct waiting_steps){0};
-    node_note_waiting_steps(&node, &(struct api_facts){.state = &state, .now_ms = STARTED_MS});
+    node_note_waiting_steps(&node, &(struct facts){.state = &state, .now_ms = STARTED_MS});
     return 0;
 }
 
 static struct waiting_facts look_later(bool was_caught_up) {
-    const struct api_facts facts = {
+    const struct facts facts = {
         .state = &state, .now_ms = STARTED_MS + ALONE_MS, .was_caught_up = was_caught_up};
     return node_waiting_facts(&node, &facts, 0);
 }

@@ -3,7 +3,7 @@ operators_test_deps = [explain_test_deps, operators_dep, net_dep, pki_dep, proto
 operators_played = static_library(
   'test_operators_played',
   'played.c',
-  'api_client.c',
+  'operator_client.c',
   include_directories: explain_test_include,
   dependencies: operators_test_deps,
 )

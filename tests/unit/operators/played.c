@@ -33,7 +33,7 @@ static uint64_t test_wall(void *context) {
 
 static const struct clock test_clock = {test_boottime, test_wall, NULL};
 
-static void node_facts(void *context, struct api_facts *ret) {
+static void node_facts(void *context, struct facts *ret) {
     (void)context;
     scene_facts(&node.group, node.place, ret);
     ret->trouble = node.trouble;
@@ -41,15 +41,15 @@ static void node_facts(void *context, struct api_facts *ret) {
     ret->control_count = node.control.port != 0;
 }
 
-static void node_propose(void *context, const struct command *command, api_proposed_cb callback,
-                         void *callback_context) {
+static void node_propose(void *context, const struct command *command,
+                         operator_proposed_cb callback, void *callback_context) {
     (void)context;
     assert_true(node.call_count < CALL_MAX);
     node.calls[node.call_count++] =
         (struct call){.command = command, .proposed = callback, .context = callback_context};
 }
 
-static void node_barrier(void *context, api_barrier_cb callback, void *callback_context) {
+static void node_barrier(void *context, operator_barrier_cb callback, void *callback_context) {
     (void)context;
     assert_true(node.call_count < CALL_MAX);
     node.calls[node.call_count++] = (struct call){.barrier = callback, .context = callback_context};
@@ -73,7 +73,7 @@ static enum error_code node_pass(void *context, uint64_t node_id, bool answer, c
     return ERROR_OK;
 }
 
-static void node_look_at_latch(void *context, uint32_t service, api_latch_cb callback,
+static void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
                                void *callback_context) {
     (void)context;
     (void)service;
@@ -98,7 +98,7 @@ static void complete(const struct call *call) {
         result = group_apply(&node.group, command);
         free(command);
         if (node.server != NULL && !node.server_closed) {
-            api_server_on_applied(node.server);
+            operator_server_on_applied(node.server);
         }
     }
     call->proposed(call->context, node.fate, result, node.group.index);
@@ -203,20 +203,20 @@ int set_up(void **state) {
     assert_int_equal(uv_loop_init(&node.loop), 0);
     assert_int_equal(uv_timer_init(&node.loop, &node.tick), 0);
     assert_int_equal(uv_timer_start(&node.tick, on_tick, 1, 1), 0);
-    struct api_server_options options = {.loop = &node.loop,
-                                         .clock = &test_clock,
-                                         .identity = server_identity,
-                                         .cluster = "prod",
-                                         .host = "127.0.0.1",
-                                         .calls = {.facts = node_facts,
-                                                   .propose = node_propose,
-                                                   .barrier = node_barrier,
-                                                   .look_at_latch = node_look_at_latch,
-                                                   .pass = node_pass}};
-    if (api_server_create(&options, &node.server, &error) != ERROR_OK) {
+    struct operator_server_options options = {.loop = &node.loop,
+                                              .clock = &test_clock,
+                                              .identity = server_identity,
+                                              .cluster = "prod",
+                                              .host = "127.0.0.1",
+                                              .calls = {.facts = node_facts,
+                                                        .propose = node_propose,
+                                                        .barrier = node_barrier,
+                                                        .look_at_latch = node_look_at_latch,
+                                                        .pass = node_pass}};
+    if (operator_server_create(&options, &node.server, &error) != ERROR_OK) {
         fail_msg("%s", error.message);
     }
-    node.port = api_server_port(node.server);
+    node.port = operator_server_port(node.server);
     entropy_system.fill(NULL, node.client_id, sizeof node.client_id);
     return 0;
 }
@@ -227,7 +227,7 @@ static void on_server_closed(void *context) {
 }
 
 void close_server(void) {
-    api_server_close(node.server, on_server_closed, NULL);
+    operator_server_close(node.server, on_server_closed, NULL);
 }
 
 int tear_down(void **state) {

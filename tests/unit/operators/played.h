@@ -10,7 +10,7 @@
 #include <uv.h>
 
 #include "operators/server.h"
-#include "api_client.h"
+#include "operator_client.h"
 #include "scene.h"
 
 #define DEADLINE_MS 10000
@@ -20,9 +20,9 @@ enum person { ADMIN, OPERATOR, VIEWER, NODE, STRANGER, PERSON_COUNT };
 
 struct call {
     const struct command *command; /* NULL: a barrier */
-    api_proposed_cb proposed;
-    api_barrier_cb barrier;
-    api_latch_cb looked; /* of a look at a latch: no barrier */
+    operator_proposed_cb proposed;
+    operator_barrier_cb barrier;
+    operator_latch_cb looked; /* of a look at a latch: no barrier */
     void *context;
 };
 
@@ -40,7 +40,7 @@ struct played {
     struct group group;
     uint32_t place;                /* which node of the group the server is */
     struct config_address control; /* its only control target; port 0: it has none */
-    struct api_server *server;
+    struct operator_server *server;
     uint16_t port;
     struct call calls[CALL_MAX];
     uint32_t call_count;
@@ -81,7 +81,7 @@ void turn(void);
         }                                                                                          \
     } while (0)
 
-/* api_server_close, noting its end in node.server_closed. */
+/* operator_server_close, noting its end in node.server_closed. */
 void close_server(void);
 
 /* Connects, until it is ready or refused. */

@@ -184,11 +184,11 @@ static void test_watch_a_move(void **state) {
     make_watch(&request, &watch, node.group.index - 1, 2);
     assert_true(ask(&tester, &request)->more);
     carry_out_the_switch();
-    api_server_on_applied(node.server);
+    operator_server_on_applied(node.server);
     UNTIL(tester.count == 2);
     assert_true(tester.replies[1]->more);
     group_carry_out(&node.group);
-    api_server_on_applied(node.server);
+    operator_server_on_applied(node.server);
     UNTIL(!tester.replies[tester.count - 1]->more);
     kinds_of(&tester, words, sizeof words);
     assert_string_equal(words, "moving switch intent attempt accepted done ended ");
@@ -211,11 +211,11 @@ static void test_watch_from_now(void **state) {
     make_watch(&request, &watch, 0, 0);
     assert_true(ask(&tester, &request)->more);
     assert_string_equal(tester.replies[0]->document, "[]");
-    node.boottime_ms += API_WATCH_HEARTBEAT_MS;
+    node.boottime_ms += OPERATOR_WATCH_HEARTBEAT_MS;
     UNTIL(tester.count == 2); /* a sign of life */
     assert_string_equal(tester.replies[1]->document, "[]");
     assert_int_equal(group_override(&node.group, OVERRIDE_VETO, "", 0), CORE_OK);
-    api_server_on_applied(node.server);
+    operator_server_on_applied(node.server);
     UNTIL(tester.count == 3);
     kinds_of(&tester, words, sizeof words);
     assert_string_equal(words, "override ");
@@ -245,8 +245,8 @@ static void test_watch_tells_progress_once(void **state) {
     make_watch(&request, &watch, 0, 0);
     watch.service = (char *)"";
     assert_true(ask(&tester, &request)->more);
-    api_server_on_applied(node.server);
-    node.boottime_ms += API_WATCH_HEARTBEAT_MS;
+    operator_server_on_applied(node.server);
+    node.boottime_ms += OPERATOR_WATCH_HEARTBEAT_MS;
     UNTIL(tester.count == 2);
     kinds_of(&tester, words, sizeof words);
     assert_string_equal(words, "progress progress ");
@@ -265,7 +265,7 @@ static void test_watch_too_far_behind(void **state) {
         assert_int_equal(
             group_opinion(&node.group, 0, EAST, i % 2 == 0 ? OPINION_DOWN : OPINION_UP), CORE_OK);
     }
-    api_server_on_applied(node.server);
+    operator_server_on_applied(node.server);
     UNTIL(tester.count == 2);
     expect(tester.replies[1], 3, "LIMIT");
     assert_false(tester.replies[1]->more);
@@ -293,7 +293,7 @@ static void test_garbage(void **state) {
     frame_encode_header(FRAME_RESPONSE, 0, frame);
     expect_end(frame, FRAME_HEADER_BYTES);
     /* Within the frame's limit, over the request's. */
-    size_t size = API_REQUEST_MAX_BYTES + 1;
+    size_t size = OPERATOR_REQUEST_MAX_BYTES + 1;
     uint8_t *large = calloc(1, FRAME_HEADER_BYTES + size);
     assert_non_null(large);
     frame_encode_header(FRAME_REQUEST, size, large);
@@ -332,20 +332,20 @@ static void test_one_request_at_a_time(void **state) {
 
 static void test_too_many_connections(void **state) {
     (void)state;
-    static struct tester testers[API_CLIENT_MAX + 1];
-    for (uint32_t i = 0; i < API_CLIENT_MAX; i++) {
+    static struct tester testers[OPERATOR_CLIENT_MAX + 1];
+    for (uint32_t i = 0; i < OPERATOR_CLIENT_MAX; i++) {
         open_as(&testers[i], VIEWER);
         node.boottime_ms++;
     }
     expect(tester_query(&testers[0], "version", "", false), 0, ""); /* not the idlest any more */
     node.boottime_ms++;
-    open_as(&testers[API_CLIENT_MAX], VIEWER);
-    expect(tester_query(&testers[API_CLIENT_MAX], "version", "", false), 0, "");
+    open_as(&testers[OPERATOR_CLIENT_MAX], VIEWER);
+    expect(tester_query(&testers[OPERATOR_CLIENT_MAX], "version", "", false), 0, "");
     UNTIL(testers[1].closed);
     assert_false(testers[0].closed);
-    node.boottime_ms += API_IDLE_MS; /* and idle ones go by themselves */
-    UNTIL(testers[0].closed && testers[API_CLIENT_MAX].closed);
-    for (uint32_t i = 0; i <= API_CLIENT_MAX; i++) {
+    node.boottime_ms += OPERATOR_IDLE_MS; /* and idle ones go by themselves */
+    UNTIL(testers[0].closed && testers[OPERATOR_CLIENT_MAX].closed);
+    for (uint32_t i = 0; i <= OPERATOR_CLIENT_MAX; i++) {
         UNTIL(testers[i].closed);
     }
 }

@@ -262,7 +262,7 @@ static void test_nobody_waits(void **state) {
     make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, 0);
     tester_send(&tester, &request);
     UNTIL(node.call_count == 1);
-    node.boottime_ms += API_REQUEST_MS;
+    node.boottime_ms += OPERATOR_REQUEST_MS;
     UNTIL(tester.count == 1);
     expect(tester.replies[0], 4, "TIMEOUT");
     tester_clear(&tester);
@@ -301,7 +301,7 @@ static void test_end_of_an_override(void **state) {
     expect(ask(&tester, &request), 0, "");
     assert_int_equal(s->overrides[2].until_ms, node.group.wall_ms + 69000);
     make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE,
-                  API_OVERRIDE_FOR_MAX_MS + 1);
+                  OPERATOR_OVERRIDE_FOR_MAX_MS + 1);
     expect(ask(&tester, &request), 2, "MALFORMED");
     make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE, 60000);
     request.wall_ms = node.group.wall_ms + 3600000; /* far from the nodes': it doesn't count */

@@ -20,8 +20,8 @@ static void deliver(void) {
     uint32_t from = handed->answer ? LEADER : FOLLOWER;
     node.place = handed->answer ? FOLLOWER : LEADER;
     assert_int_equal(handed->to, id_of(node.place));
-    api_server_on_passed(node.server, id_of(from), handed->answer, handed->bytes,
-                         handed->size_bytes);
+    operator_server_on_passed(node.server, id_of(from), handed->answer, handed->bytes,
+                              handed->size_bytes);
 }
 
 /* Asks the follower, and plays both ways. */
@@ -95,12 +95,12 @@ static void test_a_link_that_breaks(void **state) {
     make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, 0);
     tester_send(&tester, &request);
     UNTIL(node.handed_count == 1);
-    api_server_on_link_lost(node.server, id_of(2)); /* another one */
-    assert_int_equal(api_server_request_count(node.server), 1);
-    api_server_on_link_lost(node.server, id_of(LEADER));
+    operator_server_on_link_lost(node.server, id_of(2)); /* another one */
+    assert_int_equal(operator_server_request_count(node.server), 1);
+    operator_server_on_link_lost(node.server, id_of(LEADER));
     UNTIL(tester.count == 1);
     expect(tester.replies[0], 4, "NOT_LEADER");
-    assert_int_equal(api_server_request_count(node.server), 0);
+    assert_int_equal(operator_server_request_count(node.server), 0);
     deliver(); /* it got there all the same */
     UNTIL(node.handed_count == 2);
     deliver(); /* and its answer finds nobody */
@@ -130,8 +130,8 @@ static void test_a_leader_that_hangs(void **state) {
 static void hand(uint32_t from, uint32_t to) {
     const struct handed *handed = &node.handed[node.handed_count - 1];
     node.place = to;
-    api_server_on_passed(node.server, id_of(from), handed->answer, handed->bytes,
-                         handed->size_bytes);
+    operator_server_on_passed(node.server, id_of(from), handed->answer, handed->bytes,
+                              handed->size_bytes);
 }
 
 /* Also through the leader, as a node does that has no link of its own to n3. */
@@ -202,7 +202,7 @@ static void test_nobody_waits(void **state) {
     tester_send(&tester, &request);
     UNTIL(node.handed_count == 1);
     leave(&tester);
-    UNTIL(api_server_request_count(node.server) == 0);
+    UNTIL(operator_server_request_count(node.server) == 0);
     deliver();
     UNTIL(node.handed_count == 2);
     deliver();
@@ -220,7 +220,7 @@ static void test_a_leader_that_was_one(void **state) {
     tester_send(&tester, &request);
     UNTIL(node.handed_count == 1);
     const struct handed *handed = &node.handed[0];
-    api_server_on_passed(node.server, id_of(2), false, handed->bytes, handed->size_bytes);
+    operator_server_on_passed(node.server, id_of(2), false, handed->bytes, handed->size_bytes);
     UNTIL(node.handed_count == 2);
     assert_true(node.handed[1].answer);
     assert_int_equal(node.handed[1].to, id_of(2));
@@ -231,7 +231,7 @@ static void hand_over(const Noctua__PassedRequest *passed) {
     uint8_t bytes[512];
     assert_true(noctua__passed_request__get_packed_size(passed) <= sizeof bytes);
     size_t size = noctua__passed_request__pack(passed, bytes);
-    api_server_on_passed(node.server, id_of(FOLLOWER), false, bytes, size);
+    operator_server_on_passed(node.server, id_of(FOLLOWER), false, bytes, size);
 }
 
 static void test_what_no_node_sends(void **state) {
@@ -241,8 +241,8 @@ static void test_what_no_node_sends(void **state) {
     Noctua__WatchRequest watch = NOCTUA__WATCH_REQUEST__INIT;
     uint8_t inner[256];
     node.pass_fate = ERROR_OK;
-    api_server_on_passed(node.server, id_of(FOLLOWER), false, (const uint8_t *)"rubbish", 7);
-    api_server_on_passed(node.server, id_of(FOLLOWER), true, (const uint8_t *)"rubbish", 7);
+    operator_server_on_passed(node.server, id_of(FOLLOWER), false, (const uint8_t *)"rubbish", 7);
+    operator_server_on_passed(node.server, id_of(FOLLOWER), true, (const uint8_t *)"rubbish", 7);
     fill(&request);
     request.body_case = NOCTUA__REQUEST__BODY_WATCH;
     request.watch = &watch;

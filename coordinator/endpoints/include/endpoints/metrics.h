@@ -27,7 +27,6 @@ void metrics_count_probe(struct metrics *metrics, const char *service, const cha
 void metrics_count_events(struct metrics *metrics, const struct state *state);
 
 /* Appends everything but the endpoint thread's own counters. HELP and TYPE stand once a name. */
-void metrics_render(const struct metrics *metrics, const struct api_facts *facts,
-                    struct buffer *out);
+void metrics_render(const struct metrics *metrics, const struct facts *facts, struct buffer *out);
 
 #endif

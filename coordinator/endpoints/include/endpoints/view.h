@@ -62,7 +62,7 @@ struct view {
  * and /metrics over as they are instead of rendering them anew (rendering costs about a
  * millisecond; what machines poll is always new). `metrics` may be NULL: no text. NULL: no memory.
  */
-struct view *view_build(const struct api_facts *facts, const struct metrics *metrics,
+struct view *view_build(const struct facts *facts, const struct metrics *metrics,
                         const struct view *documents_of);
 /* Before a view is published: its routing answers become those of `earlier` (NULL: there were
  * none). Leases and documents stay new. */

@@ -14,11 +14,11 @@ struct backup_verdict {
     bool is_unread; /* the last listing failed */
 };
 
-void backup_judge(const struct api_facts *facts, uint32_t service, uint32_t backup,
+void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret);
 
 /* Whether this leader still lacks a listing that it needs to judge one of the alarms of backups. */
-bool backups_are_pending(const struct api_facts *facts, uint32_t service, enum alarm alarm);
+bool backups_are_pending(const struct facts *facts, uint32_t service, enum alarm alarm);
 
 #define BACKUP_TEXT_SIZE 400
 /* What there is to say under one of those alarms; ALARM_NONE: the worst, or that all is well.
@@ -27,6 +27,6 @@ char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
                       char text[BACKUP_TEXT_SIZE]);
 
 /* Appends a row for each of the service's backups (explain/documents.h). Returns rows. */
-json_t *document_append_backups(const struct api_facts *facts, uint32_t service, json_t *rows);
+json_t *document_append_backups(const struct facts *facts, uint32_t service, json_t *rows);
 
 #endif

@@ -58,23 +58,23 @@ struct concern {
 typedef void (*concern_visit)(void *context, const struct concern *concern);
 
 /* Every concern, loudest first. Several may have the same alarm and service, also the same kind. */
-void concerns_each(const struct api_facts *facts, concern_visit visit, void *context);
+void concerns_each(const struct facts *facts, concern_visit visit, void *context);
 /* Only those that have one of these alarms (ALARM_BIT). ALARM_NOT_READY costs a rehearsal for each
  * service; the others cost little while all is well. */
-void concerns_of_alarms(const struct api_facts *facts, uint64_t alarms, concern_visit visit,
+void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visit visit,
                         void *context);
 /* Only those of one service, and of the group. */
-void concerns_of_service(const struct api_facts *facts, uint32_t service, concern_visit visit,
+void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
                          void *context);
 
 /* Whether this node would find the alarm's concerns about the service (NONE_INDEX: the group) if
  * there were any. False: their absence says nothing. Only the leader hears all clocks and reads
  * targets, and a node that replays its log knows only the past. */
-bool concerns_can_tell(const struct api_facts *facts, enum alarm alarm, uint32_t service);
+bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t service);
 
 /* For a page: "shop: us-east-1 is down; noctuactl approve shop". Where the room is too small, the
  * text is cut and the command stays whole. */
-void concern_line(const struct api_facts *facts, const struct concern *concern, char *line,
+void concern_line(const struct facts *facts, const struct concern *concern, char *line,
                   size_t size);
 
 const char *concern_level_text(enum concern_level level);

@@ -40,7 +40,7 @@ struct course {
 };
 
 /* False: no failover or switchover is open, or it only raises copies after its users have moved. */
-bool course_judge(const struct api_facts *facts, uint32_t service, struct course *ret);
+bool course_judge(const struct facts *facts, uint32_t service, struct course *ret);
 
 /* Whether a person should look at once. */
 static inline bool course_is_held(const struct course *course) {
@@ -67,6 +67,6 @@ uint64_t course_progress(const struct state *state, uint32_t service);
 const char *course_turn_word(enum execution_turn turn);
 
 /* The facts of course_judge for programs; NULL where course_judge is false. */
-json_t *course_document(const struct api_facts *facts, uint32_t service);
+json_t *course_document(const struct facts *facts, uint32_t service);
 
 #endif

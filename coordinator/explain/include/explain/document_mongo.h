@@ -7,18 +7,18 @@
 #include "explain/document_parts.h"
 
 /* What all nodes know of the set, if this node leads; else what this node knows. */
-void document_view_set(const struct api_facts *facts, uint32_t service, struct mongo_view *ret);
+void document_view_set(const struct facts *facts, uint32_t service, struct mongo_view *ret);
 
 /* How far the best member of region `to` is behind the newest known write of a primary; UINT64_MAX:
  * not known, or no set. */
-uint64_t document_set_lag_ms(const struct api_facts *facts, uint32_t service, uint32_t to);
+uint64_t document_set_lag_ms(const struct facts *facts, uint32_t service, uint32_t to);
 
 /* The set and its members; null where the service has none. */
-json_t *document_set_of(const struct api_facts *facts, uint32_t service);
+json_t *document_set_of(const struct facts *facts, uint32_t service);
 
 /* Whether all servers that `uri` names are no members of the set; `text` says what one of them is.
  */
-bool document_set_is_none(const struct api_facts *facts, uint32_t service, char *text, size_t size);
+bool document_set_is_none(const struct facts *facts, uint32_t service, char *text, size_t size);
 
 /* Whether the member's old config may have a newer term than the set's next ones. Then the old
  * config wins when the member comes back, and the old set is restored. Never before 4.4. */
@@ -28,10 +28,10 @@ bool document_is_left_out(const struct mongo_facts *facts, const char *host);
 
 /* {case, acked, lag_ms, age_ms, writes, text}: what the move may lose; NULL where it promotes
  * nobody. */
-json_t *document_loss(const struct api_facts *facts, const struct move_preview *preview);
+json_t *document_loss(const struct facts *facts, const struct move_preview *preview);
 
 /* Whether the move would prove its primary by a w:1 write (mongo_writes_alone). */
-bool document_writes_alone(const struct api_facts *facts, const struct move_preview *preview);
+bool document_writes_alone(const struct facts *facts, const struct move_preview *preview);
 
 /* With `steer: primary`, a sentence on the member whose priority would take the primary away from
  * the region; NULL: the primary would stay. */
@@ -39,7 +39,7 @@ json_t *document_priority_warning(const struct state *state, uint32_t service,
                                   const struct mongo_facts *set, uint32_t region);
 
 /* Sentences on how the application's writes fare after the move; an empty array: as before. */
-json_t *document_write_warnings(const struct api_facts *facts, const struct move_preview *preview);
+json_t *document_write_warnings(const struct facts *facts, const struct move_preview *preview);
 
 /* Appends why writes that name no concern can't succeed with `count`, and how to change that.
  * False: they can, and nothing was appended. */
@@ -60,7 +60,7 @@ bool document_set_depends_on(const struct mongo_facts *facts, uint32_t lost);
 bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost);
 
 /* A node's trouble with its credentials for the set; "": no node has any. */
-const char *document_set_login_trouble(const struct api_facts *facts, uint32_t service);
+const char *document_set_login_trouble(const struct facts *facts, uint32_t service);
 
 struct failing_writes {
     uint32_t node_count; /* whose last write_check failed */
@@ -68,7 +68,7 @@ struct failing_writes {
 };
 
 /* No node: the view has no primary, or some node has written lately. */
-struct failing_writes document_failing_writes(const struct api_facts *facts, uint32_t service,
+struct failing_writes document_failing_writes(const struct facts *facts, uint32_t service,
                                               const struct mongo_view *view);
 
 #endif

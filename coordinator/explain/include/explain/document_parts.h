@@ -33,37 +33,36 @@ char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
 /* "03:07:41Z" */
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
 /* The same of a moment ahead, with its date when that is more than a day away. */
-char *document_clock_or_date(const struct api_facts *facts, uint64_t wall_ms,
+char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]);
 
 /* The input for reading gates: the leader's reports of all nodes; elsewhere only this node's own
  * report. */
-const struct policy_input *document_policy(const struct api_facts *facts,
-                                           struct policy_input *nothing);
+const struct policy_input *document_policy(const struct facts *facts, struct policy_input *nothing);
 
 /* The leader has a report of this node that is not too old; on another node: the link is up. */
-bool document_node_is_seen(const struct api_facts *facts, uint32_t node);
+bool document_node_is_seen(const struct facts *facts, uint32_t node);
 #define NODE_LEAST 3 /* with a vote, in a group: fewer can't lose one */
 /* Nodes with a vote: how many there are, are seen, and are needed. */
 struct quorum {
     uint32_t total, seen, need;
 };
 /* ... once a node (place; NONE_INDEX: none) is gone. */
-struct quorum document_quorum(const struct api_facts *facts, uint32_t without);
+struct quorum document_quorum(const struct facts *facts, uint32_t without);
 /* As far as this node knows, nothing can be decided now: what it shows is old, or soon will be. */
-bool document_lacks_quorum(const struct api_facts *facts);
+bool document_lacks_quorum(const struct facts *facts);
 /* The node's last usable report as this node has it, or NULL. */
-const struct report *document_report(const struct api_facts *facts, uint32_t node);
+const struct report *document_report(const struct facts *facts, uint32_t node);
 
 /* The silent node on which the program of the run's current step may still run; NULL: there is
  * none, or the step's timeout has ended the program. */
-const struct node *document_unsure_node(const struct api_facts *facts, const struct run *run);
+const struct node *document_unsure_node(const struct facts *facts, const struct run *run);
 /* A sentence for each step of the run whose program finds no node, or a node that lacks it. */
-void document_append_program_warnings(const struct api_facts *facts, const struct run *run,
+void document_append_program_warnings(const struct facts *facts, const struct run *run,
                                       json_t *warnings);
 /* A sentence for each step `restart` of the run that would be refused in the region, by the
  * leader's last reading. False: there is no such step. */
-bool document_append_restart_warnings(const struct api_facts *facts, const struct run *run,
+bool document_append_restart_warnings(const struct facts *facts, const struct run *run,
                                       uint32_t region, json_t *warnings);
 
 /* An open execution comes before everything else, unless it gives way to the failover that an open
@@ -72,17 +71,17 @@ bool document_is_moving(const struct service *service);
 
 /* When the open window ends in a move by itself, if the window lasts window_ms: from now.
  * UINT64_MAX: not known, or not at all. */
-uint64_t document_moves_in_ms(const struct api_facts *facts, uint32_t service,
+uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
                               const struct move_preview *preview, uint64_t window_ms);
 
 /* Mode advise: the window was confirmed, and only a person's approval is missing. `preview` is what
  * policy would do. */
-bool document_waits_for_approval(const struct api_facts *facts, uint32_t service,
+bool document_waits_for_approval(const struct facts *facts, uint32_t service,
                                  const struct move_preview *preview);
 
 /* How long the open window is confirmed by a majority (leader) or this node's own stopwatch;
  * UINT64_MAX: not known. */
-uint64_t document_confirming_ms(const struct api_facts *facts, uint32_t service);
+uint64_t document_confirming_ms(const struct facts *facts, uint32_t service);
 
 /* [{gate, value, limit, result, doc}], with the number of gates that pass and of those that
  * apply. */

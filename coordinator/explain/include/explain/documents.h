@@ -103,26 +103,26 @@
 #include "explain/facts.h"
 #include "explain/preview.h"
 
-json_t *document_status(const struct api_facts *facts);
-json_t *document_service(const struct api_facts *facts, uint32_t service);
+json_t *document_status(const struct facts *facts);
+json_t *document_service(const struct facts *facts, uint32_t service);
 /* The open or last execution; null when there was none. */
-json_t *document_execution(const struct api_facts *facts, uint32_t service);
+json_t *document_execution(const struct facts *facts, uint32_t service);
 /* `preview` NULL: about what policy does by itself; else about that move, refused or not. */
-json_t *document_explain(const struct api_facts *facts, uint32_t service,
+json_t *document_explain(const struct facts *facts, uint32_t service,
                          const struct move_preview *preview);
 /* The move that readiness is about: to that region, or (NONE_INDEX) to the one that the survivors
  * would choose, or else to the first that it might. Codes as preview_move. */
-enum core_error document_ready_move(const struct api_facts *facts, uint32_t service, uint32_t to,
+enum core_error document_ready_move(const struct facts *facts, uint32_t service, uint32_t to,
                                     struct move_preview *ret);
 /* Whether that could be carried out if the active region died now; *ret_ready: nothing is FAIL. */
-json_t *document_ready(const struct api_facts *facts, const struct move_preview *preview,
+json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready);
 /* It may move by itself, nothing happens to it, and nobody has said that it mustn't move. */
-bool document_should_be_ready(const struct api_facts *facts, uint32_t service);
+bool document_should_be_ready(const struct facts *facts, uint32_t service);
 /* The same as `ready` says of it without a region. Only the leader can tell. `why`: the rows that
  * fail, by name. */
-bool document_is_ready(const struct api_facts *facts, uint32_t service, char *why, size_t size);
-json_t *document_plan(const struct api_facts *facts, const struct move_preview *preview);
+bool document_is_ready(const struct facts *facts, uint32_t service, char *why, size_t size);
+json_t *document_plan(const struct facts *facts, const struct move_preview *preview);
 
 #define HISTORY_EVENT_MAX 1024 /* rows of events a document */
 
@@ -133,17 +133,17 @@ struct history_query {
     uint32_t limit; /* moves; 0: all that are kept */
 };
 
-json_t *document_history(const struct api_facts *facts, const struct history_query *query);
+json_t *document_history(const struct facts *facts, const struct history_query *query);
 /* number 0: all that are kept. */
-json_t *document_runs(const struct api_facts *facts, const char *service, uint64_t number);
+json_t *document_runs(const struct facts *facts, const char *service, uint64_t number);
 /* What became of each runbook; service "": of all. */
-json_t *document_runbooks(const struct api_facts *facts, const char *service);
+json_t *document_runbooks(const struct facts *facts, const char *service);
 /* A run that hasn't been started. */
-json_t *document_runbook(const struct api_facts *facts, const struct run *run);
-json_t *document_nodes(const struct api_facts *facts);
-json_t *document_version(const struct api_facts *facts);
+json_t *document_runbook(const struct facts *facts, const struct run *run);
+json_t *document_nodes(const struct facts *facts);
+json_t *document_version(const struct facts *facts);
 json_t *document_spec(const struct spec_revision *revision);
-json_t *document_revisions(const struct api_facts *facts);
+json_t *document_revisions(const struct facts *facts);
 
 /* `number` counts events from 1, ever: the newest is state->event_count. */
 json_t *document_event(const struct event *event, uint64_t number);
@@ -155,16 +155,15 @@ const struct event *document_find_event(const struct state *state, uint64_t numb
 
 /* One line for a page: the service's replica set has lost its majority, and what to type if the
  * silent members are dead. False: it has not, or none is known. */
-bool document_majority_line(const struct api_facts *facts, uint32_t service, char *text,
-                            size_t size);
+bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size);
 
 /* Lines about a service, with what to type. False: there is nothing to say. */
 /* A region that took over, and doesn't run as much as the move wanted; the leader knows: */
-bool document_short_of_capacity(const struct api_facts *facts, uint32_t service, char *text,
+bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
                                 size_t size);
 /* What is wrong with a zone or a set that isn't as it should be: */
 #define TARGET_LINE_SIZE 512
-void document_target_line(const struct api_facts *facts, uint32_t service,
+void document_target_line(const struct facts *facts, uint32_t service,
                           const struct target_facts *target, char *text, size_t size);
 
 /* What a person must know of the nodes' clocks, as the leader hears them: "n2's clock is 1h ahead
@@ -174,10 +173,10 @@ enum clock_trouble {
     CLOCKS_WRONG, /* a majority agrees, some don't */
     CLOCKS_DIFFER /* no majority agrees: nothing moves by itself */
 };
-enum clock_trouble document_clock_line(const struct api_facts *facts, char *text, size_t size);
+enum clock_trouble document_clock_line(const struct facts *facts, char *text, size_t size);
 
 /* The word of a service's state, as in `status`. */
-const char *document_service_state(const struct api_facts *facts, uint32_t service);
+const char *document_service_state(const struct facts *facts, uint32_t service);
 /* Value and limit of a gate as people read them: "down, votes 2", "44s", "94s (51s old)". */
 #define GATE_TEXT_SIZE 64
 void document_gate_value(enum gate gate, const struct gate_reading *reading,

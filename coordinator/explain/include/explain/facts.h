@@ -131,7 +131,7 @@ struct receiver_trouble {
     char receiver[NAME_SIZE], words[REASON_SIZE];
 };
 
-struct api_facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subject */
+struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subject */
     const struct state *state;
     const struct policy_input *policy;    /* NULL: this node doesn't lead */
     const struct report *own_report;      /* this node's last; NULL: none yet */
@@ -199,7 +199,7 @@ struct api_facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subje
 };
 
 /* Milliseconds since the last contact with a quorum; UINT64_MAX: none is known. */
-static inline uint64_t facts_age_ms(const struct api_facts *facts) {
+static inline uint64_t facts_age_ms(const struct facts *facts) {
     if (facts->is_from_disk) {
         return facts->disk_age_ms;
     }
@@ -210,7 +210,7 @@ static inline uint64_t facts_age_ms(const struct api_facts *facts) {
 }
 
 /* Whether the endpoints say which region is active. Else they answer 503. */
-static inline bool facts_give_routes(const struct api_facts *facts) {
+static inline bool facts_give_routes(const struct facts *facts) {
     return facts->was_caught_up || facts->repeats_routes;
 }
 

@@ -10,12 +10,12 @@
 #define HEIR_BEHIND_MAX 1000 /* log entries */
 
 /* Entries of the log that the node lacks of what the leader has. */
-uint64_t heir_behind(const struct api_facts *facts, uint32_t node);
+uint64_t heir_behind(const struct facts *facts, uint32_t node);
 /* As the leader hears it: far from a majority's. */
-bool heir_has_wrong_clock(const struct api_facts *facts, uint32_t node);
+bool heir_has_wrong_clock(const struct facts *facts, uint32_t node);
 
 /* The closest node that is up, has a vote and no wrong clock; NONE_INDEX: there is none. */
-uint32_t heir_choose(const struct api_facts *facts);
+uint32_t heir_choose(const struct facts *facts);
 
 #define HEIR_STEADY_MS 2000   /* a report that comes late makes a clock look wrong, for a second */
 #define HEIR_ATTEMPT_MS 15000 /* then the next leader may as well read what became of a request */
@@ -31,7 +31,7 @@ struct heir_memory {
 
 /* To be asked each second: whom a leader whose clock is wrong hands leadership over to now.
  * Who is named counts as tried. NONE_INDEX: nobody, or not now. */
-uint32_t heir_by_clock(const struct api_facts *facts, struct heir_memory *memory);
+uint32_t heir_by_clock(const struct facts *facts, struct heir_memory *memory);
 
 /* A node that dies or starts changes its links to the others at different moments: within
  * PEERS_SILENCE_MAX_MS, and a report. Members of replica sets do likewise. */
@@ -40,7 +40,7 @@ uint32_t heir_by_clock(const struct api_facts *facts, struct heir_memory *memory
 
 /* Likewise: the node with a right clock that reaches strictly more than this leader. The wait
  * between tries is forgotten after HEIR_LONGEST_WAIT_MS without one. */
-uint32_t heir_by_reach(const struct api_facts *facts, struct heir_memory *memory,
+uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
                        char ret_reason[REASON_SIZE]);
 
 #endif

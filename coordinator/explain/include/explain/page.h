@@ -14,14 +14,14 @@
 
 /* The page's document about a service, or with "" about the whole group. `shown_by`: the node that
  * serves it. NULL: there is no such service, or no memory. */
-json_t *document_page(const struct api_facts *facts, const char *service, const char *shown_by);
+json_t *document_page(const struct facts *facts, const char *service, const char *shown_by);
 
 /* `status`, without the output of programs. */
-json_t *document_status_for_http(const struct api_facts *facts);
+json_t *document_status_for_http(const struct facts *facts);
 /* document_timed_event, likewise. */
 json_t *document_event_for_http(const struct state *state, uint64_t number);
 
 /* How many bytes of the step's detail these facts may show: for "%.*s". */
-int document_shown_length(const struct api_facts *facts, const struct run_step *step);
+int document_shown_length(const struct facts *facts, const struct run_step *step);
 
 #endif

@@ -35,7 +35,7 @@ struct rehearsal {
 };
 
 /* The service must be adopted. `to` NONE_INDEX: the target that the survivors would choose. */
-void rehearse(const struct api_facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret);
+void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret);
 
 /* The first thing that would stop the move, in one word: "quorum", a gate other than `mode`, or
  * "reach". NULL: nothing would. */

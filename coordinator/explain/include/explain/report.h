@@ -16,13 +16,11 @@
 #include "explain/documents.h"
 
 /* service "": all. since_ms 0: as far back as the data reach. */
-json_t *document_report_since(const struct api_facts *facts, const char *service,
-                              uint64_t since_ms);
+json_t *document_report_since(const struct facts *facts, const char *service, uint64_t since_ms);
 
 /* The kept row of history with that epoch; NULL: none. */
 const struct move *document_find_move(const struct state *state, const char *service,
                                       uint64_t epoch);
-json_t *document_post_mortem(const struct api_facts *facts, uint32_t service,
-                             const struct move *move);
+json_t *document_post_mortem(const struct facts *facts, uint32_t service, const struct move *move);
 
 #endif

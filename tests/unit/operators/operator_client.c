@@ -1,4 +1,4 @@
-#include "api_client.h"
+#include "operator_client.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* A client of the API in the test's own process, on the test's loop. */
-#ifndef TEST_OPERATORS_API_CLIENT_H
-#define TEST_OPERATORS_API_CLIENT_H
+#ifndef TEST_OPERATOR_CLIENT_H
+#define TEST_OPERATOR_CLIENT_H
 
 #include <jansson.h>
 #include <stdbool.h>
