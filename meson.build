@@ -115,7 +115,6 @@ libyaml_dep = found['yaml-0.1']
 jansson_dep = found['jansson']
 expat_dep = found['expat']
 protobuf_c_dep = found['libprotobuf-c']
-cmocka_dep = found['cmocka']
 # Made by deploy/bootstrap/raft. Not by pkg-config, which garbles a tree's path with an accent or a quote.
 raft_dep = declare_dependency(
   include_directories: include_directories('build/deps/include', is_system: true),

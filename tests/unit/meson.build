@@ -1,4 +1,5 @@
 foreach module : [
+  'runner',
   'base',
   'core',
   'codec',

@@ -2,13 +2,10 @@
 
 #include <errno.h>
 #include <malloc.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <time.h>
 
-#include <cmocka.h>
+#include "test.h"
 
 /* glibc's own, under the names that stay when malloc is replaced. */
 void *__libc_malloc(size_t size_bytes);

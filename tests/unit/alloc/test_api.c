@@ -1,13 +1,10 @@
 /* Documents, metrics, views and requests, when memory runs out in the middle: a document is given
  * whole, or not at all. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <openssl/err.h>
 
 #include "explain/documents.h"
@@ -149,8 +146,7 @@ static bool requests(void) {
 }
 
 #define SCENARIO(function)                                                                         \
-    static void test_##function(void **state) {                                                    \
-        (void)state;                                                                               \
+    TEST(test_##function) {                                                                        \
         whole[0] = '\0';                                                                           \
         (void)check_scenario(#function, function);                                                 \
     }
@@ -208,16 +204,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_status),        cmocka_unit_test(test_service),
-        cmocka_unit_test(test_execution),     cmocka_unit_test(test_explain),
-        cmocka_unit_test(test_explain_move),  cmocka_unit_test(test_plan),
-        cmocka_unit_test(test_ready),         cmocka_unit_test(test_history),
-        cmocka_unit_test(test_page_of_group), cmocka_unit_test(test_page_of_service),
-        cmocka_unit_test(test_nodes),         cmocka_unit_test(test_explain_lost),
-        cmocka_unit_test(test_plan_forced),   cmocka_unit_test(test_version),
-        cmocka_unit_test(test_revisions),     cmocka_unit_test(test_views),
-        cmocka_unit_test(test_counters),      cmocka_unit_test(test_requests),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

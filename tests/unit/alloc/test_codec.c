@@ -1,12 +1,8 @@
 /* Entries, snapshots, reports, specs and configurations, when memory runs out in the middle. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "codec/command_codec.h"
 #include "yaml/config.h"
 #include "yaml/findings.h"
@@ -54,7 +50,7 @@ static struct command command; /* of the present kind */
 static struct report report;
 static struct report report_back;
 static struct lease_answer lease, lease_back;
-static struct state *state, *state_back;
+static struct state *original, *state_back;
 static struct spec *spec;
 static struct node_config config;
 static struct spec_findings findings;
@@ -110,7 +106,7 @@ static bool states(void) {
     struct error error;
     buffer_init(&bytes, 0);
     bool done =
-        is_memory(codec_encode_state(state, &bytes, &error), &error) &&
+        is_memory(codec_encode_state(original, &bytes, &error), &error) &&
         is_memory(codec_decode_state(bytes.data, bytes.size_bytes, state_back, &error), &error);
     buffer_finish(&bytes);
     return done;
@@ -146,8 +142,7 @@ static bool schemas(void) {
     return done;
 }
 
-static void test_commands(void **test_state) {
-    (void)test_state;
+TEST(test_commands) {
     for (unsigned kind = COMMAND_NODES; kind < COMMAND_KIND_END; kind++) {
         uint64_t seed = kind;
         if (kind == COMMAND_SPEC || command_table(kind) == NULL) {
@@ -177,39 +172,33 @@ static void test_commands(void **test_state) {
     (void)check_scenario("spec", commands);
 }
 
-static void test_state(void **test_state) {
-    (void)test_state;
-    state = state_scene_create(1, 4);
+TEST(test_state) {
+    original = state_scene_create(1, 4);
     assert_true(check_scenario("state", states) > 4);
 }
 
-static void test_report(void **test_state) {
+TEST(test_report) {
     uint64_t seed = 3;
-    (void)test_state;
     fill_struct(&report_head_table, &report, 3, &seed);
     assert_true(check_scenario("report", reports) > 0);
 }
 
-static void test_lease(void **test_state) {
+TEST(test_lease) {
     uint64_t seed = 4;
-    (void)test_state;
     fill_struct(&lease_answer_table, &lease, 3, &seed);
     lease.version = LEASE_ANSWER_VERSION;
     assert_true(check_scenario("lease", leases) > 0);
 }
 
-static void test_spec(void **test_state) {
-    (void)test_state;
+TEST(test_spec) {
     assert_true(check_scenario("spec text", specs) > 100);
 }
 
-static void test_config(void **test_state) {
-    (void)test_state;
+TEST(test_config) {
     assert_true(check_scenario("configuration", configs) > 50);
 }
 
-static void test_schema(void **test_state) {
-    (void)test_state;
+TEST(test_schema) {
     assert_true(check_scenario("schema", schemas) > 0);
 }
 
@@ -222,18 +211,12 @@ static int set_up(void **test_state) {
 
 static int tear_down(void **test_state) {
     (void)test_state;
-    free(state);
+    free(original);
     free(state_back);
     free(spec);
     return 0;
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commands), cmocka_unit_test(test_state),
-        cmocka_unit_test(test_report),   cmocka_unit_test(test_lease),
-        cmocka_unit_test(test_spec),     cmocka_unit_test(test_config),
-        cmocka_unit_test(test_schema),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

@@ -1,13 +1,9 @@
 /* Requests, replies, records and credentials, when memory runs out in the middle. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "aws/error.h"
 #include "base/text.h"
 #include "aws/credential.h"
@@ -137,8 +133,7 @@ static bool profiles(void) {
 }
 
 #define SCENARIO(function)                                                                         \
-    static void test_##function(void **state) {                                                    \
-        (void)state;                                                                               \
+    TEST(test_##function) {                                                                        \
         (void)check_scenario(#function, function);                                                 \
     }
 
@@ -161,11 +156,5 @@ static int set_up(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changes),   cmocka_unit_test(test_desired),
-        cmocka_unit_test(test_listings),  cmocka_unit_test(test_change_infos),
-        cmocka_unit_test(test_refusals),  cmocka_unit_test(test_container_keys),
-        cmocka_unit_test(test_role_keys), cmocka_unit_test(test_profiles),
-    };
-    return cmocka_run_group_tests(tests, set_up, NULL);
+    return test_run_all(set_up, NULL);
 }

@@ -1,14 +1,10 @@
 /* What a leader says, on its way to the library, when memory runs out in the middle: a message, or
  * what is left of it, is then lost as if the link had lost it. What the library has is whole and in
  * its order, and nothing of what it knows has changed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "failing.h"
 #include "made_replica.h"
@@ -127,21 +123,18 @@ static void say_entries(unsigned count, unsigned changes) {
     raft_free(change.base);
 }
 
-static void test_changes_come_first(void **state) {
-    (void)state;
+TEST(test_changes_come_first) {
     say_entries(4, 1U << 1 | 1U << 3);
     assert_true(check_scenario("changes of the members behind others", changes_come_first) > 5);
 }
 
-static void test_first_change_counts(void **state) {
-    (void)state;
+TEST(test_first_change_counts) {
     say_entries(1, 1);
     assert_true(check_scenario("a second change of the members", first_change_counts) > 5);
 }
 
-static void test_snapshot_waits(void **state) {
+TEST(test_snapshot_waits) {
     struct raft_message message = {.type = RAFT_INSTALL_SNAPSHOT};
-    (void)state;
     message.install_snapshot = (struct raft_install_snapshot){.version = 1,
                                                               .term = TERM,
                                                               .last_index = LAST + 5,
@@ -184,10 +177,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changes_come_first),
-        cmocka_unit_test(test_first_change_counts),
-        cmocka_unit_test(test_snapshot_waits),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

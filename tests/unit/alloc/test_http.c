@@ -1,13 +1,9 @@
 /* A request by libcurl, when memory runs out in the middle: it ends once, with the reply or with an
  * error, and says that it may have arrived when it may. The server has a thread of its own. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/clock.h"
 #include "failing.h"
 #include "http/client.h"
@@ -99,8 +95,7 @@ static bool request(void) {
     return is_right;
 }
 
-static void test_request(void **state) {
-    (void)state;
+TEST(test_request) {
     assert_true(check_leaky_scenario("a request", request) > 10);
 }
 
@@ -122,6 +117,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_request)};
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

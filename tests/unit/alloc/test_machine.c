@@ -1,14 +1,10 @@
 /* An entry that is applied, a snapshot that is taken, and one that is restored, when memory runs
  * out in the middle. A replica that lacks memory for what is committed says so and is done; until
  * then its state is that of whole commands. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
 #include "entry.h"
@@ -141,13 +137,11 @@ static void make_entry(void) {
     }
 }
 
-static void test_applied(void **state) {
-    (void)state;
+TEST(test_applied) {
     assert_true(check_scenario("an entry applied", applied) > COMMAND_COUNT);
 }
 
-static void test_snapshots(void **state) {
-    (void)state;
+TEST(test_snapshots) {
     assert_true(check_scenario("a snapshot taken and restored", snapshots) > 6);
 }
 
@@ -172,9 +166,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_applied),
-        cmocka_unit_test(test_snapshots),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

@@ -1,12 +1,8 @@
 /* Frames and hellos, when memory runs out in the middle. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "failing.h"
 #include "hello.h"
@@ -66,19 +62,11 @@ static bool hellos(void) {
     return done;
 }
 
-static void test_frames(void **state) {
-    (void)state;
+TEST(test_frames) {
     frame_encode_header(FRAME_RAFT, PAYLOAD_BYTES, stream);
     assert_true(check_scenario("frames", frames) > 0);
 }
 
-static void test_hellos(void **state) {
-    (void)state;
+TEST(test_hellos) {
     assert_true(check_scenario("hellos", hellos) > 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_frames),
-                                       cmocka_unit_test(test_hellos)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

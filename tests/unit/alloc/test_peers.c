@@ -1,13 +1,9 @@
 /* Links between nodes, when memory runs out in the middle, over streams that the test plays: a link
  * comes up or doesn't, and what was to be sent is told once. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "failing.h"
 #include "hello.h"
@@ -180,13 +176,11 @@ static bool dialled(void) {
     return finish(peers, stream);
 }
 
-static void test_accepted(void **state) {
-    (void)state;
+TEST(test_accepted) {
     assert_true(check_scenario("a link that is accepted", accepted) > 5);
 }
 
-static void test_dialled(void **state) {
-    (void)state;
+TEST(test_dialled) {
     assert_true(check_scenario("a link that is dialled", dialled) > 5);
 }
 
@@ -212,9 +206,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_accepted),
-        cmocka_unit_test(test_dialled),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

@@ -1,13 +1,9 @@
 /* A command that is proposed, and messages that are sent, when memory runs out in the middle: each
  * is answered once, and what was refused is in nobody's log. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "failing.h"
 #include "made_replica.h"
@@ -128,8 +124,7 @@ static bool messages(void) {
     return status == 0;
 }
 
-static void test_proposals(void **state) {
-    (void)state;
+TEST(test_proposals) {
     command.kind = COMMAND_NODES;
     (void)TEXT_COPY(command.nodes.cluster, "prod");
     command.nodes.incarnation = 1;
@@ -140,10 +135,9 @@ static void test_proposals(void **state) {
     assert_true(check_scenario("proposals", proposals) > 10);
 }
 
-static void test_messages(void **state) {
+TEST(test_messages) {
     static char data[8];
     static struct raft_entry entry = {TERM, RAFT_COMMAND, {data, sizeof data}, NULL};
-    (void)state;
     message.type = RAFT_APPEND_ENTRIES;
     message.server_id = 12;
     message.append_entries = (struct raft_append_entries){.version = 1,
@@ -155,10 +149,9 @@ static void test_messages(void **state) {
     (void)check_scenario("messages", messages);
 }
 
-static void test_snapshots(void **state) {
+TEST(test_snapshots) {
     static char data[8];
     struct raft_install_snapshot *args = &message.install_snapshot;
-    (void)state;
     memset(&message, 0, sizeof message);
     message.type = RAFT_INSTALL_SNAPSHOT;
     message.server_id = 12;
@@ -199,10 +192,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_proposals),
-        cmocka_unit_test(test_messages),
-        cmocka_unit_test(test_snapshots),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

@@ -1,12 +1,8 @@
 /* Raft's messages, when memory runs out in the middle. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "failing.h"
 #include "wire.h"
 
@@ -41,8 +37,7 @@ static bool there_and_back(void) {
     return true;
 }
 
-static void test_entries(void **state) {
-    (void)state;
+TEST(test_entries) {
     memset(&message, 0, sizeof message);
     entries[0] = (struct raft_entry){4, RAFT_COMMAND, {data, 64}, NULL};
     entries[1] = (struct raft_entry){5, RAFT_BARRIER, {data + 64, 8}, NULL};
@@ -58,9 +53,8 @@ static void test_entries(void **state) {
     assert_true(check_scenario("entries", there_and_back) > 2);
 }
 
-static void test_snapshot(void **state) {
+TEST(test_snapshot) {
     struct raft_install_snapshot *args = &message.install_snapshot;
-    (void)state;
     memset(&message, 0, sizeof message);
     message.type = RAFT_INSTALL_SNAPSHOT;
     args->version = 1;
@@ -76,20 +70,10 @@ static void test_snapshot(void **state) {
     raft_configuration_close(&args->conf);
 }
 
-static void test_vote(void **state) {
-    (void)state;
+TEST(test_vote) {
     memset(&message, 0, sizeof message);
     message.type = RAFT_REQUEST_VOTE;
     message.request_vote = (struct raft_request_vote){
         .version = 1, .term = 3, .candidate_id = 7, .last_log_index = 9, .last_log_term = 2};
     (void)check_scenario("vote", there_and_back);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_entries),
-        cmocka_unit_test(test_snapshot),
-        cmocka_unit_test(test_vote),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,13 +2,10 @@
  * answer is the right one, or says that there was no memory and that nothing was done; or there is
  * none and the connection ends, as when a link breaks, and the client asks again with its number.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <openssl/err.h>
 
 #include "base/text.h"
@@ -211,9 +208,8 @@ static void check(const char *name, scenario run, Noctua__Request *message, uint
 
 /* --- the requests --- */
 
-static void test_questions(void **state) {
+TEST(test_questions) {
     static const char *const words[] = {"status", "nodes", "version", "ready"};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
         Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
         Noctua__Request message = NOCTUA__REQUEST__INIT;
@@ -225,10 +221,9 @@ static void test_questions(void **state) {
     }
 }
 
-static void test_watch(void **state) {
+TEST(test_watch) {
     Noctua__WatchRequest watch = NOCTUA__WATCH_REQUEST__INIT;
     Noctua__Request message = NOCTUA__REQUEST__INIT;
-    (void)state;
     watch.from_index = 1;
     message.body_case = NOCTUA__REQUEST__BODY_WATCH;
     message.watch = &watch;
@@ -250,16 +245,14 @@ static void check_move(const char *name, bool dry_run) {
     check(name, request, &message, 10);
 }
 
-static void test_move(void **state) {
-    (void)state;
+TEST(test_move) {
     check_move("a plan", true);
     check_move("a move", false);
 }
 
-static void test_override(void **state) {
+TEST(test_override) {
     Noctua__OverrideRequest override = NOCTUA__OVERRIDE_REQUEST__INIT;
     Noctua__Request message = NOCTUA__REQUEST__INIT;
-    (void)state;
     override.kind = NOCTUA__OVERRIDE_REQUEST__KIND__VETO;
     override.service = (char *)"nocturnal";
     override.for_ms = 60000;
@@ -291,8 +284,7 @@ static void check_spec(const char *name, bool dry_run) {
     check(name, request, &message, 100);
 }
 
-static void test_spec(void **state) {
-    (void)state;
+TEST(test_spec) {
     check_spec("a spec checked", true);
     check_spec("a spec applied", false);
 }
@@ -338,9 +330,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_questions), cmocka_unit_test(test_watch), cmocka_unit_test(test_move),
-        cmocka_unit_test(test_override),  cmocka_unit_test(test_spec),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

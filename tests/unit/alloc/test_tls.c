@@ -1,14 +1,10 @@
 /* A node's TLS identity that is read, when memory runs out in the middle. */
 #include <ftw.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/clock.h"
 #include "failing.h"
 #include "net/tls.h"
@@ -36,8 +32,7 @@ static bool identity(void) {
     return done;
 }
 
-static void test_identity(void **state) {
-    (void)state;
+TEST(test_identity) {
     /* OpenSSL 3.0 loses a piece of a certificate that it can't read to its end. */
     assert_true(check_leaky_scenario("an identity", identity) > 100);
 }
@@ -70,6 +65,5 @@ static int tear_down(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_identity)};
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

@@ -1,13 +1,9 @@
 /* Signed requests: the signature by AWS's own example, and the clock that a refusal shows. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "aws/http.h"
 #include "base/text.h"
 #include "stub_server.h"
@@ -162,8 +158,7 @@ static struct outcome call(bool effect) {
 
 /* --- the signature -------------------------------------------------------------------------- */
 
-static void test_example_of_aws(void **state) {
-    (void)state;
+TEST(test_example_of_aws, set_up, tear_down) {
     const struct http_request request = {
         .method = "GET",
         .url = "https://iam.amazonaws.com/?Action=ListUsers&Version=2010-05-08",
@@ -185,8 +180,7 @@ static void test_example_of_aws(void **state) {
         "Signature=5d672d79c15b13162d9279b0855cfba6789a8edb4c82c400e06b5924a6f2b5d7");
 }
 
-static void test_what_cannot_be_signed(void **state) {
-    (void)state;
+TEST(test_what_cannot_be_signed, set_up, tear_down) {
     struct outcome o = call_with("no url at all", true, NULL);
     assert_int_equal(o.code, ERROR_INVALID);
     assert_false(o.sent);
@@ -199,8 +193,7 @@ static void test_what_cannot_be_signed(void **state) {
 
 /* --- the clock ------------------------------------------------------------------------------ */
 
-static void test_sent_again_by_the_clock_of_the_service(void **state) {
-    (void)state;
+TEST(test_sent_again_by_the_clock_of_the_service, set_up, tear_down) {
     static const struct {
         const char *code, *message;
         int64_t off_ms;
@@ -232,8 +225,7 @@ static void test_sent_again_by_the_clock_of_the_service(void **state) {
     }
 }
 
-static void test_once_only(void **state) {
-    (void)state;
+TEST(test_once_only, set_up, tear_down) {
     test.refusals = 4;
     test.wall_ms -= HOUR_MS;
     assert_int_equal(call(false).status, 403);
@@ -242,8 +234,7 @@ static void test_once_only(void **state) {
 
 /* What the refusal of an effect means is for its caller to read. The clock is learnt all the same.
  */
-static void test_an_effect_is_never_sent_again(void **state) {
-    (void)state;
+TEST(test_an_effect_is_never_sent_again, set_up, tear_down) {
     test.wall_ms -= HOUR_MS;
     assert_int_equal(call(true).status, 403);
     assert_int_equal(test.server.requests, 1);
@@ -260,35 +251,30 @@ static void assert_not_learnt(void) {
     assert_string_equal(test.dates[1], own);
 }
 
-static void test_a_wrong_secret_is_no_clock(void **state) {
-    (void)state;
+TEST(test_a_wrong_secret_is_no_clock, set_up, tear_down) {
     test.wall_ms += AWS_CLOCK_SKEW_MIN_MS - 1;
     assert_not_learnt();
 }
 
-static void test_too_far_off_to_be_believed(void **state) {
-    (void)state;
+TEST(test_too_far_off_to_be_believed, set_up, tear_down) {
     test.wall_ms += AWS_CLOCK_SKEW_MAX_MS + 1;
     assert_not_learnt();
 }
 
-static void test_no_date_no_clock(void **state) {
-    (void)state;
+TEST(test_no_date_no_clock, set_up, tear_down) {
     test.wall_ms += HOUR_MS;
     test.without_date = true;
     assert_not_learnt();
 }
 
-static void test_another_refusal_says_nothing_of_the_clock(void **state) {
-    (void)state;
+TEST(test_another_refusal_says_nothing_of_the_clock, set_up, tear_down) {
     test.wall_ms += HOUR_MS;
     test.error_code = "AccessDenied";
     assert_not_learnt();
 }
 
 /* A request that was signed, and then lay here until its date was old. */
-static void test_a_right_clock_is_kept(void **state) {
-    (void)state;
+TEST(test_a_right_clock_is_kept, set_up, tear_down) {
     test.wall_ms -= HOUR_MS;
     test.refusals = 1;
     assert_int_equal(call(false).status, 200); /* off by an hour */
@@ -299,21 +285,4 @@ static void test_a_right_clock_is_kept(void **state) {
     assert_int_equal(test.server.requests, 4);
     assert_string_equal(test.dates[2], "20261123T230305Z");
     assert_string_equal(test.dates[3], "20261123T210310Z"); /* by the own clock again */
-}
-
-int main(void) {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_example_of_aws),
-        TEST(test_what_cannot_be_signed),
-        TEST(test_sent_again_by_the_clock_of_the_service),
-        TEST(test_once_only),
-        TEST(test_an_effect_is_never_sent_again),
-        TEST(test_a_wrong_secret_is_no_clock),
-        TEST(test_too_far_off_to_be_believed),
-        TEST(test_no_date_no_clock),
-        TEST(test_another_refusal_says_nothing_of_the_clock),
-        TEST(test_a_right_clock_is_kept),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* What the replies of CloudWatch say of an alarm. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "aws/cloudwatch.h"
 
@@ -17,7 +13,7 @@
     "</StateValue></member></" list ">"
 #define REFUSAL(code) "<ErrorResponse><Error><Code>" code "</Code></Error></ErrorResponse>"
 
-static void test_replies(void **state) {
+TEST(test_replies) {
     static const struct {
         long status;
         const char *body;
@@ -40,7 +36,6 @@ static void test_replies(void **state) {
         {404, "", CLOUDWATCH_BAD_ANSWER},
         {403, REFUSAL("ExpiredToken"), CLOUDWATCH_KEYS_REFUSED},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         const char *body = rows[i].body;
         enum cloudwatch_answer answer =
@@ -49,9 +44,4 @@ static void test_replies(void **state) {
             fail_msg("%ld %s: %d", rows[i].status, body, (int)answer);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_replies)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* Credentials in text: replies of the local services and of STS, the shared files. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/buffer.h"
 #include "base/text.h"
 #include "aws/credential.h"
@@ -34,8 +30,7 @@ static enum error_code read_sts(const char *text, struct credential *credential)
     return credential_read_sts(text, strlen(text), credential, NULL);
 }
 
-static void test_json(void **state) {
-    (void)state;
+TEST(test_json) {
     struct credential c;
     assert_int_equal(read_json(JSON("ASIA1", "s/+", "t==", END), &c), ERROR_OK);
     assert_string_equal(c.keys.access_key_id, "ASIA1");
@@ -67,8 +62,7 @@ static void test_json(void **state) {
     }
 }
 
-static void test_token_at_the_limit_and_beyond(void **state) {
-    (void)state;
+TEST(test_token_at_the_limit_and_beyond) {
     for (int extra = 0; extra <= 1; extra++) {
         struct buffer text;
         struct credential c;
@@ -83,8 +77,7 @@ static void test_token_at_the_limit_and_beyond(void **state) {
     }
 }
 
-static void test_sts(void **state) {
-    (void)state;
+TEST(test_sts) {
     struct credential c;
     assert_int_equal(read_sts(STS("AssumeRole", STS_KEYS), &c), ERROR_OK);
     assert_string_equal(c.keys.session_token, "t==");
@@ -117,8 +110,7 @@ static int set_up(void **state) {
     return 0;
 }
 
-static void test_credentials_file(void **state) {
-    (void)state;
+TEST(test_credentials_file, set_up) {
     static const char text[] = "# comment\n; comment\n\n[default]\n"
                                "aws_access_key_id = AKIA0\naws_secret_access_key=zero\r\n"
                                "[other]\naws_access_key_id\t=\tAKIA1 \n"
@@ -141,8 +133,7 @@ static void test_credentials_file(void **state) {
     assert_false(profile.found);
 }
 
-static void test_config_file(void **state) {
-    (void)state;
+TEST(test_config_file, set_up) {
     static const char text[] =
         "[default]\nregion = eu-west-1\n[profile dns]\nrole_arn = arn:aws:iam::1:role/x\n"
         "source_profile = base\nexternal_id = e\ns3 =\n  region = nested\n\tsource_profile = no\n"
@@ -164,8 +155,7 @@ static void test_config_file(void **state) {
     assert_true(profile.sso_session[0] != '\0');
 }
 
-static void test_the_credentials_file_wins(void **state) {
-    (void)state;
+TEST(test_the_credentials_file_wins, set_up) {
     assert_int_equal(read_file(AWS_PROFILE_CREDENTIALS, "default",
                                "[default]\naws_access_key_id = first\nrole_arn = one\n"),
                      ERROR_OK);
@@ -181,8 +171,7 @@ static void test_the_credentials_file_wins(void **state) {
 
 /* Forms that botocore takes for something else, and that can only mean one thing. Those that it
  * reads itself are in test_aws_files.py, beside what it reads. */
-static void test_what_was_meant(void **state) {
-    (void)state;
+TEST(test_what_was_meant, set_up) {
     static const char *const texts[] = {
         "[default]\naws_access_key_id = AKIA1 # of noctua\naws_secret_access_key = s/+= ; new\n",
         "[default]\naws_access_key_id = \"AKIA1\"\naws_secret_access_key = 's/+='\n",
@@ -204,8 +193,7 @@ static void test_what_was_meant(void **state) {
     }
 }
 
-static void test_what_nobody_can_mean(void **state) {
-    (void)state;
+TEST(test_what_nobody_can_mean, set_up) {
     static const struct {
         const char *text, *words;
     } table[] = {
@@ -224,8 +212,7 @@ static void test_what_nobody_can_mean(void **state) {
     }
 }
 
-static void test_a_section_of_the_other_file(void **state) {
-    (void)state;
+TEST(test_a_section_of_the_other_file, set_up) {
     assert_int_equal(read_file(AWS_PROFILE_CONFIG, "dns", "\n[dns]\nregion = x\n"), ERROR_OK);
     assert_false(profile.found);
     assert_string_equal(profile.shortfall[AWS_PROFILE_CONFIG], "file:2 needs to be [profile dns]");
@@ -240,8 +227,7 @@ static void test_a_section_of_the_other_file(void **state) {
     assert_string_equal(profile.shortfall[AWS_PROFILE_CONFIG], "file:1 needs to be [profile dns]");
 }
 
-static void test_file_errors_have_a_line(void **state) {
-    (void)state;
+TEST(test_file_errors_have_a_line, set_up) {
     assert_int_equal(read_file(AWS_PROFILE_CREDENTIALS, "a", "[a]\n\nnonsense\n"), ERROR_INVALID);
     assert_non_null(strstr(error.message, "file:3"));
     assert_int_equal(read_file(AWS_PROFILE_CREDENTIALS, "a", "[a\n"), ERROR_INVALID);
@@ -259,8 +245,7 @@ static void test_file_errors_have_a_line(void **state) {
     assert_int_equal(read_file(AWS_PROFILE_CREDENTIALS, "a", endless), ERROR_INVALID);
 }
 
-static void test_process_output(void **state) {
-    (void)state;
+TEST(test_process_output) {
     struct credential c;
     static const char good[] = "{\"Version\": 1, \"AccessKeyId\": \"A\", \"SecretAccessKey\": "
                                "\"S\", \"SessionToken\": \"T\", \"Expiration\": \"" END "\"}";
@@ -284,8 +269,7 @@ static void write_file(const char *path, const char *text) {
     assert_int_equal(fclose(file), 0);
 }
 
-static void test_files_on_disk(void **state) {
-    (void)state;
+TEST(test_files_on_disk, set_up) {
     char directory[] = "/tmp/driver-test-XXXXXX", path[128], fifo[128];
     assert_non_null(mkdtemp(directory));
     (void)snprintf(path, sizeof path, "%s/credentials", directory);
@@ -317,22 +301,4 @@ static void test_files_on_disk(void **state) {
     }
     unsetenv("AWS_SHARED_CREDENTIALS_FILE");
     assert_int_equal(unlink(path) | unlink(fifo) | rmdir(directory), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_json),
-        cmocka_unit_test(test_token_at_the_limit_and_beyond),
-        cmocka_unit_test(test_sts),
-        cmocka_unit_test_setup(test_credentials_file, set_up),
-        cmocka_unit_test_setup(test_config_file, set_up),
-        cmocka_unit_test_setup(test_the_credentials_file_wins, set_up),
-        cmocka_unit_test_setup(test_what_was_meant, set_up),
-        cmocka_unit_test_setup(test_what_nobody_can_mean, set_up),
-        cmocka_unit_test_setup(test_a_section_of_the_other_file, set_up),
-        cmocka_unit_test(test_process_output),
-        cmocka_unit_test_setup(test_file_errors_have_a_line, set_up),
-        cmocka_unit_test_setup(test_files_on_disk, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

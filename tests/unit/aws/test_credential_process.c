@@ -1,16 +1,12 @@
 /* credential_process: what it prints, and how it is kept within its bounds. */
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "credentials/process.h"
 #include "../../support/refuse_call.h"
@@ -79,8 +75,7 @@ static void assert_fails(const char *script, enum error_code code, const char *w
     assert_non_null(strstr(test.error.message, words));
 }
 
-static void test_keys(void **state) {
-    (void)state;
+TEST(test_keys, set_up, tear_down) {
     run(PRINT_KEYS, LONG_MS);
     assert_int_equal(test.error.code, ERROR_OK);
     assert_string_equal(test.keys.access_key_id, "A");
@@ -88,8 +83,7 @@ static void test_keys(void **state) {
     assert_int_equal(test.error.code, ERROR_OK);
 }
 
-static void test_failures(void **state) {
-    (void)state;
+TEST(test_failures, set_up, tear_down) {
     assert_fails(PRINT_KEYS "; echo no token >&2; exit 3", ERROR_UNAVAILABLE,
                  "it ended with status 3: no token");
     assert_fails("printf '\\r\\n%300s\\nError: expired\\nmore\\n' '' >&2; exit 255",
@@ -99,8 +93,7 @@ static void test_failures(void **state) {
     assert_fails("yes", ERROR_LIMIT, "it printed too much");
 }
 
-static void test_no_command(void **state) {
-    (void)state;
+TEST(test_no_command, set_up, tear_down) {
     static const struct {
         const char *command, *words;
     } table[] = {
@@ -139,8 +132,7 @@ static bool is_running(pid_t pid) {
 }
 
 /* With what it started in the background, too. */
-static void test_it_takes_too_long(void **state) {
-    (void)state;
+TEST(test_it_takes_too_long, set_up, tear_down) {
     char path[] = "/tmp/driver-pid-XXXXXX", script[128];
     int file = mkstemp(path);
     assert_true(file >= 0);
@@ -156,8 +148,7 @@ static void test_it_takes_too_long(void **state) {
     assert_int_equal(unlink(path), 0);
 }
 
-static void test_no_descriptor_is_inherited(void **state) {
-    (void)state;
+TEST(test_no_descriptor_is_inherited, set_up, tear_down) {
     int low = open("/dev/null", O_RDONLY); /* as a library would that knows no O_CLOEXEC */
     int high = fcntl(low, F_DUPFD, 200);
     assert_true(low > STDERR_FILENO && high >= 200);
@@ -171,13 +162,12 @@ static void test_no_descriptor_is_inherited(void **state) {
 }
 
 /* As Linux 5.10 answers. The filter stays for the rest of the process. */
-static void test_without_close_range(void **state) {
+TEST(test_without_close_range, set_up, tear_down) {
     assert_true(refuse_system_call(SYS_close_range, EINVAL));
     test_no_descriptor_is_inherited(state);
 }
 
-static void test_stop(void **state) {
-    (void)state;
+TEST(test_stop, set_up, tear_down) {
     struct credential_process *process = start("sleep 1000", LONG_MS);
     credential_process_stop(process);
     run_until(&test.loop, &test.done);
@@ -187,18 +177,4 @@ static void test_stop(void **state) {
     run_until(&test.loop, &test.done);
     assert_int_equal(test.error.code, ERROR_UNAVAILABLE);
     uv_run(&test.loop, UV_RUN_DEFAULT);
-}
-
-int main(void) {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_keys),
-        TEST(test_failures),
-        TEST(test_no_command),
-        TEST(test_it_takes_too_long),
-        TEST(test_no_descriptor_is_inherited),
-        TEST(test_stop),
-        TEST(test_without_close_range),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* Credentials in memory: every source over HTTP, renewal before the end, last good ones kept. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "credentials/local.h"
@@ -286,8 +282,7 @@ static void set_static_keys(void) {
     setenv("AWS_SECRET_ACCESS_KEY", "secret", 1);
 }
 
-static void test_environment(void **state) {
-    (void)state;
+TEST(test_environment, set_up, tear_down) {
     setenv("AWS_ACCESS_KEY_ID", "AKIAENV", 1);
     assert_fails("only one of");
     setenv("AWS_SECRET_ACCESS_KEY", "secret\n", 1); /* of a Kubernetes secret made by `echo` */
@@ -300,15 +295,13 @@ static void test_environment(void **state) {
     assert_int_equal(test.server.requests, 0);
 }
 
-static void test_a_profile_that_is_not_there(void **state) {
-    (void)state;
+TEST(test_a_profile_that_is_not_there, set_up, tear_down) {
     setenv("AWS_PROFILE", "nobody", 1);
     assert_fails("nobody");
     assert_int_equal(test.server.requests, 0); /* and nobody else's identity is taken */
 }
 
-static void test_web_identity(void **state) {
-    (void)state;
+TEST(test_web_identity, set_up, tear_down) {
     setenv("AWS_ROLE_ARN", ROLE, 1);
     setenv("AWS_WEB_IDENTITY_TOKEN_FILE", test.token_file, 1);
     assert_keys("", "STS1");
@@ -318,15 +311,13 @@ static void test_web_identity(void **state) {
     assert_null(strcasestr(test.last_headers, "authorization:"));
 }
 
-static void test_web_identity_without_its_file(void **state) {
-    (void)state;
+TEST(test_web_identity_without_its_file, set_up, tear_down) {
     setenv("AWS_ROLE_ARN", ROLE, 1);
     setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "/nonexistent/token", 1);
     assert_fails("/nonexistent/token");
 }
 
-static void test_container(void **state) {
-    (void)state;
+TEST(test_container, set_up, tear_down) {
     char url[128];
     (void)snprintf(url, sizeof url, "%s/creds?id=1", test.server.url);
     setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", url, 1);
@@ -339,22 +330,19 @@ static void test_container(void **state) {
     assert_non_null(strcasestr(test.last_headers, "authorization: file-token\r\n"));
 }
 
-static void test_container_elsewhere_is_refused(void **state) {
-    (void)state;
+TEST(test_container_elsewhere_is_refused, set_up, tear_down) {
     setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://example.com/creds", 1);
     setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN", "plain", 1);
     assert_fails("https");
 }
 
-static void test_instance_metadata(void **state) {
-    (void)state;
+TEST(test_instance_metadata, set_up, tear_down) {
     assert_keys("", "LOCAL1");
     assert_int_equal(test.server.requests, 3);
 }
 
 /* As a service without a right to the home has it. */
-static void test_instance_metadata_beside_closed_files(void **state) {
-    (void)state;
+TEST(test_instance_metadata_beside_closed_files, set_up, tear_down) {
     const char *files[] = {path_in("AWS_SHARED_CREDENTIALS_FILE"), path_in("AWS_CONFIG_FILE")};
     for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
         assert_int_equal(mkdir(files[i], 0700), 0); /* root could read any file */
@@ -365,21 +353,18 @@ static void test_instance_metadata_beside_closed_files(void **state) {
     }
 }
 
-static void test_instance_metadata_switched_off(void **state) {
-    (void)state;
+TEST(test_instance_metadata_switched_off, set_up, tear_down) {
     setenv("AWS_EC2_METADATA_DISABLED", "true", 1);
     assert_fails("no AWS credentials");
     assert_int_equal(test.server.requests, 0);
 }
 
-static void test_no_instance_metadata(void **state) {
-    (void)state;
+TEST(test_no_instance_metadata, set_up, tear_down) {
     setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://127.0.0.1:1", 1);
     assert_fails("no AWS credentials");
 }
 
-static void test_metadata_address(void **state) {
-    (void)state;
+TEST(test_metadata_address) {
     char url[AWS_URL_SIZE];
     assert_int_equal(credential_metadata_find("", "", url, NULL), ERROR_OK);
     assert_string_equal(url, "http://169.254.169.254");
@@ -391,8 +376,7 @@ static void test_metadata_address(void **state) {
     assert_int_equal(credential_metadata_find("http://example.com", "", url, NULL), ERROR_INVALID);
 }
 
-static void test_region(void **state) {
-    (void)state;
+TEST(test_region, set_up, tear_down) {
     char region[AWS_REGION_SIZE];
     credential_find_region(NULL, region);
     assert_string_equal(region, "us-east-1");
@@ -420,8 +404,7 @@ static void assert_sts_regions(const char *own, const char *configured, const ch
     assert_string_equal(names, expected);
 }
 
-static void test_regions_of_sts(void **state) {
-    (void)state;
+TEST(test_regions_of_sts) {
     assert_sts_regions("eu-west-1", "us-east-1", "eu-west-1 us-east-1 us-west-2 ");
     assert_sts_regions("us-west-2", "us-west-2", "us-west-2 eu-west-1 ");
     assert_sts_regions("hetzner-fsn-1", "us-east-1", "us-east-1 us-west-2 eu-west-1 ");
@@ -437,8 +420,7 @@ static bool answer_as_proxy(void *context, const struct stub_request *request,
     return true;
 }
 
-static void test_another_sts_is_asked_when_the_own_one_fails(void **state) {
-    (void)state;
+TEST(test_another_sts_is_asked_when_the_own_one_fails, set_up, tear_down) {
     struct stub_server proxy;
     struct buffer hosts;
     struct outcome o;
@@ -462,8 +444,7 @@ static void test_another_sts_is_asked_when_the_own_one_fails(void **state) {
     buffer_finish(&hosts);
 }
 
-static void test_nothing_anywhere_says_where(void **state) {
-    (void)state;
+TEST(test_nothing_anywhere_says_where, set_up, tear_down) {
     char words[256];
     setenv("AWS_EC2_METADATA_DISABLED", "true", 1);
     setenv("AWS_SHARED_CREDENTIALS_FILE", "/dev/null/credentials", 1);
@@ -482,8 +463,7 @@ static void test_nothing_anywhere_says_where(void **state) {
     "\\\"SecretAccessKey\\\": \\\"s\\\"}\"'\n"
 
 /* Each place that is taken away leaves it to the next. */
-static void test_order(void **state) {
-    (void)state;
+TEST(test_order, set_up, tear_down) {
     char url[128];
     (void)snprintf(url, sizeof url, "%s/creds", test.server.url);
     set_static_keys();
@@ -512,8 +492,7 @@ static void test_order(void **state) {
     assert_non_null(strcasestr(test.last_headers, "x-aws-ec2-metadata-token: TOKEN\r\n"));
 }
 
-static void test_profile_over_profiles(void **state) {
-    (void)state;
+TEST(test_profile_over_profiles, set_up, tear_down) {
     setenv("AWS_PROFILE", "a b", 1);
     write_file("AWS_SHARED_CREDENTIALS_FILE",
                "[base]\naws_access_key_id = BASE\naws_secret_access_key = s\n");
@@ -533,8 +512,7 @@ static void test_profile_over_profiles(void **state) {
     assert_non_null(strcasestr(test.last_headers, "/cn-north-1/sts/aws4_request"));
 }
 
-static void test_profile_over_a_place(void **state) {
-    (void)state;
+TEST(test_profile_over_a_place, set_up, tear_down) {
     write_file("AWS_CONFIG_FILE", "[default]\nrole_arn = " ROLE "\n"
                                   "credential_source = Ec2InstanceMetadata\n");
     assert_keys("", "STS2");
@@ -546,8 +524,7 @@ static void test_profile_over_a_place(void **state) {
     assert_keys("", "STS2"); /* the last good ones */
 }
 
-static void test_profiles_that_lead_nowhere(void **state) {
-    (void)state;
+TEST(test_profiles_that_lead_nowhere, set_up, tear_down) {
     static const struct {
         const char *config, *words;
     } table[] = {
@@ -568,8 +545,7 @@ static void test_profiles_that_lead_nowhere(void **state) {
     assert_int_equal(test.server.requests, 0);
 }
 
-static void test_close_with_a_process_under_way(void **state) {
-    (void)state;
+TEST(test_close_with_a_process_under_way, set_up, tear_down) {
     struct outcome own;
     write_file("AWS_CONFIG_FILE", "[default]\ncredential_process = sleep 1000\n");
     begin(&own, "", "");
@@ -579,8 +555,7 @@ static void test_close_with_a_process_under_way(void **state) {
     assert_int_equal(own.error.code, ERROR_CANCELLED);
 }
 
-static void test_role(void **state) {
-    (void)state;
+TEST(test_role, set_up, tear_down) {
     struct outcome o;
     set_static_keys();
     get(&o, ROLE, "ext id");
@@ -601,8 +576,7 @@ static void test_role(void **state) {
 }
 
 /* As an endpoint in a VPC of another region does. */
-static void test_an_endpoint_that_wants_the_configured_region(void **state) {
-    (void)state;
+TEST(test_an_endpoint_that_wants_the_configured_region, set_up, tear_down) {
     set_static_keys();
     setenv("AWS_REGION", "eu-west-1", 1);
     test.only_scope = "/eu-west-1/sts/aws4_request";
@@ -610,8 +584,7 @@ static void test_an_endpoint_that_wants_the_configured_region(void **state) {
     assert_int_equal(test.server.requests, 2);
 }
 
-static void test_many_ask_one_fetch(void **state) {
-    (void)state;
+TEST(test_many_ask_one_fetch, set_up, tear_down) {
     struct outcome outcomes[20];
     set_static_keys();
     for (size_t i = 0; i < ARRAY_LENGTH(outcomes); i++) {
@@ -633,8 +606,7 @@ static bool answer_and_note(void *context, const struct stub_request *request,
     return keep;
 }
 
-static void test_renewed_before_the_end(void **state) {
-    (void)state;
+TEST(test_renewed_before_the_end, set_up, tear_down) {
     set_static_keys();
     test.server.answer = answer_and_note;
     second_is_given = false;
@@ -655,8 +627,7 @@ static void test_renewed_before_the_end(void **state) {
     assert_int_equal(test.given, 2);
 }
 
-static void test_last_good_ones_are_kept(void **state) {
-    (void)state;
+TEST(test_last_good_ones_are_kept, set_up, tear_down) {
     set_static_keys();
     assert_keys(ROLE, "STS1");
     test.status = 503;
@@ -668,8 +639,7 @@ static void test_last_good_ones_are_kept(void **state) {
     assert_keys(ROLE, "STS2");
 }
 
-static void test_distrusted_ones_are_fetched_anew(void **state) {
-    (void)state;
+TEST(test_distrusted_ones_are_fetched_anew, set_up, tear_down) {
     set_static_keys();
     assert_keys(ROLE, "STS1");
     credentials_distrust(test.credentials, ROLE, "");
@@ -679,8 +649,7 @@ static void test_distrusted_ones_are_fetched_anew(void **state) {
     assert_keys(ROLE, "STS2");
 }
 
-static void test_failure_says_why_and_pauses(void **state) {
-    (void)state;
+TEST(test_failure_says_why_and_pauses, set_up, tear_down) {
     struct outcome o;
     set_static_keys();
     test.status = 403;
@@ -696,8 +665,7 @@ static void test_failure_says_why_and_pauses(void **state) {
     assert_keys(ROLE, "STS1");
 }
 
-static void test_exchanged_files_are_seen(void **state) {
-    (void)state;
+TEST(test_exchanged_files_are_seen, set_up, tear_down) {
     set_static_keys();
     assert_keys("", "AKIAENV");
     setenv("AWS_ACCESS_KEY_ID", "AKIANEW", 1);
@@ -709,8 +677,7 @@ static void test_exchanged_files_are_seen(void **state) {
     assert_string_equal(o.keys.access_key_id, "AKIANEW");
 }
 
-static void test_close_with_a_fetch_under_way(void **state) {
-    (void)state;
+TEST(test_close_with_a_fetch_under_way, set_up, tear_down) {
     struct outcome role, own;
     set_static_keys();
     test.status = 0;
@@ -728,8 +695,7 @@ static void test_close_with_a_fetch_under_way(void **state) {
     assert_int_equal(own.error.code, ERROR_CANCELLED);
 }
 
-static void test_more_roles_than_are_kept(void **state) {
-    (void)state;
+TEST(test_more_roles_than_are_kept, set_up, tear_down) {
     struct outcome o;
     set_static_keys();
     for (int i = 0; i < CREDENTIALS_ROLE_MAX + 10; i++) {
@@ -751,8 +717,7 @@ static void highest(void *context, void *bytes, size_t size_bytes) {
     memset(bytes, 0, size_bytes);
 }
 
-static void test_when_to_renew(void **state) {
-    (void)state;
+TEST(test_when_to_renew) {
     const struct entropy none = {highest, NULL}; /* draws 0: no jitter */
     assert_int_equal(credentials_renew_after_ms(0, &none), 0);
     assert_int_equal(credentials_renew_after_ms(HOUR_MS, &none), HOUR_MS / 4 * 3);
@@ -767,39 +732,5 @@ static void test_when_to_renew(void **state) {
 
 int main(void) {
     log_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, "n1");
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_environment),
-        TEST(test_a_profile_that_is_not_there),
-        TEST(test_web_identity),
-        TEST(test_web_identity_without_its_file),
-        TEST(test_container),
-        TEST(test_container_elsewhere_is_refused),
-        TEST(test_instance_metadata),
-        TEST(test_instance_metadata_beside_closed_files),
-        TEST(test_instance_metadata_switched_off),
-        TEST(test_no_instance_metadata),
-        cmocka_unit_test(test_metadata_address),
-        TEST(test_region),
-        cmocka_unit_test(test_regions_of_sts),
-        TEST(test_another_sts_is_asked_when_the_own_one_fails),
-        TEST(test_nothing_anywhere_says_where),
-        TEST(test_order),
-        TEST(test_profile_over_profiles),
-        TEST(test_profile_over_a_place),
-        TEST(test_profiles_that_lead_nowhere),
-        TEST(test_close_with_a_process_under_way),
-        TEST(test_role),
-        TEST(test_an_endpoint_that_wants_the_configured_region),
-        TEST(test_many_ask_one_fetch),
-        TEST(test_renewed_before_the_end),
-        TEST(test_last_good_ones_are_kept),
-        TEST(test_distrusted_ones_are_fetched_anew),
-        TEST(test_failure_says_why_and_pauses),
-        TEST(test_exchanged_files_are_seen),
-        TEST(test_close_with_a_fetch_under_way),
-        TEST(test_more_roles_than_are_kept),
-        cmocka_unit_test(test_when_to_renew),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run_all(NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* What the pages of an S3 listing say of the newest objects. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "aws/s3_listing.h"
 
@@ -25,9 +21,8 @@ static enum error_code add(struct s3_listing *listing, const char *suffix, const
     return s3_listing_add_page(listing, suffix, page, strlen(page), &error);
 }
 
-static void test_the_newest_may_be_on_any_page(void **state) {
+TEST(test_the_newest_may_be_on_any_page) {
     struct s3_listing listing = {0};
-    (void)state;
     assert_int_equal(add(&listing, "", PAGE(MORE("t1") OBJECT("a", "02", "20"))), ERROR_OK);
     assert_string_equal(listing.token, "t1");
     assert_int_equal(s3_listing_usual_size_bytes(&listing), 0);
@@ -44,11 +39,10 @@ static void test_the_newest_may_be_on_any_page(void **state) {
     assert_int_equal(s3_listing_usual_size_bytes(&listing), 20);
 }
 
-static void test_folders_and_other_suffixes_dont_count(void **state) {
+TEST(test_folders_and_other_suffixes_dont_count) {
     static const char page[] = PAGE(LAST OBJECT("a.gz", "01", "9") OBJECT("a.gz.sha", "02", "1")
                                         OBJECT("b%2F", "03", "0"));
     struct s3_listing all = {0}, archives = {0};
-    (void)state;
     assert_int_equal(add(&all, "", page), ERROR_OK);
     assert_string_equal(all.key, "a.gz.sha");
     assert_int_equal(add(&archives, ".gz", page), ERROR_OK);
@@ -56,10 +50,9 @@ static void test_folders_and_other_suffixes_dont_count(void **state) {
     assert_int_equal(archives.count, 1);
 }
 
-static void test_the_usual_size_is_that_of_the_nine_before(void **state) {
+TEST(test_the_usual_size_is_that_of_the_nine_before) {
     struct s3_listing listing = {0};
     char page[512];
-    (void)state;
     for (int i = 0; i < 23; i++) {
         int hour = i * 7 % 23; /* each once, out of order */
         (void)snprintf(page, sizeof page, PAGE(LAST OBJECT("k", "%02d", "%d")), hour, 100 + hour);
@@ -69,7 +62,7 @@ static void test_the_usual_size_is_that_of_the_nine_before(void **state) {
     assert_int_equal(s3_listing_usual_size_bytes(&listing), 117);
 }
 
-static void test_what_is_no_whole_listing_is_an_error(void **state) {
+TEST(test_what_is_no_whole_listing_is_an_error) {
     static const char *const pages[] = {
         "",
         "<html>Sign in</html>",
@@ -83,7 +76,6 @@ static void test_what_is_no_whole_listing_is_an_error(void **state) {
         PAGE(LAST OBJECT("a", "01", "-1")),
         PAGE(LAST OBJECT("a%4", "01", "1")),
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(pages); i++) {
         struct s3_listing listing = {.token = "again"};
         if (add(&listing, "", pages[i]) == ERROR_OK) {
@@ -92,14 +84,4 @@ static void test_what_is_no_whole_listing_is_an_error(void **state) {
     }
     struct s3_listing endless = {.page_count = S3_PAGE_MAX - 1};
     assert_int_equal(add(&endless, "", PAGE(MORE("t"))), ERROR_LIMIT);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_newest_may_be_on_any_page),
-        cmocka_unit_test(test_folders_and_other_suffixes_dont_count),
-        cmocka_unit_test(test_the_usual_size_is_that_of_the_nine_before),
-        cmocka_unit_test(test_what_is_no_whole_listing_is_an_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* Encodings, time stamps, and what AWS's errors mean. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "aws/endpoint.h"
 #include "aws/partition.h"
 #include "aws/error.h"
@@ -15,8 +11,7 @@
 #include "base/text.h"
 #include "driver/driver.h"
 
-static void test_query_is_sorted_and_encoded(void **state) {
-    (void)state;
+TEST(test_query_is_sorted_and_encoded) {
     const struct aws_parameter parameters[] = {
         {"name", "*.a b.com"}, {"a-b", "1"}, {"a", "~/="}, {"a", "+"}, {"A", ""}, {"\xc3\xbc", "x"},
     };
@@ -30,8 +25,7 @@ static void test_query_is_sorted_and_encoded(void **state) {
     buffer_finish(&query);
 }
 
-static void test_time(void **state) {
-    (void)state;
+TEST(test_time) {
     uint64_t ms = 0;
     assert_true(aws_parse_time("2026-11-23T21:03:05Z", &ms));
     assert_int_equal(ms, UINT64_C(1795467785000));
@@ -55,8 +49,7 @@ static void test_time(void **state) {
     }
 }
 
-static void test_ids(void **state) {
-    (void)state;
+TEST(test_ids) {
     assert_true(aws_is_id("Z1234567890ABC", 32));
     assert_false(aws_is_id("", 32));
     assert_false(aws_is_id("Z/../x", 32));
@@ -65,8 +58,7 @@ static void test_ids(void **state) {
     assert_false(aws_is_id("12345", 4));
 }
 
-static void test_partitions(void **state) {
-    (void)state;
+TEST(test_partitions) {
     static const struct {
         const char *region, *domain, *route53_url, *route53_region;
     } table[] = {
@@ -103,8 +95,7 @@ static void test_partitions(void **state) {
     }
 }
 
-static void test_fence_text(void **state) {
-    (void)state;
+TEST(test_fence_text) {
     assert_true(driver_fence_is_valid("prod/nocturnal/17.8/3"));
     assert_true(driver_fence_is_valid("void(prod/nocturnal/17.8/3)"));
     assert_false(driver_fence_is_valid(""));
@@ -126,8 +117,7 @@ static void test_fence_text(void **state) {
     "xmlns=\"https://x/\"><Error><Type>Sender</Type><Code>" code "</Code><Message>" message        \
     "</Message></Error><RequestId>1</RequestId></ErrorResponse>"
 
-static void test_error_classes(void **state) {
-    (void)state;
+TEST(test_error_classes) {
     static const struct {
         long status;
         const char *body;
@@ -178,8 +168,7 @@ static void test_error_classes(void **state) {
     }
 }
 
-static void test_error_classes_in_json(void **state) {
-    (void)state;
+TEST(test_error_classes_in_json) {
     static const struct {
         long status;
         const char *body;
@@ -207,8 +196,7 @@ static void test_error_classes_in_json(void **state) {
     }
 }
 
-static void test_invalid_change_batch_in_both_shapes(void **state) {
-    (void)state;
+TEST(test_invalid_change_batch_in_both_shapes) {
     static const char *const bodies[] = {
         "<InvalidChangeBatch xmlns=\"https://x/\"><Messages><Message>first</Message>"
         "<Message>second</Message><Message>third</Message></Messages></InvalidChangeBatch>",
@@ -226,8 +214,7 @@ static void test_invalid_change_batch_in_both_shapes(void **state) {
     }
 }
 
-static void test_long_messages_are_cut_between_characters(void **state) {
-    (void)state;
+TEST(test_long_messages_are_cut_between_characters) {
     struct buffer body;
     buffer_init(&body, 0);
     buffer_append_text(&body, "<ErrorResponse><Error><Code>InvalidInput</Code><Message>x");
@@ -242,8 +229,7 @@ static void test_long_messages_are_cut_between_characters(void **state) {
     assert_true(text_is_utf8(error.message, strlen(error.message)));
 }
 
-static void test_endpoints(void **state) {
-    (void)state;
+TEST(test_endpoints) {
     static const struct {
         const char *url;
         bool link_local, ok;
@@ -282,8 +268,7 @@ static void test_endpoints(void **state) {
     }
 }
 
-static void test_endpoint_from_the_environment(void **state) {
-    (void)state;
+TEST(test_endpoint_from_the_environment) {
     char url[AWS_URL_SIZE];
     struct error error;
     unsetenv("AWS_ENDPOINT_URL");
@@ -302,21 +287,4 @@ static void test_endpoint_from_the_environment(void **state) {
     assert_string_equal(url, "http://127.0.0.1:2/a");
     unsetenv("AWS_ENDPOINT_URL");
     unsetenv("AWS_ENDPOINT_URL_STS");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_query_is_sorted_and_encoded),
-        cmocka_unit_test(test_time),
-        cmocka_unit_test(test_ids),
-        cmocka_unit_test(test_partitions),
-        cmocka_unit_test(test_fence_text),
-        cmocka_unit_test(test_error_classes),
-        cmocka_unit_test(test_error_classes_in_json),
-        cmocka_unit_test(test_invalid_change_batch_in_both_shapes),
-        cmocka_unit_test(test_long_messages_are_cut_between_characters),
-        cmocka_unit_test(test_endpoints),
-        cmocka_unit_test(test_endpoint_from_the_environment),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

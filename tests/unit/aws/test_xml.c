@@ -1,12 +1,8 @@
 /* XML from a peer: what is read, and that nothing hostile gets in. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/entropy.h"
 #include "base/text.h"
 #include "aws/xml_document.h"
@@ -18,8 +14,7 @@ static enum error_code parse(const char *text, struct xml_document *document) {
     return code;
 }
 
-static void test_reads_elements_and_text(void **state) {
-    (void)state;
+TEST(test_reads_elements_and_text) {
     struct xml_document d;
     assert_int_equal(parse("<?xml version=\"1.0\"?>\n<r xmlns=\"https://x/\" a=\"1\"> <!-- c -->\n"
                            "  <a>one</a>\n <b><c>&lt;two&gt; &amp;&#10;</c><c>three</c></b>"
@@ -43,8 +38,7 @@ static void test_reads_elements_and_text(void **state) {
     xml_finish(&d);
 }
 
-static void test_refuses_what_is_not_xml(void **state) {
-    (void)state;
+TEST(test_refuses_what_is_not_xml) {
     static const char *const wrong[] = {
         "",         " ",          "text",         "<a>",         "<a></b>",
         "<a/><b/>", "<a>&x;</a>", "<a>\x01</a>",  "<a>\xff</a>", "<a>\xed\xa0\x80</a>",
@@ -57,8 +51,7 @@ static void test_refuses_what_is_not_xml(void **state) {
     assert_int_equal(xml_parse("<a>\0</a>", 8, &d, NULL), ERROR_PROTOCOL);
 }
 
-static void test_refuses_document_types(void **state) {
-    (void)state;
+TEST(test_refuses_document_types) {
     static const char *const wrong[] = {
         "<!DOCTYPE a><a/>",
         "<!DOCTYPE a SYSTEM \"file:///etc/passwd\"><a/>",
@@ -79,8 +72,7 @@ static void nest(struct buffer *text, unsigned depth) {
     }
 }
 
-static void test_depth_at_limit_and_beyond(void **state) {
-    (void)state;
+TEST(test_depth_at_limit_and_beyond) {
     struct buffer text;
     struct xml_document d;
     buffer_init(&text, 0);
@@ -96,8 +88,7 @@ static void test_depth_at_limit_and_beyond(void **state) {
     buffer_finish(&text);
 }
 
-static void test_count_at_limit_and_beyond(void **state) {
-    (void)state;
+TEST(test_count_at_limit_and_beyond) {
     for (unsigned extra = 0; extra <= 1; extra++) {
         struct buffer text;
         struct xml_document d;
@@ -116,8 +107,7 @@ static void test_count_at_limit_and_beyond(void **state) {
     }
 }
 
-static void test_size_at_limit_and_beyond(void **state) {
-    (void)state;
+TEST(test_size_at_limit_and_beyond) {
     for (size_t extra = 0; extra <= 1; extra++) {
         struct buffer text;
         struct xml_document d;
@@ -137,8 +127,7 @@ static void test_size_at_limit_and_beyond(void **state) {
     }
 }
 
-static void test_truncated_anywhere(void **state) {
-    (void)state;
+TEST(test_truncated_anywhere) {
     static const char text[] = "<?xml version=\"1.0\"?><r><a>x&amp;y</a><b><c>\xc3\xbc</c></b></r>";
     struct xml_document d;
     for (size_t length = 0; length < sizeof text - 1; length++) {
@@ -149,8 +138,7 @@ static void test_truncated_anywhere(void **state) {
 }
 
 /* A fixed seed: any byte changed at random never does harm. */
-static void test_mutations(void **state) {
-    (void)state;
+TEST(test_mutations) {
     static const char text[] = "<r xmlns=\"x\"><a>x&amp;y</a><b><c>z</c><c/></b><!-- c --></r>";
     uint32_t seed = 20261123;
     for (int round = 0; round < 20000; round++) {
@@ -172,8 +160,7 @@ static void test_mutations(void **state) {
     }
 }
 
-static void test_escaping_survives_a_round_trip(void **state) {
-    (void)state;
+TEST(test_escaping_survives_a_round_trip) {
     static const char hard[] = " <&>\"' \t\r\n]]> \xe2\x98\x83 \\052 ";
     struct buffer text;
     struct xml_document d;
@@ -183,19 +170,4 @@ static void test_escaping_survives_a_round_trip(void **state) {
     assert_string_equal(xml_text(&d, xml_root(&d)), hard);
     xml_finish(&d);
     buffer_finish(&text);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_reads_elements_and_text),
-        cmocka_unit_test(test_refuses_what_is_not_xml),
-        cmocka_unit_test(test_refuses_document_types),
-        cmocka_unit_test(test_depth_at_limit_and_beyond),
-        cmocka_unit_test(test_count_at_limit_and_beyond),
-        cmocka_unit_test(test_size_at_limit_and_beyond),
-        cmocka_unit_test(test_truncated_anywhere),
-        cmocka_unit_test(test_mutations),
-        cmocka_unit_test(test_escaping_survives_a_round_trip),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

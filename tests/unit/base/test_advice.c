@@ -4,8 +4,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 
-static void test_arguments(void **state) {
-    (void)state;
+TEST(test_arguments) {
     assert_string_equal(ADVICE(nodes), "noctuactl nodes");
     assert_string_equal(ADVICE(status), "noctuactl status");
     assert_string_equal(ADVICE(status, "nocturnal"), "noctuactl status nocturnal");
@@ -21,8 +20,7 @@ static void test_arguments(void **state) {
 }
 
 /* Nobody's text becomes a command of its own. */
-static void test_quotes(void **state) {
-    (void)state;
+TEST(test_quotes) {
     assert_string_equal(ADVICE(spec_apply, "my spec.yaml"), "noctuactl spec apply 'my spec.yaml'");
     assert_string_equal(ADVICE(spec_apply, "$(reboot);`x`"),
                         "noctuactl spec apply '$(reboot);`x`'");
@@ -32,8 +30,7 @@ static void test_quotes(void **state) {
 }
 
 /* A word that can't be given is left for the reader to fill in. */
-static void test_placeholders(void **state) {
-    (void)state;
+TEST(test_placeholders) {
     char name[2 * ADVICE_SIZE];
     memset(name, 'a', sizeof name - 1);
     name[sizeof name - 1] = '\0';
@@ -52,13 +49,4 @@ static void test_placeholders(void **state) {
     ADVICE_APPEND(&line, spec_apply, name);
     assert_int_equal(line.size_bytes, strlen("noctuactl spec apply ") + sizeof name - 1);
     buffer_finish(&line);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_arguments),
-        cmocka_unit_test(test_quotes),
-        cmocka_unit_test(test_placeholders),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

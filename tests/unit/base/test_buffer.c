@@ -4,9 +4,8 @@
 
 #include "base/buffer.h"
 
-static void test_appends_add_up(void **state) {
+TEST(test_appends_add_up) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 0);
     assert_true(buffer_append(&buffer, "a\0b", 3));
     assert_true(buffer_append_text(&buffer, "cd"));
@@ -17,9 +16,8 @@ static void test_appends_add_up(void **state) {
     assert_null(buffer.data);
 }
 
-static void test_nothing_is_a_text_too(void **state) {
+TEST(test_nothing_is_a_text_too) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 0);
     assert_true(buffer_append(&buffer, NULL, 0));
     assert_string_equal(buffer.data, "");
@@ -29,10 +27,9 @@ static void test_nothing_is_a_text_too(void **state) {
     buffer_finish(&buffer);
 }
 
-static void test_it_grows_as_far_as_its_limit(void **state) {
+TEST(test_it_grows_as_far_as_its_limit) {
     enum { LIMIT = 10000 };
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, LIMIT);
     for (int i = 0; i < LIMIT; i++) {
         assert_true(buffer_append(&buffer, "x", 1));
@@ -45,9 +42,8 @@ static void test_it_grows_as_far_as_its_limit(void **state) {
     buffer_finish(&buffer);
 }
 
-static void test_formats_fill_the_room_that_is_left(void **state) {
+TEST(test_formats_fill_the_room_that_is_left) {
     char expected[600];
-    (void)state;
     for (int length = 240; length < 270; length++) { /* a buffer's first room is 256 bytes */
         struct buffer buffer;
         buffer_init(&buffer, 0);
@@ -60,9 +56,8 @@ static void test_formats_fill_the_room_that_is_left(void **state) {
     }
 }
 
-static void test_room_is_written_by_the_caller(void **state) {
+TEST(test_room_is_written_by_the_caller) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 6);
     assert_true(buffer_append_text(&buffer, "ab"));
     char *room = buffer_append_room(&buffer, 3);
@@ -76,9 +71,8 @@ static void test_room_is_written_by_the_caller(void **state) {
     buffer_finish(&buffer);
 }
 
-static void test_a_failure_is_remembered(void **state) {
+TEST(test_a_failure_is_remembered) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 4);
     assert_true(buffer_append_text(&buffer, "abc"));
     assert_false(buffer_append_text(&buffer, "de"));
@@ -95,9 +89,8 @@ static void test_a_failure_is_remembered(void **state) {
     buffer_finish(&buffer);
 }
 
-static void test_sizes_that_would_overflow_are_refused(void **state) {
+TEST(test_sizes_that_would_overflow_are_refused) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 0);
     assert_true(buffer_append_text(&buffer, "abc"));
     assert_false(buffer_append(&buffer, "x", SIZE_MAX));
@@ -107,9 +100,8 @@ static void test_sizes_that_would_overflow_are_refused(void **state) {
     buffer_finish(&buffer);
 }
 
-static void test_consume_drops_the_start(void **state) {
+TEST(test_consume_drops_the_start) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 0);
     assert_true(buffer_append_text(&buffer, "hello world"));
     buffer_consume(&buffer, 6);
@@ -122,9 +114,8 @@ static void test_consume_drops_the_start(void **state) {
     buffer_finish(&buffer);
 }
 
-static void test_take_hands_the_memory_on(void **state) {
+TEST(test_take_hands_the_memory_on) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 8);
     assert_null(buffer_take(&buffer));
     assert_true(buffer_append_text(&buffer, "mine"));
@@ -139,9 +130,8 @@ static void test_take_hands_the_memory_on(void **state) {
     buffer_finish(&buffer);
 }
 
-static void test_troff(void **state) {
+TEST(test_troff) {
     struct buffer buffer;
-    (void)state;
     buffer_init(&buffer, 0);
     assert_true(buffer_append_troff(&buffer, "a-b \\ c\n.TH\n'x'."));
     assert_string_equal(buffer.data, "a\\-b \\e c\n\\&.TH\n\\&'x'.");
@@ -149,20 +139,4 @@ static void test_troff(void **state) {
     buffer_init(&buffer, 3);
     assert_false(buffer_append_troff(&buffer, "too long"));
     buffer_finish(&buffer);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_appends_add_up),
-        cmocka_unit_test(test_troff),
-        cmocka_unit_test(test_nothing_is_a_text_too),
-        cmocka_unit_test(test_it_grows_as_far_as_its_limit),
-        cmocka_unit_test(test_formats_fill_the_room_that_is_left),
-        cmocka_unit_test(test_room_is_written_by_the_caller),
-        cmocka_unit_test(test_a_failure_is_remembered),
-        cmocka_unit_test(test_sizes_that_would_overflow_are_refused),
-        cmocka_unit_test(test_consume_drops_the_start),
-        cmocka_unit_test(test_take_hands_the_memory_on),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

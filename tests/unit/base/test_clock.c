@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 
-static void test_times_are_written_in_utc(void **state) {
+TEST(test_times_are_written_in_utc) {
     static const struct {
         uint64_t wall_ms;
         const char *text;
@@ -19,7 +19,6 @@ static void test_times_are_written_in_utc(void **state) {
         {253402300799999, "9999-12-31T23:59:59.999Z"},
     };
     char text[CLOCK_TEXT_SIZE];
-    (void)state;
     /* Whatever the machine's own time zone is. */
     (void)setenv("TZ", "Pacific/Chatham", 1);
     tzset();
@@ -29,15 +28,13 @@ static void test_times_are_written_in_utc(void **state) {
     }
 }
 
-static void test_times_beyond_the_calendar_stay_numbers(void **state) {
+TEST(test_times_beyond_the_calendar_stay_numbers) {
     char text[CLOCK_TEXT_SIZE];
-    (void)state;
     assert_string_equal(clock_format_utc(253402300800000, text), "253402300800000ms");
     assert_string_equal(clock_format_utc(UINT64_MAX, text), "18446744073709551615ms");
 }
 
-static void test_the_machines_clocks(void **state) {
-    (void)state;
+TEST(test_the_machines_clocks) {
     uint64_t wall_ms = clock_wall_ms(&clock_system);
     assert_in_range(wall_ms, (uint64_t)time(NULL) * 1000 - 5000,
                     (uint64_t)time(NULL) * 1000 + 5000);
@@ -47,13 +44,4 @@ static void test_the_machines_clocks(void **state) {
     uint64_t after_ms = clock_boottime_ms(&clock_system);
     uint64_t between_ms = (uint64_t)boottime.tv_sec * 1000 + (uint64_t)boottime.tv_nsec / 1000000;
     assert_in_range(between_ms, before_ms, after_ms);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_times_are_written_in_utc),
-        cmocka_unit_test(test_times_beyond_the_calendar_stay_numbers),
-        cmocka_unit_test(test_the_machines_clocks),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,7 +37,7 @@ static void save(const struct scene *scene, const char *bytes, size_t size) {
     assert_int_equal(fclose(file), 0);
 }
 
-static void test_whole(void **state) {
+TEST(test_whole, make_scene, end_scene) {
     char *bytes = NULL;
     size_t size = 0;
     struct error error;
@@ -49,7 +49,7 @@ static void test_whole(void **state) {
     file_forget(NULL, 0);
 }
 
-static void test_refused(void **state) {
+TEST(test_refused, make_scene, end_scene) {
     const struct scene *scene = *state;
     char *bytes = NULL;
     size_t size = 0;
@@ -67,7 +67,7 @@ static void test_refused(void **state) {
     assert_null(bytes);
 }
 
-static void test_text(void **state) {
+TEST(test_text, make_scene, end_scene) {
     const struct scene *scene = *state;
     char *text = NULL;
     size_t size = 0;
@@ -82,7 +82,7 @@ static void test_text(void **state) {
     assert_non_null(strstr(error.message, "/f:2:2: a control character"));
 }
 
-static void test_replace(void **state) {
+TEST(test_replace, make_scene, end_scene) {
     const struct scene *scene = *state;
     char *bytes = NULL, inside[128];
     size_t size = 0;
@@ -99,14 +99,4 @@ static void test_replace(void **state) {
     (void)snprintf(inside, sizeof inside, "%s/g", scene->path);
     assert_int_equal(file_replace(inside, "new", 3, &error), ERROR_IO);
     assert_non_null(strstr(error.message, "/f/g: Not a directory"));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_whole, make_scene, end_scene),
-        cmocka_unit_test_setup_teardown(test_refused, make_scene, end_scene),
-        cmocka_unit_test_setup_teardown(test_text, make_scene, end_scene),
-        cmocka_unit_test_setup_teardown(test_replace, make_scene, end_scene),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 #include "base/guess.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 
-static void test_sentences(void **state) {
+TEST(test_sentences) {
     static const char *const names[] = {"us-east-1", "us-west-2", "eu-west-1", "nocturnal", "n1",
                                         "n2",        "n3",        "n4",        "n5",        "n6"};
     static const struct {
@@ -30,7 +26,6 @@ static void test_sentences(void **state) {
         {"", 0, 1, "no thing '': there are us-east-1"},
         {"US East", 0, 1, "no thing 'US East': there are us-east-1"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char text[GUESS_SIZE];
         assert_string_equal(
@@ -39,23 +34,14 @@ static void test_sentences(void **state) {
     }
 }
 
-static void test_long_names_are_cut(void **state) {
+TEST(test_long_names_are_cut) {
     char name[65];
     char text[GUESS_SIZE];
     const char *names[8];
-    (void)state;
     memset(name, 'x', 64);
     name[64] = '\0';
     for (size_t i = 0; i < ARRAY_LENGTH(names); i++) {
         names[i] = name;
     }
     assert_int_equal(strlen(guess_sentence("thing", "y", names, 8, text)), GUESS_SIZE - 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sentences),
-        cmocka_unit_test(test_long_names_are_cut),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

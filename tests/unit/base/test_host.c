@@ -2,8 +2,7 @@
 #include "base/host.h"
 #include "base_test.h"
 
-static void test_urls_of_this_machine(void **state) {
-    (void)state;
+TEST(test_urls_of_this_machine) {
     static const struct {
         const char *url;
         bool is_loopback;
@@ -28,11 +27,4 @@ static void test_urls_of_this_machine(void **state) {
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         assert_int_equal(host_is_loopback_url(table[i].url), table[i].is_loopback);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_urls_of_this_machine),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -53,7 +53,7 @@ static json_t *parsed(const char *text) {
     return object;
 }
 
-static void test_a_line_of_text(void **state) {
+TEST(test_a_line_of_text) {
     static const struct log_field fields[] = {
         {.key = "service", .type = LOG_FIELD_TEXT, .text = "nocturnal"},
         {.key = "epoch", .type = LOG_FIELD_U64, .u64 = UINT64_MAX},
@@ -62,7 +62,6 @@ static void test_a_line_of_text(void **state) {
         {.key = "no", .type = LOG_FIELD_BOOL, .boolean = false},
         {.key = "none", .type = LOG_FIELD_TEXT, .text = NULL},
     };
-    (void)state;
     log_configure(LOG_LEVEL_INFO, LOG_FORMAT_TEXT, "n1");
     assert_string_equal(
         behind_time(captured(LOG_NODE_STARTED, fields, ARRAY_LENGTH(fields))),
@@ -72,7 +71,7 @@ static void test_a_line_of_text(void **state) {
     assert_string_equal(behind_time(captured_text("x")), "level=info event=node_started value=x\n");
 }
 
-static void test_a_line_of_json(void **state) {
+TEST(test_a_line_of_json) {
     static const struct log_field fields[] = {
         {.key = "service", .type = LOG_FIELD_TEXT, .text = "nocturnal"},
         {.key = "epoch", .type = LOG_FIELD_U64, .u64 = 7},
@@ -80,7 +79,6 @@ static void test_a_line_of_json(void **state) {
         {.key = "yes", .type = LOG_FIELD_BOOL, .boolean = true},
         {.key = "none", .type = LOG_FIELD_TEXT, .text = NULL},
     };
-    (void)state;
     log_configure(LOG_LEVEL_INFO, LOG_FORMAT_JSON, "n1");
     json_t *object = parsed(captured(LOG_NODE_FAILED, fields, ARRAY_LENGTH(fields)));
     assert_int_equal(json_object_size(object), 9);
@@ -95,7 +93,7 @@ static void test_a_line_of_json(void **state) {
     json_decref(object);
 }
 
-static void test_quotes_where_they_are_needed(void **state) {
+TEST(test_quotes_where_they_are_needed) {
     static const struct {
         const char *value, *written;
     } rows[] = {
@@ -117,7 +115,6 @@ static void test_quotes_where_they_are_needed(void **state) {
          "\"csi \xef\xbf\xbd\xef\xbf\xbd"
          "2J\""},
     };
-    (void)state;
     log_configure(LOG_LEVEL_INFO, LOG_FORMAT_TEXT, NULL);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char expected[256];
@@ -128,9 +125,8 @@ static void test_quotes_where_they_are_needed(void **state) {
 }
 
 /* A hostile field can't make a line that isn't JSON, nor a field of its own. */
-static void test_hostile_text_stays_one_field(void **state) {
+TEST(test_hostile_text_stays_one_field) {
     char value[2];
-    (void)state;
     log_configure(LOG_LEVEL_INFO, LOG_FORMAT_JSON, "n1");
     for (int c = 1; c < 256; c++) {
         value[0] = (char)c;
@@ -149,10 +145,9 @@ static void test_hostile_text_stays_one_field(void **state) {
 }
 
 /* One field can't push the others out, nor break the line's form. */
-static void test_long_fields_are_cut(void **state) {
+TEST(test_long_fields_are_cut) {
     static const char *const pieces[] = {"x", "\"", "\x01", "\xe2\x82\xac", "\xff"};
     static char value[40000];
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(pieces); i++) {
         size_t length = strlen(pieces[i]);
         for (size_t at = 0; at < sizeof value; at++) {
@@ -175,10 +170,9 @@ static void test_long_fields_are_cut(void **state) {
     }
 }
 
-static void test_many_fields_never_break_the_form(void **state) {
+TEST(test_many_fields_never_break_the_form) {
     static struct log_field fields[400];
     static char keys[400][8];
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(fields); i++) {
         (void)snprintf(keys[i], sizeof keys[i], "key%03zu", i);
         fields[i] = LOG_TEXT(keys[i], "sixteen letters!");
@@ -194,9 +188,8 @@ static void test_many_fields_never_break_the_form(void **state) {
     json_decref(object);
 }
 
-static void test_levels_below_the_wanted_one_are_quiet(void **state) {
+TEST(test_levels_below_the_wanted_one_are_quiet) {
     struct log_field field = LOG_U64("n", 1);
-    (void)state;
     /* Info, warning and error, as the catalogue says. */
     static const enum log_event events[] = {LOG_NODE_STARTED, LOG_CONFIG_WARNING, LOG_NODE_FAILED};
     for (unsigned level = LOG_LEVEL_DEBUG; level <= LOG_LEVEL_ERROR; level++) {
@@ -206,17 +199,4 @@ static void test_levels_below_the_wanted_one_are_quiet(void **state) {
             assert_int_equal(written, LOG_LEVEL_INFO + i >= level);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_line_of_text),
-        cmocka_unit_test(test_a_line_of_json),
-        cmocka_unit_test(test_quotes_where_they_are_needed),
-        cmocka_unit_test(test_hostile_text_stays_one_field),
-        cmocka_unit_test(test_long_fields_are_cut),
-        cmocka_unit_test(test_many_fields_never_break_the_form),
-        cmocka_unit_test(test_levels_below_the_wanted_one_are_quiet),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

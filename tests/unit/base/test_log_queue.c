@@ -78,24 +78,21 @@ static void assert_all_are_accounted_for(int ends[2]) {
     (void)fclose(input);
 }
 
-static void test_a_pipe_that_is_read_late(void **state) {
-    (void)state;
+TEST(test_a_pipe_that_is_read_late) {
     int ends[2];
     assert_int_equal(pipe(ends), 0);
     assert_all_are_accounted_for(ends);
 }
 
 /* As the journal's. */
-static void test_a_socket_that_does_not_block(void **state) {
-    (void)state;
+TEST(test_a_socket_that_does_not_block) {
     int ends[2];
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     assert_int_equal(fcntl(ends[1], F_SETFL, O_NONBLOCK), 0);
     assert_all_are_accounted_for(ends);
 }
 
-static void test_the_process_ends_though_nobody_reads(void **state) {
-    (void)state;
+TEST(test_the_process_ends_though_nobody_reads) {
     int ends[2];
     int told[2];
     assert_int_equal(pipe(ends), 0);
@@ -103,13 +100,4 @@ static void test_the_process_ends_though_nobody_reads(void **state) {
     assert_true(read_dropped(told[0]) > 0);
     assert_ends_well(pid, told[0]);
     (void)close(ends[0]);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_pipe_that_is_read_late),
-        cmocka_unit_test(test_a_socket_that_does_not_block),
-        cmocka_unit_test(test_the_process_ends_though_nobody_reads),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 #define ROW(saved, meant)                                                                          \
     { saved, sizeof(saved) - 1, meant, sizeof(meant) - 1 }
 
-static void test_what_was_meant(void **state) {
+TEST(test_what_was_meant) {
     static const struct {
         const char *saved;
         size_t saved_size;
@@ -23,7 +23,6 @@ static void test_what_was_meant(void **state) {
         ROW("a\r\n\r\nb", "a\n\nb"),
         ROW("\xe2\x82\xac\tx", "\xe2\x82\xac\tx"),
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char text[64];
         size_t size = rows[i].saved_size;
@@ -36,7 +35,7 @@ static void test_what_was_meant(void **state) {
     }
 }
 
-static void test_what_is_no_text(void **state) {
+TEST(test_what_is_no_text) {
     static const struct {
         const char *saved;
         size_t size;
@@ -59,7 +58,6 @@ static void test_what_is_no_text(void **state) {
         FLAW("PK\x03\x04\x14", 1, 1, "an Office document"),
         FLAW("\x1f\x8b\x08", 1, 1, "compressed"),
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char text[64];
         size_t size = rows[i].size;
@@ -72,9 +70,8 @@ static void test_what_is_no_text(void **state) {
     }
 }
 
-static void test_lookalikes(void **state) {
+TEST(test_lookalikes) {
     enum lookalike kind = LOOKALIKE_SIGN;
-    (void)state;
     assert_string_equal(text_lookalike("\xc2\xa0x", 3, &kind), "a no-break space (U+00A0)");
     assert_int_equal(kind, LOOKALIKE_BLANK);
     assert_string_equal(text_lookalike("\xe2\x80\x9c", 3, &kind), "a curly quote (U+201C)");
@@ -83,13 +80,4 @@ static void test_lookalikes(void **state) {
     assert_null(text_lookalike("\xc3\xa4", 2, &kind));
     assert_null(text_lookalike("\"", 1, &kind));
     assert_null(text_lookalike("", 0, &kind));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_was_meant),
-        cmocka_unit_test(test_what_is_no_text),
-        cmocka_unit_test(test_lookalikes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

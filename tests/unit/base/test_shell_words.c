@@ -3,8 +3,7 @@
 
 #include "base_test.h"
 
-static void test_words(void **state) {
-    (void)state;
+TEST(test_words) {
     static const struct {
         const char *text, *words; /* joined by '|'; NULL: refused */
     } table[] = {
@@ -31,9 +30,4 @@ static void test_words(void **state) {
         }
         assert_string_equal(joined, is_good ? table[i].words : "");
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_words)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

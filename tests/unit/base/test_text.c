@@ -4,9 +4,8 @@
 
 #define UNTOUCHED UINT64_C(0x5ca1ab1e)
 
-static void test_copy(void **state) {
+TEST(test_copy) {
     char to[4] = "zzz";
-    (void)state;
     assert_true(TEXT_COPY(to, "abc"));
     assert_string_equal(to, "abc");
     assert_false(TEXT_COPY(to, "abcd"));
@@ -14,8 +13,7 @@ static void test_copy(void **state) {
     assert_true(TEXT_COPY(to, ""));
 }
 
-static void test_equal_and_starts_with(void **state) {
-    (void)state;
+TEST(test_equal_and_starts_with) {
     assert_true(text_equal("", ""));
     assert_false(text_equal("a", "A"));
     assert_true(text_starts_with("spec apply", "spec"));
@@ -23,7 +21,7 @@ static void test_equal_and_starts_with(void **state) {
     assert_false(text_starts_with("spe", "spec"));
 }
 
-static void test_names(void **state) {
+TEST(test_names) {
     static const struct {
         const char *text;
         size_t max;
@@ -41,7 +39,6 @@ static void test_names(void **state) {
         {"a\nb", 63, false},     {"caf\xc3\xa9s", 63, false},
         {"a$b", 63, false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         if (text_is_name(rows[i].text, rows[i].max) != rows[i].good) {
             fail_msg("'%s'", rows[i].text);
@@ -49,7 +46,7 @@ static void test_names(void **state) {
     }
 }
 
-static void test_utf8(void **state) {
+TEST(test_utf8) {
     static const struct {
         const char *bytes;
         size_t size;
@@ -94,7 +91,6 @@ static void test_utf8(void **state) {
         ROW("\xc2\x9f", false),
 #undef ROW
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         if (text_is_utf8(rows[i].bytes, rows[i].size) != rows[i].good) {
             fail_msg("row %zu: '%s'", i, rows[i].bytes);
@@ -102,8 +98,7 @@ static void test_utf8(void **state) {
     }
 }
 
-static void test_every_character_is_well_formed(void **state) {
-    (void)state;
+TEST(test_every_character_is_well_formed) {
     for (uint32_t c = 0xa0; c <= 0x10ffff; c++) {
         char bytes[4];
         size_t size = c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
@@ -121,7 +116,7 @@ static void test_every_character_is_well_formed(void **state) {
     }
 }
 
-static void test_numbers(void **state) {
+TEST(test_numbers) {
     static const struct {
         const char *text;
         uint64_t low, high, value;
@@ -145,7 +140,6 @@ static void test_numbers(void **state) {
         {"0x1", 0, 9, 0, false},
         {"1e3", 0, 9999, 0, false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         uint64_t value = UNTOUCHED;
         bool good = text_to_u64(rows[i].text, rows[i].low, rows[i].high, &value);
@@ -173,7 +167,7 @@ static void check_units(const struct unit_row *rows, size_t count,
     }
 }
 
-static void test_durations(void **state) {
+TEST(test_durations) {
     static const struct unit_row rows[] = {
         {"0", 0, true},
         {"0s", 0, true},
@@ -209,11 +203,10 @@ static void test_durations(void **state) {
         {"1h-30m", 0, false},
         {"213503982334d15h", 0, false},
     };
-    (void)state;
     check_units(rows, ARRAY_LENGTH(rows), text_to_duration_ms);
 }
 
-static void test_durations_are_written_as_they_are_read(void **state) {
+TEST(test_durations_are_written_as_they_are_read) {
     static const struct {
         uint64_t ms;
         const char *text;
@@ -234,7 +227,6 @@ static void test_durations_are_written_as_they_are_read(void **state) {
         {86399999, "23h59m59s999ms"},
         {UINT64_MAX, "213503982334d14h25m51s615ms"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char text[TEXT_DURATION_SIZE];
         uint64_t again = UNTOUCHED;
@@ -244,7 +236,7 @@ static void test_durations_are_written_as_they_are_read(void **state) {
     }
 }
 
-static void test_what_a_duration_may_have_meant(void **state) {
+TEST(test_what_a_duration_may_have_meant) {
     static const struct {
         const char *text, *meant; /* NULL: nobody can tell */
     } rows[] = {
@@ -254,7 +246,6 @@ static void test_what_a_duration_may_have_meant(void **state) {
         {"", NULL},        {"5", NULL},        {"h", NULL},        {"-5s", NULL},
         {"1.5.2h", "90m"}, {"1e9h", NULL},     {"0.0001ms", NULL}, {"9999999999d", NULL},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char meant[TEXT_DURATION_SIZE];
         assert_int_equal(text_guess_duration(rows[i].text, meant), rows[i].meant != NULL);
@@ -264,7 +255,7 @@ static void test_what_a_duration_may_have_meant(void **state) {
     }
 }
 
-static void test_about(void **state) {
+TEST(test_about) {
     static const struct {
         uint64_t number;
         const char *text;
@@ -283,15 +274,13 @@ static void test_about(void **state) {
         {UINT64_MAX, "~18,400,000,000,000,000,000"},
     };
     char text[TEXT_ABOUT_SIZE];
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         assert_string_equal(text_about(rows[i].number, text), rows[i].text);
     }
 }
 
-static void test_distance(void **state) {
+TEST(test_distance) {
     char longest[65];
-    (void)state;
     assert_int_equal(text_distance("", ""), 0);
     assert_int_equal(text_distance("", "abc"), 3);
     assert_int_equal(text_distance("abc", ""), 3);
@@ -308,11 +297,10 @@ static void test_distance(void **state) {
     assert_int_equal(text_distance(longest, longest), 0);
 }
 
-static void test_hex(void **state) {
+TEST(test_hex) {
     static const uint8_t bytes[] = {0x00, 0x7f, 0x80, 0xff, 0x1a};
     char hex[2 * sizeof bytes + 1];
     uint8_t back[sizeof bytes];
-    (void)state;
     text_to_hex(bytes, sizeof bytes, hex);
     assert_string_equal(hex, "007f80ff1a");
     assert_true(text_from_hex(hex, back, sizeof back));
@@ -331,8 +319,7 @@ static void test_hex(void **state) {
 }
 
 /* What somebody wrote stays in its line, and in its place there. */
-static void test_lines(void **state) {
-    (void)state;
+TEST(test_lines) {
     static const struct {
         const char *text, *line; /* NULL: it is one */
     } rows[] = {
@@ -371,8 +358,7 @@ static void test_lines(void **state) {
 }
 
 /* Cut to a size, or a target's words. */
-static void test_clean(void **state) {
-    (void)state;
+TEST(test_clean) {
     static const char *const rows[][2] = {
         {"", ""},
         {"plain\ttext\n", "plain\ttext\n"},
@@ -391,24 +377,4 @@ static void test_clean(void **state) {
         assert_string_equal(text_clean(text), rows[i][1]);
         assert_true(text_is_utf8(text, strlen(text)));
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lines),
-        cmocka_unit_test(test_clean),
-        cmocka_unit_test(test_copy),
-        cmocka_unit_test(test_equal_and_starts_with),
-        cmocka_unit_test(test_names),
-        cmocka_unit_test(test_utf8),
-        cmocka_unit_test(test_every_character_is_well_formed),
-        cmocka_unit_test(test_numbers),
-        cmocka_unit_test(test_durations),
-        cmocka_unit_test(test_durations_are_written_as_they_are_read),
-        cmocka_unit_test(test_what_a_duration_may_have_meant),
-        cmocka_unit_test(test_about),
-        cmocka_unit_test(test_distance),
-        cmocka_unit_test(test_hex),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

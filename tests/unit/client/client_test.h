@@ -3,15 +3,11 @@
 #ifndef TEST_CLIENT_TEST_H
 #define TEST_CLIENT_TEST_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <jansson.h>
 
 #include "base/text.h"

@@ -118,8 +118,7 @@ static int type(const wordexp_t *words) {
     return WEXITSTATUS(status);
 }
 
-static void test_every_row_is_taken(void **state) {
-    (void)state;
+TEST(test_every_row_is_taken) {
     for (size_t i = 0; i < 2 * advice_line_count; i++) {
         char text[ADVICE_SIZE];
         wordexp_t words;
@@ -134,20 +133,11 @@ static void test_every_row_is_taken(void **state) {
 }
 
 /* The shell gives back what was quoted. */
-static void test_quotes(void **state) {
-    (void)state;
+TEST(test_quotes) {
     wordexp_t words;
     const char *file = example_of("FILE", 4);
     assert_int_equal(wordexp(ADVICE(spec_apply, file), &words, WRDE_NOCMD | WRDE_UNDEF), 0);
     assert_int_equal(words.we_wordc, 4);
     assert_string_equal(words.we_wordv[3], file);
     wordfree(&words);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_row_is_taken),
-        cmocka_unit_test(test_quotes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -248,7 +248,7 @@ static int set_up(void **state) {
     return 0;
 }
 
-#define PLAYED(test) cmocka_unit_test_setup(test, set_up)
+#define PLAYED set_up
 
 struct ran {
     int status; /* as of waitpid() where it ran in a process of its own */
@@ -289,9 +289,8 @@ static void expect_said(const struct ran *ran, const char *wanted) {
     }
 }
 
-static void test_shortest_rto_first(void **state) {
+TEST(test_shortest_rto_first, PLAYED) {
     struct ran ran;
-    (void)state;
     (void)add("last", 0);
     (void)add("slow", 14400000);
     (void)add("fast", 900000);
@@ -308,9 +307,8 @@ static void test_shortest_rto_first(void **state) {
     expect_said(&ran, "It stays in maintenance until: noctuactl unmaintenance " EAST);
 }
 
-static void test_so_many_at_once(void **state) {
+TEST(test_so_many_at_once, PLAYED) {
     struct ran ran;
-    (void)state;
     for (int i = 0; i < 20; i++) {
         char name[16];
         (void)snprintf(name, sizeof name, "s%02d", i);
@@ -327,9 +325,8 @@ static void test_so_many_at_once(void **state) {
 }
 
 /* What was vetoed stays, with what to type, and the region keeps its suspicion for it. */
-static void test_skipped(void **state) {
+TEST(test_skipped, PLAYED) {
     struct ran ran;
-    (void)state;
     add("held", 0)->held = "vetoed";
     add("new", 0)->held = "";
     add("lags", 0)->held = "replication_lag";
@@ -350,9 +347,8 @@ static void test_skipped(void **state) {
 }
 
 /* Whatever moves already, by somebody else or an earlier run, is followed. */
-static void test_followed(void **state) {
+TEST(test_followed, PLAYED) {
     struct ran ran;
-    (void)state;
     struct played *open = add("open", 0);
     struct played *left = add("left", 0);
     struct played *elsewhere = add("elsewhere", 0);
@@ -367,9 +363,8 @@ static void test_followed(void **state) {
     expect_said(&ran, EAST "  services 2  moved 2\n");
 }
 
-static void test_stopped_and_lapsed(void **state) {
+TEST(test_stopped_and_lapsed, PLAYED) {
     struct ran ran;
-    (void)state;
     add("stops", 0)->stops = true;
     add("lapses", 0)->lapses_once = true;
     evacuate(&(struct options){.yes = true}, &ran);
@@ -378,9 +373,8 @@ static void test_stopped_and_lapsed(void **state) {
     expect_said(&ran, "  stops: epoch 2: stopped: noctuactl explain stops\n");
 }
 
-static void test_comes_back(void **state) {
+TEST(test_comes_back, PLAYED) {
     struct ran ran;
-    (void)state;
     add("back", 0)->comes_back = true;
     add("slow", 0)->slowness = 5;
     evacuate(&(struct options){.yes = true}, &ran);
@@ -391,9 +385,8 @@ static void test_comes_back(void **state) {
 }
 
 /* The region dies while a switchover waits for capacity. */
-static void test_failover_instead_of_a_preparation(void **state) {
+TEST(test_failover_instead_of_a_preparation, PLAYED) {
     struct ran ran;
-    (void)state;
     struct played *service = add("s", 0);
     service->kind = "switchover";
     service->phase = "preparing";
@@ -404,9 +397,8 @@ static void test_failover_instead_of_a_preparation(void **state) {
     assert_string_equal(service->kind, "failover");
 }
 
-static void test_wait_ends(void **state) {
+TEST(test_wait_ends, PLAYED) {
     struct ran ran;
-    (void)state;
     (void)add("s", 0);
     group.services[0].kind = "failover";
     group.services[0].phase = "running";
@@ -417,11 +409,10 @@ static void test_wait_ends(void **state) {
                       "To go on: noctuactl evacuate " EAST "\n");
 }
 
-static void test_nobody_answers(void **state) {
+TEST(test_nobody_answers, PLAYED) {
     char *skip[] = {(char *)"vetoed"};
     struct options options = {.yes = true, .to = WEST, .reason = "it's dying", .skip_count = 1};
     struct ran ran;
-    (void)state;
     options.skip[0] = skip[0];
     (void)add("a", 0);
     (void)add("b", 0);
@@ -434,9 +425,8 @@ static void test_nobody_answers(void **state) {
                       " --skip vetoed --reason 'it'\\''s dying'\n");
 }
 
-static void test_interrupted(void **state) {
+TEST(test_interrupted, PLAYED) {
     struct ran ran;
-    (void)state;
     (void)add("a", 0);
     group.calls_left = 5; /* status, plan, twice status, move */
     group.interrupt = SIGINT;
@@ -446,9 +436,8 @@ static void test_interrupted(void **state) {
     expect_said(&ran, "To go on: noctuactl evacuate " EAST "\n");
 }
 
-static void test_questions(void **state) {
+TEST(test_questions, PLAYED) {
     struct ran ran;
-    (void)state;
     (void)add("a", 0);
     evacuate(&(struct options){.dry_run = true}, &ran);
     assert_int_equal(ran.status, EXIT_DONE);
@@ -472,9 +461,8 @@ static void look_at(struct evacuation *evacuation, const char *active, const cha
     json_decref(status);
 }
 
-static void test_a_region_is_not_empty_while_its_records_wait(void **state) {
+TEST(test_a_region_is_not_empty_while_its_records_wait, PLAYED) {
     static const char *const next[] = {"ca-central-1", EAST};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(next); i++) {
         struct evacuation evacuation;
         evacuation_init(&evacuation, EAST);
@@ -487,31 +475,11 @@ static void test_a_region_is_not_empty_while_its_records_wait(void **state) {
     }
 }
 
-static void test_a_held_move_is_explained(void **state) {
+TEST(test_a_held_move_is_explained, PLAYED) {
     struct evacuation evacuation;
-    (void)state;
     evacuation_init(&evacuation, EAST);
     look_at(&evacuation, EAST, EAST, WEST, true);
     assert_string_equal(evacuation.evacuees[0].why, "The move waits");
     assert_string_equal(evacuation.evacuees[0].command, "noctuactl explain shop");
     evacuation_finish(&evacuation);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAYED(test_shortest_rto_first),
-        PLAYED(test_so_many_at_once),
-        PLAYED(test_skipped),
-        PLAYED(test_followed),
-        PLAYED(test_stopped_and_lapsed),
-        PLAYED(test_comes_back),
-        PLAYED(test_failover_instead_of_a_preparation),
-        PLAYED(test_wait_ends),
-        PLAYED(test_nobody_answers),
-        PLAYED(test_interrupted),
-        PLAYED(test_questions),
-        PLAYED(test_a_region_is_not_empty_while_its_records_wait),
-        PLAYED(test_a_held_move_is_explained),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,10 +20,9 @@ static char *table_of(const char *const (*rows)[2], size_t count) {
     return text;
 }
 
-static void test_columns_are_as_wide_as_they_must(void **state) {
+TEST(test_columns_are_as_wide_as_they_must) {
     static const char *const rows[][2] = {
         {"NAME", "VALUE"}, {"nocturnal", "1"}, {"x", "a long last one"}, {"", NULL}};
-    (void)state;
     char *text = table_of(rows, ARRAY_LENGTH(rows));
     assert_string_equal(text, "NAME       VALUE\n"
                               "nocturnal  1\n"
@@ -52,8 +51,7 @@ static char *table_on(const struct screen *screen) {
     return text;
 }
 
-static void test_a_narrow_screen(void **state) {
-    (void)state;
+TEST(test_a_narrow_screen) {
     char *text = table_on(&(struct screen){.width = 40});
     assert_string_equal(text,
                         "SERVICE         STATE    WHY\n"
@@ -67,8 +65,7 @@ static void test_a_narrow_screen(void **state) {
 }
 
 /* Only results have a colour: not the heads, and not a name that reads like a result. */
-static void test_colours(void **state) {
-    (void)state;
+TEST(test_colours) {
     char *text = table_on(&(struct screen){.colour = true});
     assert_non_null(strstr(text, "  \033[1;31mblocked\033[0m  a sentence"));
     assert_non_null(strstr(text, "  \033[32mok\033[0m       short\n"));
@@ -92,12 +89,11 @@ static void test_colours(void **state) {
 }
 
 /* Characters are counted, not bytes. */
-static void test_columns_of_other_letters(void **state) {
+TEST(test_columns_of_other_letters) {
     static const char *const rows[][2] = {{"z\xc3\xbcrich", "1"},
                                           {"\xe2\x82\xac", "2"},
                                           {"\xf0\x9f\x98\x80-abc", "3"},
                                           {"zurich", "4"}};
-    (void)state;
     char *text = table_of(rows, ARRAY_LENGTH(rows));
     assert_string_equal(text, "z\xc3\xbcrich  1\n"
                               "\xe2\x82\xac       2\n"
@@ -107,23 +103,21 @@ static void test_columns_of_other_letters(void **state) {
 }
 
 /* A person's reason may hold a line break; a row stays a row, and a terminal is not steered. */
-static void test_cells_cant_break_the_table(void **state) {
+TEST(test_cells_cant_break_the_table) {
     static const char *const rows[][2] = {{"a\nb", "c\td"}, {"e\x1b[2Jf", "g\rh\x7f"}};
-    (void)state;
     char *text = table_of(rows, ARRAY_LENGTH(rows));
     assert_string_equal(text, "a b     c d\n"
                               "e [2Jf  g h \n");
     free(text);
 }
 
-static void test_an_empty_table(void **state) {
-    (void)state;
+TEST(test_an_empty_table) {
     char *text = table_of(NULL, 0);
     assert_string_equal(text, "");
     free(text);
 }
 
-static void test_durations(void **state) {
+TEST(test_durations) {
     static const struct {
         json_int_t ms;
         const char *text;
@@ -149,7 +143,6 @@ static void test_durations(void **state) {
         {INT64_MIN, "-"},
     };
     char cell[CELL_SIZE];
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *value = json_integer(rows[i].ms);
         assert_ptr_equal(cell_duration(value, cell), cell);
@@ -165,11 +158,10 @@ static void test_durations(void **state) {
     assert_string_equal(cell_duration(NULL, cell), "-");
 }
 
-static void test_fields_forgive(void **state) {
+TEST(test_fields_forgive) {
     json_t *object =
         json_of("{\"t\": \"x\", \"n\": 7, \"m\": -7, \"b\": true, \"z\": null, \"l\": []}");
     char cell[CELL_SIZE];
-    (void)state;
     assert_string_equal(field_text(object, "t"), "x");
     assert_string_equal(field_text(object, "n"), "");
     assert_string_equal(field_text(object, "none"), "");
@@ -189,9 +181,8 @@ static void test_fields_forgive(void **state) {
     json_decref(object);
 }
 
-static void test_json_is_the_same_document(void **state) {
+TEST(test_json_is_the_same_document) {
     json_t *document = json_of("{\"b\": [1, null, \"\\u00e9\\n\"], \"a\": {}}");
-    (void)state;
     char *text = printed(document, render_json);
     assert_int_equal(text[strlen(text) - 1], '\n');
     json_t *back = json_of(text);
@@ -199,19 +190,4 @@ static void test_json_is_the_same_document(void **state) {
     json_decref(back);
     json_decref(document);
     free(text);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_columns_are_as_wide_as_they_must),
-        cmocka_unit_test(test_columns_of_other_letters),
-        cmocka_unit_test(test_a_narrow_screen),
-        cmocka_unit_test(test_colours),
-        cmocka_unit_test(test_cells_cant_break_the_table),
-        cmocka_unit_test(test_an_empty_table),
-        cmocka_unit_test(test_durations),
-        cmocka_unit_test(test_fields_forgive),
-        cmocka_unit_test(test_json_is_the_same_document),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

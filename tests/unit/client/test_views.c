@@ -19,8 +19,7 @@ static void shows(view_function view, const char *json, const char *wanted) {
     json_decref(document);
 }
 
-static void test_status(void **state) {
-    (void)state;
+TEST(test_status) {
     shows(view_status,
           "{\"cluster\": \"prod\", \"leader\": \"n2\", \"nodes\": {\"seen\": 3, \"total\": 3},"
           " \"automation\": \"on\", \"summary\": \"All is well.\", \"outlook\": \"No vote to "
@@ -51,8 +50,7 @@ static bool needs_person(const char *json) {
     return needs;
 }
 
-static void test_check(void **state) {
-    (void)state;
+TEST(test_check) {
     assert_true(needs_person("{\"level\": \"now\"}"));
     assert_false(needs_person("{\"level\": null}"));
     assert_false(needs_person("{\"level\": \"soon\", \"concerns\": [{\"word\": \"LOUD\"}]}"));
@@ -62,8 +60,7 @@ static void test_check(void **state) {
 }
 
 /* What needs a person stands above the table, with its command. */
-static void test_concerns(void **state) {
-    (void)state;
+TEST(test_concerns) {
     shows(view_status,
           "{\"cluster\": \"prod\", \"leader\": \"n2\", \"nodes\": {\"seen\": 2, \"total\": 3},"
           " \"automation\": \"on\", \"concerns\": ["
@@ -81,8 +78,7 @@ static void test_concerns(void **state) {
           "No service yet. Next: noctuactl spec apply FILE\n");
 }
 
-static void test_service(void **state) {
-    (void)state;
+TEST(test_service) {
     shows(view_service,
           "{\"nodes\": [{\"name\": \"n1\", \"region\": \"east\"}, {\"name\": \"n2\", \"region\":"
           " \"west\"}], \"regions\": [{\"name\": \"us-east-1\", \"active\": true, \"verdict\":"
@@ -104,8 +100,7 @@ static void test_service(void **state) {
           "dns   attempted  0.3s  2      Z1  503\n");
 }
 
-static void test_service_with_a_set(void **state) {
-    (void)state;
+TEST(test_service_with_a_set) {
     shows(view_service,
           "{\"nodes\": [], \"regions\": [], \"mongo\": {\"name\": \"rs0\", \"read\": true,"
           " \"primary\": \"e1:27017\", \"primary_region\": \"east\", \"write_age_ms\": 400,"
@@ -141,8 +136,7 @@ static void test_service_with_a_set(void **state) {
 }
 
 /* The set's majority is lost, and what a person can do; a member that lost its vote earlier. */
-static void test_service_with_a_minority(void **state) {
-    (void)state;
+TEST(test_service_with_a_minority) {
     shows(view_service,
           "{\"name\": \"nocturnal\", \"mongo\": {\"name\": \"rs0\", \"read\": true, \"primary\":"
           " null, \"majority\": false, \"voters\": 5, \"voters_answering\": 2, \"members\": []},"
@@ -188,8 +182,7 @@ static void shows_trouble(const char *fields, const char *trouble) {
     shows(view_service, json, wanted);
 }
 
-static void test_rollbacks(void **state) {
-    (void)state;
+TEST(test_rollbacks) {
     shows_trouble("\"state\": \"S\", \"trouble\": null, \"rollback_age_ms\": null", "-");
     shows_trouble("\"state\": \"S\", \"trouble\": null, \"rollback_age_ms\": 721000",
                   "rolled back 12m01s ago: see rollback/ below its data directory");
@@ -209,8 +202,7 @@ static void test_rollbacks(void **state) {
           "e       -       ROLLBACK  -    -    0         0      -\n");
 }
 
-static void test_explain(void **state) {
-    (void)state;
+TEST(test_explain) {
     shows(view_explain,
           "{\"headline\": \"NOT MOVED\", \"why\": \"cooldown fails\", \"gates\": [{\"gate\":"
           " \"cooldown\", \"value\": \"2m\", \"limit\": \"30m\", \"result\": \"FAIL\"}],"
@@ -225,8 +217,7 @@ static void test_explain(void **state) {
           "Choices:\n  wait\n  veto\n");
 }
 
-static void test_plan(void **state) {
-    (void)state;
+TEST(test_plan) {
     shows(view_plan,
           "{\"from\": \"us-east-1\", \"to\": \"us-west-2\", \"epoch\": {\"old\": 7, \"new\": 8},"
           " \"plan\": \"9f3c21\", \"rto_ms\": 900000, \"decision_ms\": 40000,"
@@ -247,8 +238,7 @@ static void test_plan(void **state) {
 }
 
 /* The last thing that is read before the name is typed. */
-static void test_forced_plan(void **state) {
-    (void)state;
+TEST(test_forced_plan) {
     shows(view_plan,
           "{\"from\": \"us-east-1\", \"to\": \"us-west-2\", \"epoch\": {\"old\": 7, \"new\": 8},"
           " \"plan\": \"9f3c21\", \"steps\": [{\"name\": \"force\", \"target\": \"rs0 w1:27017\","
@@ -270,8 +260,7 @@ static void test_forced_plan(void **state) {
 }
 
 /* A reason with a newline, or with what steers the terminal, makes no line of its own. */
-static void test_text_stays_text(void **state) {
-    (void)state;
+TEST(test_text_stays_text) {
     shows(
         view_event,
         "{\"at\": \"2026-11-23T03:07:11.204Z\", \"kind\": \"override\", \"service\": \"a\","
@@ -279,8 +268,7 @@ static void test_text_stays_text(void **state) {
         "03:07:11.204  override     a  veto by x: y 03:07:12.000  done  a [2J   1.8s\n");
 }
 
-static void test_history(void **state) {
-    (void)state;
+TEST(test_history) {
     shows(
         view_history_of_move,
         "{\"moves\": [{\"epoch\": 8, \"at\": \"2026-11-23T03:07:11.204Z\", \"service\": \"a\","
@@ -305,8 +293,7 @@ static void test_history(void **state) {
         "03:07:11.204  suspect      a  us-east-1 down\n");
 }
 
-static void test_nodes(void **state) {
-    (void)state;
+TEST(test_nodes) {
     shows(view_nodes,
           "{\"nodes\": [{\"name\": \"n1\", \"region\": \"east\", \"role\": \"silent\","
           " \"applied_index\": 18190, \"behind_ms\": 51000, \"control\": null,"
@@ -338,8 +325,7 @@ static json_t *evacuation(void) {
     return json_pack("{s:s, s:o}", "region", "us-east-1", "services", services);
 }
 
-static void test_evacuation(void **state) {
-    (void)state;
+TEST(test_evacuation) {
     json_t *document = evacuation();
     char *text = printed(document, view_evacuation);
     assert_string_equal(text, "us-east-1  services 4  moved 1  moving 1  waits 1  skipped 1\n"
@@ -359,8 +345,7 @@ static void print_two_rows(const json_t *document, FILE *out) {
 }
 
 /* Where there is no room for all, those with news are left. */
-static void test_evacuation_on_a_small_screen(void **state) {
-    (void)state;
+TEST(test_evacuation_on_a_small_screen) {
     json_t *document = evacuation();
     char *text = printed(document, print_two_rows);
     assert_string_equal(text, "us-east-1  services 4  moved 1  moving 1  waits 1  skipped 1\n"
@@ -381,10 +366,9 @@ static void survive(const json_t *document) {
     }
 }
 
-static void test_documents_that_are_none(void **state) {
+TEST(test_documents_that_are_none) {
     static const char *const texts[] = {"null", "[]",  "{}",      "7",        "\"x\"",
                                         "true", "1.5", "[[],{}]", "[null, 7]"};
-    (void)state;
     survive(NULL);
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         json_t *document = json_of(texts[i]);
@@ -453,10 +437,9 @@ static void spoil(const json_t *document, json_t *at) {
     }
 }
 
-static void test_spoilt_documents(void **state) {
+TEST(test_spoilt_documents) {
     json_t *document = json_of(EVERYTHING);
     json_t *before = json_deep_copy(document);
-    (void)state;
     survive(document);
     spoil(document, document);
     assert_true(json_equal(document, before));
@@ -464,10 +447,9 @@ static void test_spoilt_documents(void **state) {
     json_decref(document);
 }
 
-static void test_more_and_longer_than_expected(void **state) {
+TEST(test_more_and_longer_than_expected) {
     char words[3000];
     json_t *document = json_of(EVERYTHING);
-    (void)state;
     memset(words, 'w', sizeof words - 1);
     words[sizeof words - 1] = '\0';
     json_t *nodes = json_object_get(document, "nodes");
@@ -489,28 +471,4 @@ static void test_more_and_longer_than_expected(void **state) {
     assert_int_equal(json_object_set_new(worst, "check", json_string(words)), 0);
     survive(document);
     json_decref(document);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_text_stays_text),
-        cmocka_unit_test(test_status),
-        cmocka_unit_test(test_concerns),
-        cmocka_unit_test(test_check),
-        cmocka_unit_test(test_service),
-        cmocka_unit_test(test_service_with_a_set),
-        cmocka_unit_test(test_service_with_a_minority),
-        cmocka_unit_test(test_rollbacks),
-        cmocka_unit_test(test_explain),
-        cmocka_unit_test(test_plan),
-        cmocka_unit_test(test_forced_plan),
-        cmocka_unit_test(test_history),
-        cmocka_unit_test(test_nodes),
-        cmocka_unit_test(test_evacuation),
-        cmocka_unit_test(test_evacuation_on_a_small_screen),
-        cmocka_unit_test(test_documents_that_are_none),
-        cmocka_unit_test(test_spoilt_documents),
-        cmocka_unit_test(test_more_and_longer_than_expected),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

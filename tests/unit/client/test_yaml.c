@@ -112,7 +112,7 @@ static void check(const json_t *document) {
 
 /* --- */
 
-static void test_documents(void **state) {
+TEST(test_documents) {
     static const char *const texts[] = {
         "{}",
         "[]",
@@ -124,7 +124,6 @@ static void test_documents(void **state) {
         "null",
         "true",
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         json_t *document = json_of(texts[i]);
         check(document);
@@ -133,7 +132,7 @@ static void test_documents(void **state) {
 }
 
 /* Texts that a reader would take for something else, as values, in lists, and as keys. */
-static void test_texts_stay_texts(void **state) {
+TEST(test_texts_stay_texts) {
     static const char *const texts[] = {
         "",
         " ",
@@ -224,7 +223,6 @@ static void test_texts_stay_texts(void **state) {
         "void(prod/nocturnal/5.2/1)",
         "Gates: 14 of 14 pass.",
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         json_t *document = json_object();
         assert_int_equal(json_object_set_new(document, "value", json_string(texts[i])), 0);
@@ -237,9 +235,8 @@ static void test_texts_stay_texts(void **state) {
     }
 }
 
-static void test_long_texts_stay_on_their_line(void **state) {
+TEST(test_long_texts_stay_on_their_line) {
     char text[2000];
-    (void)state;
     for (size_t i = 0; i < sizeof text; i++) {
         text[i] = i % 10 == 9 ? ' ' : 'x';
     }
@@ -253,8 +250,7 @@ static void test_long_texts_stay_on_their_line(void **state) {
 }
 
 /* Any text at all. */
-static void test_every_character(void **state) {
-    (void)state;
+TEST(test_every_character) {
     for (unsigned c = 1; c < 0x300; c++) {
         char text[16];
         if (c < 0x80) {
@@ -267,14 +263,4 @@ static void test_every_character(void **state) {
         check(document);
         json_decref(document);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_documents),
-        cmocka_unit_test(test_texts_stay_texts),
-        cmocka_unit_test(test_long_texts_stay_on_their_line),
-        cmocka_unit_test(test_every_character),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 #include "numbers.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "core/command.h"
 #include "core/reach.h"

@@ -1,13 +1,8 @@
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
 #include "fill.h"
@@ -72,8 +67,7 @@ static void assert_same_command(const struct command *a, const struct command *b
     }
 }
 
-static void every_kind_comes_back(void **state) {
-    (void)state;
+TEST(every_kind_comes_back) {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         struct command *commands[COMMAND_KIND_END - 1];
         for (unsigned kind = 1; kind < COMMAND_KIND_END; kind++) {
@@ -101,8 +95,7 @@ static void every_kind_comes_back(void **state) {
 }
 
 /* protobuf-c's own view of the bytes: kinds, numbers and names are those of the .proto. */
-static void bytes_are_those_of_the_proto(void **state) {
-    (void)state;
+TEST(bytes_are_those_of_the_proto) {
     struct command tick = {.kind = COMMAND_TICK, .term = 3, .wall_ms = 5};
     tick.tick.count = 2;
     tick.tick.clock_ms[0] = 300;
@@ -122,8 +115,7 @@ static void bytes_are_those_of_the_proto(void **state) {
     buffer_finish(&bytes);
 }
 
-static void encoding_appends_and_never_half(void **state) {
-    (void)state;
+TEST(encoding_appends_and_never_half) {
     struct command leader = {.kind = COMMAND_LEADER, .term = 1, .leader = {.id = 5}};
     struct command wrong = {.kind = COMMAND_OPINION, .term = 1};
     wrong.opinion.region = REGION_MAX;
@@ -147,8 +139,7 @@ static void encoding_appends_and_never_half(void **state) {
     buffer_finish(&bytes);
 }
 
-static void nobody_writes_what_nobody_reads(void **state) {
-    (void)state;
+TEST(nobody_writes_what_nobody_reads) {
     struct buffer bytes;
     buffer_init(&bytes, 0);
     static struct command c;
@@ -190,8 +181,7 @@ static void nobody_writes_what_nobody_reads(void **state) {
 }
 
 /* One byte string a row, all of them refused in their own way. */
-static void strange_bytes_are_refused(void **state) {
-    (void)state;
+TEST(strange_bytes_are_refused) {
 #define BYTES(text) (const uint8_t *)(text), sizeof(text) - 1
     static const struct {
         const char *what;
@@ -255,8 +245,7 @@ static void strange_bytes_are_refused(void **state) {
     }
 }
 
-static void more_than_fits_is_refused(void **state) {
-    (void)state;
+TEST(more_than_fits_is_refused) {
     /* Ten clocks, in a message that protobuf-c itself writes. */
     uint64_t clocks[NODE_MAX + 1];
     for (size_t i = 0; i < ARRAY_LENGTH(clocks); i++) {
@@ -289,8 +278,7 @@ static void more_than_fits_is_refused(void **state) {
     free(large);
 }
 
-static void a_spec_text_ends_at_its_limit(void **state) {
-    (void)state;
+TEST(a_spec_text_ends_at_its_limit) {
     char *text = malloc(SPEC_TEXT_MAX + 1);
     assert_non_null(text);
     memset(text, 'a', SPEC_TEXT_MAX + 1);
@@ -330,8 +318,7 @@ static void a_spec_text_ends_at_its_limit(void **state) {
 }
 
 /* Two bytes a command, a thousand times as much in memory: refused, not allocated. */
-static void empty_messages_are_bounded(void **state) {
-    (void)state;
+TEST(empty_messages_are_bounded) {
     size_t size = CODEC_BATCH_SIZE_MAX;
     uint8_t *bytes = malloc(size);
     for (size_t i = 0; i + 1 < size; i += 2) {
@@ -355,8 +342,7 @@ static void empty_messages_are_bounded(void **state) {
     free(bytes);
 }
 
-static void damaged_batches_never_crash(void **state) {
-    (void)state;
+TEST(damaged_batches_never_crash) {
     struct buffer bytes[COMMAND_KIND_END];
     for (unsigned kind = 1; kind < COMMAND_KIND_END; kind++) {
         encode_one(kind, kind, &bytes[kind]);
@@ -388,19 +374,4 @@ static void damaged_batches_never_crash(void **state) {
     for (unsigned kind = 1; kind < COMMAND_KIND_END; kind++) {
         buffer_finish(&bytes[kind]);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_kind_comes_back),
-        cmocka_unit_test(bytes_are_those_of_the_proto),
-        cmocka_unit_test(encoding_appends_and_never_half),
-        cmocka_unit_test(nobody_writes_what_nobody_reads),
-        cmocka_unit_test(strange_bytes_are_refused),
-        cmocka_unit_test(more_than_fits_is_refused),
-        cmocka_unit_test(a_spec_text_ends_at_its_limit),
-        cmocka_unit_test(empty_messages_are_bounded),
-        cmocka_unit_test(damaged_batches_never_crash),
-    };
-    return cmocka_run_group_tests_name("command codec", tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "codec/lease_codec.h"
 #include "fill.h"
 #include "mutate.h"
@@ -25,8 +20,7 @@ static void make(uint64_t seed, struct buffer *bytes) {
     }
 }
 
-static void answers_come_back(void **state) {
-    (void)state;
+TEST(answers_come_back) {
     for (uint64_t seed = 1; seed <= 100; seed++) {
         struct buffer bytes;
         struct error error;
@@ -40,8 +34,7 @@ static void answers_come_back(void **state) {
     }
 }
 
-static void a_newer_format_is_refused(void **state) {
-    (void)state;
+TEST(a_newer_format_is_refused) {
     struct buffer bytes;
     struct error error;
     memset(&made, 0, sizeof made);
@@ -58,8 +51,7 @@ static void a_newer_format_is_refused(void **state) {
     }
 }
 
-static void broken_bytes_are_refused_or_mean_themselves(void **state) {
-    (void)state;
+TEST(broken_bytes_are_refused_or_mean_themselves) {
     uint64_t seed = 4711;
     for (unsigned run = 0; run < 2000; run++) {
         struct buffer bytes;
@@ -78,13 +70,4 @@ static void broken_bytes_are_refused_or_mean_themselves(void **state) {
         free(broken);
         buffer_finish(&bytes);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers_come_back),
-        cmocka_unit_test(a_newer_format_is_refused),
-        cmocka_unit_test(broken_bytes_are_refused_or_mean_themselves),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,10 +18,9 @@ static void restore(struct group *group) {
     free(read);
 }
 
-static void test_an_approved_undo_and_its_paused_run_come_back(void **state) {
+TEST(test_an_approved_undo_and_its_paused_run_come_back, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
     struct command *approval = group_new(COMMAND_APPROVE);
-    (void)state;
     play_failover_for_errors(group);
     play_vote(group, WEST, OPINION_UP);
     assert_int_equal(play_run_step(group, play_begin_run(group), RUN_STEP_STARTED), CORE_OK);
@@ -42,9 +41,8 @@ static void test_an_approved_undo_and_its_paused_run_come_back(void **state) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-static void test_a_takeover_and_its_debt_come_back(void **state) {
+TEST(test_a_takeover_and_its_debt_come_back, PLAY) {
     struct group *group = play_open(WITH_MORE_REGIONS);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_on(group);
     play_order(group, EXECUTION_SWITCHOVER, NORTH);
@@ -55,12 +53,4 @@ static void test_a_takeover_and_its_debt_come_back(void **state) {
     restore(group);
     play_on(group);
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAY(test_an_approved_undo_and_its_paused_run_come_back),
-        PLAY(test_a_takeover_and_its_debt_come_back),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "codec/report_codec.h"
 #include "fill.h"
@@ -43,8 +38,7 @@ static void encode(const struct report *report, struct buffer *ret) {
     }
 }
 
-static void reports_come_back(void **state) {
-    (void)state;
+TEST(reports_come_back) {
     struct report *into = calloc(1, sizeof *into);
     assert_non_null(into);
     for (uint64_t seed = 1; seed <= 100; seed++) {
@@ -63,8 +57,7 @@ static void reports_come_back(void **state) {
     free(into);
 }
 
-static void unused_places_are_not_sent(void **state) {
-    (void)state;
+TEST(unused_places_are_not_sent) {
     struct report *report = make_report(3);
     struct report *into = calloc(1, sizeof *into);
     assert_non_null(into);
@@ -97,8 +90,7 @@ static void unused_places_are_not_sent(void **state) {
     free(report);
 }
 
-static void nothing_else_is_read(void **state) {
-    (void)state;
+TEST(nothing_else_is_read) {
     Noctua__ReportHead head = NOCTUA__REPORT_HEAD__INIT;
     Noctua__ObservedOpinion content = NOCTUA__OBSERVED_OPINION__INIT;
     Noctua__ReportOpinion first = NOCTUA__REPORT_OPINION__INIT;
@@ -157,8 +149,7 @@ static void nothing_else_is_read(void **state) {
 }
 
 /* The largest that a node can have to tell must get through. */
-static void the_largest_report_fits(void **state) {
-    (void)state;
+TEST(the_largest_report_fits) {
     struct report *report = calloc(1, sizeof *report);
     assert_non_null(report);
     report->service_count = SERVICE_MAX;
@@ -183,8 +174,7 @@ static void the_largest_report_fits(void **state) {
     free(report);
 }
 
-static void damaged_reports_never_crash(void **state) {
-    (void)state;
+TEST(damaged_reports_never_crash) {
     struct report *into = calloc(1, sizeof *into);
     assert_non_null(into);
     struct buffer bytes[8];
@@ -217,13 +207,4 @@ static void damaged_reports_never_crash(void **state) {
         buffer_finish(&bytes[i]);
     }
     free(into);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reports_come_back),           cmocka_unit_test(unused_places_are_not_sent),
-        cmocka_unit_test(nothing_else_is_read),        cmocka_unit_test(the_largest_report_fits),
-        cmocka_unit_test(damaged_reports_never_crash),
-    };
-    return cmocka_run_group_tests_name("report codec", tests, NULL, NULL);
 }

@@ -1,7 +1,3 @@
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,8 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "codec/state_codec.h"
 #include "core/command.h"
@@ -29,46 +24,44 @@ static void encode(const struct state *state, struct buffer *ret) {
     }
 }
 
-static void states_come_back(void **context) {
-    (void)context;
+TEST(states_come_back) {
     struct state *into = malloc(sizeof *into);
     assert_non_null(into);
     memset(into, 0x5a, sizeof *into); /* nothing of what was there may stay */
     for (uint64_t seed = 1; seed <= 12; seed++) {
-        struct state *state = state_scene_create(seed, seed == 12 ? 5000 : 4);
+        struct state *original = state_scene_create(seed, seed == 12 ? 5000 : 4);
         struct buffer bytes, again;
-        encode(state, &bytes);
+        encode(original, &bytes);
         struct error error;
         if (codec_decode_state(bytes.data, bytes.size_bytes, into, &error) != ERROR_OK) {
             fail_msg("seed %u: %s", (unsigned)seed, error.message);
         }
-        assert_same(state, into, sizeof *state);
+        assert_same(original, into, sizeof *original);
         encode(into, &again);
         assert_int_equal(bytes.size_bytes, again.size_bytes);
         assert_same(bytes.data, again.data, again.size_bytes);
         uint8_t one[32], other[32];
-        codec_state_digest(state, one);
+        codec_state_digest(original, one);
         codec_state_digest(into, other);
         assert_same(one, other, 32);
         buffer_finish(&bytes);
         buffer_finish(&again);
-        free(state);
+        free(original);
     }
     free(into);
 }
 
-static void an_empty_state_comes_back(void **context) {
-    (void)context;
-    struct state *state = calloc(1, sizeof *state);
+TEST(an_empty_state_comes_back) {
+    struct state *original = calloc(1, sizeof *original);
     struct state *into = calloc(1, sizeof *into);
-    assert_true(state != NULL && into != NULL);
-    state_init(state);
+    assert_true(original != NULL && into != NULL);
+    state_init(original);
     struct buffer bytes;
-    encode(state, &bytes);
+    encode(original, &bytes);
     assert_int_equal(codec_decode_state(bytes.data, bytes.size_bytes, into, NULL), ERROR_OK);
-    assert_same(state, into, sizeof *state);
+    assert_same(original, into, sizeof *original);
     buffer_finish(&bytes);
-    free(state);
+    free(original);
     free(into);
 }
 
@@ -102,8 +95,7 @@ static void flip_one(void *context, const char *path, const struct bind_row *row
     flip->count++;
 }
 
-static void every_value_is_in_the_digest(void **context) {
-    (void)context;
+TEST(every_value_is_in_the_digest) {
     struct flip flip = {.state = state_scene_create(77, 2)};
     codec_state_digest(flip.state, flip.before);
     fill_visit(&state_table, flip.state, "", flip_one, &flip);
@@ -116,21 +108,20 @@ static void every_value_is_in_the_digest(void **context) {
 }
 
 /* The order of an array is part of the state, and so is the place of a ring's beginning. */
-static void rings_keep_their_order(void **context) {
-    (void)context;
-    struct state *state = calloc(1, sizeof *state);
+TEST(rings_keep_their_order) {
+    struct state *original = calloc(1, sizeof *original);
     struct state *into = calloc(1, sizeof *into);
-    assert_true(state != NULL && into != NULL);
-    state_init(state);
-    state->event_count = EVENT_MAX + 3;
+    assert_true(original != NULL && into != NULL);
+    state_init(original);
+    original->event_count = EVENT_MAX + 3;
     for (uint32_t i = 0; i < EVENT_MAX; i++) {
         uint64_t index = i < 3 ? EVENT_MAX + i : i;
-        state->events[i].index = index;
+        original->events[i].index = index;
     }
     struct buffer bytes;
-    encode(state, &bytes);
+    encode(original, &bytes);
     assert_int_equal(codec_decode_state(bytes.data, bytes.size_bytes, into, NULL), ERROR_OK);
-    assert_same(state, into, sizeof *state);
+    assert_same(original, into, sizeof *original);
     const Noctua__Snapshot *wire =
         noctua__snapshot__unpack(NULL, bytes.size_bytes, (uint8_t *)bytes.data);
     assert_non_null(wire);
@@ -139,7 +130,7 @@ static void rings_keep_their_order(void **context) {
     assert_int_equal(wire->state->events[EVENT_MAX - 1]->index, EVENT_MAX + 2);
     noctua__snapshot__free_unpacked((Noctua__Snapshot *)(uintptr_t)wire, NULL);
     buffer_finish(&bytes);
-    free(state);
+    free(original);
     free(into);
 }
 
@@ -199,9 +190,8 @@ static void no_such_zone(Noctua__Snapshot *wire) {
     }
 }
 
-static void broken_snapshots_are_refused(void **context) {
-    (void)context;
-    struct state *state = state_scene_create(5, 3);
+TEST(broken_snapshots_are_refused) {
+    struct state *original = state_scene_create(5, 3);
     static const struct {
         void (*change)(Noctua__Snapshot *wire);
         enum error_code code;
@@ -220,25 +210,25 @@ static void broken_snapshots_are_refused(void **context) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct error error = {0};
-        assert_int_equal(decode_changed(state, rows[i].change, &error), rows[i].code);
+        assert_int_equal(decode_changed(original, rows[i].change, &error), rows[i].code);
         if (strstr(error.message, rows[i].words) == NULL) {
             fail_msg("row %zu: %s", i, error.message);
         }
     }
-    free(state);
+    free(original);
 }
 
-static void a_state_that_nobody_could_read_is_not_written(void **context) {
-    (void)context;
-    struct state *state = state_scene_create(6, 3);
-    memset(state->services[1].execution.actor, 0xff, sizeof state->services[1].execution.actor);
+TEST(a_state_that_nobody_could_read_is_not_written) {
+    struct state *original = state_scene_create(6, 3);
+    memset(original->services[1].execution.actor, 0xff,
+           sizeof original->services[1].execution.actor);
     struct buffer bytes;
     buffer_init(&bytes, 0);
     struct error error;
-    assert_int_equal(codec_encode_state(state, &bytes, &error), ERROR_INTERNAL);
+    assert_int_equal(codec_encode_state(original, &bytes, &error), ERROR_INTERNAL);
     assert_non_null(strstr(error.message, "services: [1]: execution: actor: "));
     assert_int_equal(bytes.size_bytes, 0);
-    free(state);
+    free(original);
 }
 
 /* Pages of a state that nothing was put into stay untouched, but for some 70 of 9,200: neither
@@ -261,8 +251,7 @@ static size_t touched_pages(const void *memory, size_t size) {
     return count;
 }
 
-static void untouched_pages_stay_untouched(void **context) {
-    (void)context;
+TEST(untouched_pages_stay_untouched) {
     /* Of each blob one page is looked at: the kernel's page of zeroes, which takes no memory. */
     const size_t most = 100 + BLOB_MAX;
     size_t size = (sizeof(struct state) + 4095) / 4096 * 4096;
@@ -287,20 +276,19 @@ static void untouched_pages_stay_untouched(void **context) {
     munmap(memory[1], size);
 }
 
-static void damaged_snapshots_never_crash(void **context) {
-    (void)context;
+TEST(damaged_snapshots_never_crash) {
     struct state *into = calloc(1, sizeof *into);
     struct buffer bytes[4];
     for (uint64_t i = 0; i < ARRAY_LENGTH(bytes); i++) {
-        struct state *state = state_scene_create(31 + i, 2);
+        struct state *original = state_scene_create(31 + i, 2);
         for (uint32_t r = 0; r < SPEC_REVISION_MAX; r++) {
-            struct spec_revision *revision = &state->revisions[r];
+            struct spec_revision *revision = &original->revisions[r];
             memset(revision->text, 0, sizeof revision->text);
-            revision->text_size = r < state->revision_count ? 20 : 0;
+            revision->text_size = r < original->revision_count ? 20 : 0;
             memset(revision->text, 'a', revision->text_size);
         }
-        encode(state, &bytes[i]);
-        free(state);
+        encode(original, &bytes[i]);
+        free(original);
     }
     uint64_t seed = 811;
     uint32_t accepted = 0;
@@ -327,8 +315,7 @@ static void damaged_snapshots_never_crash(void **context) {
 }
 
 /* The same without the whole snapshot around it, so that 20,000 rounds take no time. */
-static void damaged_parts_never_crash(void **context) {
-    (void)context;
+TEST(damaged_parts_never_crash) {
     static const struct bind_table *const tables[] = {
         &spec_service_table, &execution_table, &service_table, &event_table, &override_table,
     };
@@ -361,15 +348,14 @@ static void damaged_parts_never_crash(void **context) {
     }
 }
 
-static void digests_are_quick(void **context) {
-    (void)context;
-    struct state *state = state_scene_create(9, 3);
+TEST(digests_are_quick) {
+    struct state *original = state_scene_create(9, 3);
     struct timespec begin, end;
     uint8_t digest[32];
     clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &begin);
     for (int i = 0; i < 200; i++) {
-        state->applied_index++;
-        codec_state_digest(state, digest);
+        original->applied_index++;
+        codec_state_digest(original, digest);
     }
     clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &end);
     double us =
@@ -377,21 +363,5 @@ static void digests_are_quick(void **context) {
         1e3;
     print_message("%.0f us of processor time a digest of a small state\n", us);
     assert_true(us < 20000); /* some hundred even under a sanitizer; 20 ms would be a mistake */
-    free(state);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(states_come_back),
-        cmocka_unit_test(an_empty_state_comes_back),
-        cmocka_unit_test(every_value_is_in_the_digest),
-        cmocka_unit_test(rings_keep_their_order),
-        cmocka_unit_test(broken_snapshots_are_refused),
-        cmocka_unit_test(a_state_that_nobody_could_read_is_not_written),
-        cmocka_unit_test(untouched_pages_stay_untouched),
-        cmocka_unit_test(damaged_snapshots_never_crash),
-        cmocka_unit_test(damaged_parts_never_crash),
-        cmocka_unit_test(digests_are_quick),
-    };
-    return cmocka_run_group_tests_name("state codec", tests, NULL, NULL);
+    free(original);
 }

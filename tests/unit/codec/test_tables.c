@@ -1,15 +1,10 @@
 /* The tables against both sides: each row is the field it claims to be, each byte of a struct is
  * bound by some row, and whatever is written is read back the same. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "core/command.h"
 #include "core/lease.h"
@@ -127,8 +122,7 @@ static void assert_table_fits(const struct bind_table *table) {
     }
 }
 
-static void each_row_is_its_field(void **state) {
-    (void)state;
+TEST(each_row_is_its_field) {
     for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
         assert_table_fits(all_tables[i]);
     }
@@ -142,14 +136,12 @@ static void each_row_is_its_field(void **state) {
     assert_null(command_table(COMMAND_KIND_END));
 }
 
-static void each_number_is_that_of_the_proto(void **state) {
-    (void)state;
+TEST(each_number_is_that_of_the_proto) {
     assert_numbers_are_those_of_the_proto();
 }
 
 /* Command: field 10 + kind is of the kind's message, and there are no others. */
-static void each_kind_has_its_field(void **state) {
-    (void)state;
+TEST(each_kind_has_its_field) {
     const ProtobufCMessageDescriptor *command = &noctua__command__descriptor;
     assert_int_equal(command->n_fields, 3 + COMMAND_KIND_END - 1);
     for (unsigned kind = 1; kind < COMMAND_KIND_END; kind++) {
@@ -232,8 +224,7 @@ static void assert_covers(const struct bind_table *table, const unsigned char *u
     } while (0)
 #define COMMAND_BODY(member) __typeof__(((struct command *)0)->member)
 
-static void every_byte_of_core_is_bound(void **state) {
-    (void)state;
+TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS(struct spec_region, &spec_region_table);
     ASSERT_COVERS(struct status_range, &status_range_table);
     ASSERT_COVERS(struct spec_check, &spec_check_table);
@@ -306,8 +297,7 @@ static void every_byte_of_core_is_bound(void **state) {
     ASSERT_COVERS_LARGE(struct command_roster, command_table(COMMAND_ROSTER));
 }
 #else
-static void every_byte_of_core_is_bound(void **state) {
-    (void)state;
+TEST(every_byte_of_core_is_bound) {
     skip(); /* this compiler can't tell padding; another one runs it */
 }
 #endif
@@ -349,8 +339,7 @@ static void assert_round_trips(const struct bind_table *table) {
     }
 }
 
-static void what_is_written_is_read_back(void **state) {
-    (void)state;
+TEST(what_is_written_is_read_back) {
     for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
         assert_round_trips(all_tables[i]);
     }
@@ -382,8 +371,7 @@ static void assert_limit(const struct bind_table *table, const struct bind_row *
     arena_finish(&arena);
 }
 
-static void counts_end_at_their_limits(void **state) {
-    (void)state;
+TEST(counts_end_at_their_limits) {
     uint32_t seen = 0;
     for (size_t i = 0; i < ARRAY_LENGTH(all_tables); i++) {
         const struct bind_table *table = all_tables[i];
@@ -398,16 +386,4 @@ static void counts_end_at_their_limits(void **state) {
         free(core);
     }
     assert_true(seen >= 10);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_row_is_its_field),
-        cmocka_unit_test(each_number_is_that_of_the_proto),
-        cmocka_unit_test(each_kind_has_its_field),
-        cmocka_unit_test(every_byte_of_core_is_bound),
-        cmocka_unit_test(what_is_written_is_read_back),
-        cmocka_unit_test(counts_end_at_their_limits),
-    };
-    return cmocka_run_group_tests_name("codec tables", tests, NULL, NULL);
 }

@@ -2,15 +2,10 @@
 #ifndef TEST_CORE_TEST_H
 #define TEST_CORE_TEST_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "group.h"
 
@@ -41,7 +36,7 @@ static inline bool has_decided(const struct group *group) {
     return group_execution(group)->automatic && group_execution(group)->phase == EXECUTION_DECIDED;
 }
 
-#define ADOPTED(test) cmocka_unit_test_setup_teardown(test, setup_adopted, teardown_group)
-#define OPENED(test) cmocka_unit_test_setup_teardown(test, setup_open, teardown_group)
+#define ADOPTED setup_adopted, teardown_group
+#define OPENED setup_open, teardown_group
 
 #endif

@@ -28,7 +28,7 @@ enum play_feature {
 /* Closes the last group, and opens one whose service is active in the east. All is well. */
 struct group *play_open(uint32_t features);
 int play_teardown(void **state);
-#define PLAY(test) cmocka_unit_test_teardown(test, play_teardown)
+#define PLAY NULL, play_teardown
 
 struct mongo_facts *play_facts(void);
 /* A copy of the group's spec. It is valid until the next call. */

@@ -5,7 +5,7 @@
 
 #include "words.h"
 
-static void test_limits(void **state) {
+TEST(test_limits) {
 #define LIMIT(name, released)                                                                      \
     { #name, (name), (released) }
     static const struct {
@@ -55,7 +55,6 @@ static void test_limits(void **state) {
         LIMIT(NONE_INDEX, 0xffffffff),
         LIMIT(MONGO_FORCE_JUMP, 110000),
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(limits); i++) {
         if (limits[i].value != limits[i].released) {
             fail_msg("%s was released as %llu: older nodes judge by that", limits[i].name,
@@ -64,7 +63,7 @@ static void test_limits(void **state) {
     }
 }
 
-static void test_words(void **state) {
+TEST(test_words) {
     static const struct {
         const char *written, *released;
     } words[] = {
@@ -83,7 +82,6 @@ static void test_words(void **state) {
         {WORDS_NEEDS, "a step that it needs failed"},
         {WORDS_AUTO, "auto"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
         assert_string_equal(words[i].written, words[i].released);
     }
@@ -91,12 +89,4 @@ static void test_words(void **state) {
     assert_string_equal(override_kind_text(OVERRIDE_VETO), "veto");
     assert_string_equal(override_kind_text(OVERRIDE_PAUSE), "pause");
     assert_string_equal(override_kind_text(OVERRIDE_MAINTENANCE), "maintenance");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_limits),
-        cmocka_unit_test(test_words),
-    };
-    return cmocka_run_group_tests_name("core_alike", tests, NULL, NULL);
 }

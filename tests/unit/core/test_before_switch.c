@@ -45,7 +45,7 @@ static int setup_moves(void **state) {
     return 0;
 }
 
-#define MOVES(test) cmocka_unit_test_setup_teardown(test, setup_moves, teardown_group)
+#define MOVES setup_moves, teardown_group
 
 static uint32_t place_of(const struct group *group, enum step_kind kind) {
     for (uint32_t i = 0; i < group_execution(group)->step_count; i++) {
@@ -118,7 +118,7 @@ static const struct run *start(struct group *group, const char *runbook) {
     return state_find_run(group->state, group->index);
 }
 
-static void test_users_follow_when_the_run_is_done(void **state) {
+TEST(test_users_follow_when_the_run_is_done, MOVES) {
     struct group *group = *state;
     const struct run *other = start(group, "verify");
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -143,7 +143,7 @@ static void test_users_follow_when_the_run_is_done(void **state) {
     assert_int_equal(lease_region(group->state, 0), WEST);
 }
 
-static void test_a_failover_goes_on_after_any_failure(void **state) {
+TEST(test_a_failover_goes_on_after_any_failure, MOVES) {
     static const enum run_step_phase ends[] = {RUN_STEP_FAILED, RUN_STEP_UNKNOWN, RUN_STEP_LAPSED};
     struct group *group = *state;
     for (size_t i = 0; i < ARRAY_LENGTH(ends); i++) {
@@ -161,7 +161,7 @@ static void test_a_failover_goes_on_after_any_failure(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_a_switchover_asks_after_any_failure(void **state) {
+TEST(test_a_switchover_asks_after_any_failure, MOVES) {
     static const enum run_step_phase ends[] = {RUN_STEP_FAILED, RUN_STEP_UNKNOWN, RUN_STEP_LAPSED};
     struct group *group = *state;
     const struct run *run = move(group, "us-west-2", EXECUTION_SWITCHOVER);
@@ -186,7 +186,7 @@ static void assert_stays_without_lease(struct group *group) {
 }
 
 /* The move back runs the runbook for the old region. */
-static void test_the_run_counts_as_a_promotion(void **state) {
+TEST(test_the_run_counts_as_a_promotion, MOVES) {
     struct group *group = *state;
     const struct run *run = move(group, "us-west-2", EXECUTION_FAILOVER);
     assert_int_equal(tell_on(group, run, RUN_STEP_STARTED, WEST), CORE_OK);
@@ -210,7 +210,7 @@ static void test_the_run_counts_as_a_promotion(void **state) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-static void test_a_cancel_before_the_run_leaves_nothing(void **state) {
+TEST(test_a_cancel_before_the_run_leaves_nothing, MOVES) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(send(group, COMMAND_INTENT, STEP_LEASE, 0), CORE_OK);
@@ -220,7 +220,7 @@ static void test_a_cancel_before_the_run_leaves_nothing(void **state) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-static void test_no_run_begins_for_a_region_that_is_down_while_home_is_alive(void **state) {
+TEST(test_no_run_begins_for_a_region_that_is_down_while_home_is_alive, MOVES) {
     struct group *group = *state;
     assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
     assert_int_equal(send(group, COMMAND_INTENT, STEP_LEASE, 0), CORE_OK);
@@ -231,7 +231,7 @@ static void test_no_run_begins_for_a_region_that_is_down_while_home_is_alive(voi
     assert_true(group_execution(group)->withdrawn);
 }
 
-static void test_a_move_that_has_begun_the_run_is_not_withdrawn(void **state) {
+TEST(test_a_move_that_has_begun_the_run_is_not_withdrawn, MOVES) {
     struct group *group = *state;
     assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
     carry_on(group);
@@ -244,7 +244,7 @@ static bool is_sound(const struct group *group, enum execution_kind kind, const 
     return plan_is_sound(group->state, 0, kind, WEST, 0, &view, plan);
 }
 
-static void test_plans_in_another_order_are_refused(void **state) {
+TEST(test_plans_in_another_order_are_refused, MOVES) {
     struct group *group = *state;
     struct plan good;
     assert_int_equal(policy_plan(group->state, 0, EXECUTION_SWITCHOVER, WEST, 0, NULL, &good),
@@ -263,7 +263,7 @@ static void test_plans_in_another_order_are_refused(void **state) {
     assert_false(is_sound(group, EXECUTION_SWITCHOVER, &good));
 }
 
-static void test_the_run_comes_after_the_new_primary(void **state) {
+TEST(test_the_run_comes_after_the_new_primary, ADOPTED) {
     struct group *group = *state;
     struct mongo_facts facts = mongo_example();
     group_add_set(group);
@@ -289,7 +289,7 @@ static void test_the_run_comes_after_the_new_primary(void **state) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
 }
 
-static void test_where_programs_run(void **state) {
+TEST(test_where_programs_run, MOVES) {
     struct group *group = *state;
     struct run run = *move(group, "us-west-2", EXECUTION_SWITCHOVER);
     group_report(group, EVERYBODY, all_up);
@@ -304,7 +304,7 @@ static void test_where_programs_run(void **state) {
     assert_int_equal(run_choose_node(group->state, &run, reports), NONE_INDEX);
 }
 
-static void test_the_run_always_has_room(void **state) {
+TEST(test_the_run_always_has_room, MOVES) {
     struct group *group = *state;
     const struct run *by_hand = start(group, "prepare");
     assert_string_equal(by_hand->to, "us-east-1");
@@ -326,7 +326,7 @@ static void test_the_run_always_has_room(void **state) {
         run_find_place_for_move(group->state, &group->state->spec.services[0].runbooks[0]), 0);
 }
 
-static void test_rules_of_the_spec(void **state) {
+TEST(test_rules_of_the_spec, MOVES) {
     struct group *group = *state;
     struct spec *spec = malloc(sizeof *spec);
     assert_non_null(spec);
@@ -382,7 +382,7 @@ static void switch_to(struct group *group, const char *to, enum execution_kind k
     assert_int_equal(send(group, COMMAND_SWITCH, STEP_SWITCH, 0), CORE_OK);
 }
 
-static void test_each_move_begins_one_run_of_its_kind(void **state) {
+TEST(test_each_move_begins_one_run_of_its_kind, MOVES) {
     struct group *group = *state;
     switch_to(group, "us-west-2", EXECUTION_FAILOVER);
     pass(group, 1000);
@@ -400,7 +400,7 @@ static void test_each_move_begins_one_run_of_its_kind(void **state) {
     assert_int_equal(count_runs(group, "backup"), 2);
 }
 
-static void test_after_does_not_wait_for_dead_dns(void **state) {
+TEST(test_after_does_not_wait_for_dead_dns, MOVES) {
     struct group *group = *state;
     switch_to(group, "us-west-2", EXECUTION_FAILOVER);
     pass(group, AFTER_WAITS_MS);
@@ -424,7 +424,7 @@ static enum core_error tell_after(struct group *group, uint64_t moved_ms, enum s
     return group_do(group, command);
 }
 
-static void test_a_run_that_cannot_follow_is_missed(void **state) {
+TEST(test_a_run_that_cannot_follow_is_missed, MOVES) {
     struct group *group = *state;
     const struct runbook_record *record = &group_service(group)->records[VERIFY];
     switch_to(group, "us-west-2", EXECUTION_FAILOVER);
@@ -443,25 +443,4 @@ static void test_a_run_that_cannot_follow_is_missed(void **state) {
     assert_int_equal(tell_after(group, moved_ms, SLOT_BEGUN), CORE_CHANGED);
     (void)start(group, "verify");
     assert_int_equal(record->missed_ms, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        MOVES(test_users_follow_when_the_run_is_done),
-        MOVES(test_a_failover_goes_on_after_any_failure),
-        MOVES(test_a_switchover_asks_after_any_failure),
-        MOVES(test_the_run_counts_as_a_promotion),
-        MOVES(test_a_cancel_before_the_run_leaves_nothing),
-        MOVES(test_no_run_begins_for_a_region_that_is_down_while_home_is_alive),
-        MOVES(test_a_move_that_has_begun_the_run_is_not_withdrawn),
-        MOVES(test_plans_in_another_order_are_refused),
-        ADOPTED(test_the_run_comes_after_the_new_primary),
-        MOVES(test_where_programs_run),
-        MOVES(test_the_run_always_has_room),
-        MOVES(test_rules_of_the_spec),
-        MOVES(test_each_move_begins_one_run_of_its_kind),
-        MOVES(test_after_does_not_wait_for_dead_dns),
-        MOVES(test_a_run_that_cannot_follow_is_missed),
-    };
-    return cmocka_run_group_tests_name("core before_switch", tests, NULL, NULL);
 }

@@ -70,7 +70,7 @@ static void walk_years(const struct spec_schedule *schedule, const char *from) {
     assert_int_not_equal(last_ms, 0);
 }
 
-static void test_years_of_slots(void **state) {
+TEST(test_years_of_slots) {
     static const struct spec_schedule schedules[] = {
         {.kind = SCHEDULE_DAILY, .minute = 5},
         {.kind = SCHEDULE_WEEKLY, .minute = 1439},
@@ -80,7 +80,6 @@ static void test_years_of_slots(void **state) {
         {.kind = SCHEDULE_MONTHLY, .weekday = 0, .week = 1, .months = 1},
         {.kind = SCHEDULE_MONTHLY, .minute = 1439, .day = 31, .months = 1u << 11},
     };
-    (void)state;
     for (size_t z = 0; z < ARRAY_LENGTH(zones); z++) {
         assert_int_equal(setenv("TZ", zones[z].rule, 1), 0);
         tzset();
@@ -94,9 +93,8 @@ static void test_years_of_slots(void **state) {
     }
 }
 
-static void test_a_time_that_is_skipped_or_comes_twice(void **state) {
+TEST(test_a_time_that_is_skipped_or_comes_twice) {
     struct spec_schedule daily = {.kind = SCHEDULE_DAILY, .minute = 150, .zone = zones[3].zone};
-    (void)state;
     assert_int_equal(schedule_next_ms(&daily, utc_ms("2027-03-14 00:00")),
                      utc_ms("2027-03-14 07:30"));
     daily.minute = 90;
@@ -107,9 +105,8 @@ static void test_a_time_that_is_skipped_or_comes_twice(void **state) {
     assert_int_equal(schedule_next_ms(&(struct spec_schedule){0}, DAY_MS), TIME_MAX_MS);
 }
 
-static void test_what_is_no_schedule(void **state) {
+TEST(test_what_is_no_schedule) {
     const struct spec_schedule good = {.kind = SCHEDULE_MONTHLY, .day = 1, .zone = zones[3].zone};
-    (void)state;
 #define BREAKS(change)                                                                             \
     do {                                                                                           \
         struct spec_schedule at = good;                                                            \
@@ -129,12 +126,11 @@ static void test_what_is_no_schedule(void **state) {
     BREAKS(at.zone.to_standard.minute = ZONE_MINUTES_MAX + 1);
 }
 
-static void test_what_needs_feature_level_3(void **state) {
+TEST(test_what_needs_feature_level_3) {
     struct spec *spec = spec_example();
     struct spec_schedule *at = &spec->services[0].runbooks[0].schedule;
     const struct spec_schedule newer[] = {
         {.week = LAST_WEEK}, {.day = 1}, {.months = 1}, {.zone.name = "a"}};
-    (void)state;
     spec->services[0].runbook_count = 1;
     assert_null(spec_beyond_level(spec, 2));
     for (size_t i = 0; i < ARRAY_LENGTH(newer); i++) {
@@ -142,14 +138,4 @@ static void test_what_needs_feature_level_3(void **state) {
         assert_non_null(spec_beyond_level(spec, 2));
     }
     free(spec);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_years_of_slots),
-        cmocka_unit_test(test_a_time_that_is_skipped_or_comes_twice),
-        cmocka_unit_test(test_what_is_no_schedule),
-        cmocka_unit_test(test_what_needs_feature_level_3),
-    };
-    return cmocka_run_group_tests_name("core calendar", tests, NULL, NULL);
 }

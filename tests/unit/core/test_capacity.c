@@ -22,7 +22,7 @@ static int setup_scaled(void **state) {
     return 0;
 }
 
-#define SCALED(test) cmocka_unit_test_setup_teardown(test, setup_scaled, teardown_group)
+#define SCALED setup_scaled, teardown_group
 
 static enum core_error peak(struct group *group, uint32_t capacity, uint32_t copies) {
     struct command *command = group_new(COMMAND_PEAK);
@@ -59,7 +59,7 @@ static bool needs(const struct group *group, const char *step_name, const char *
     return (find_step(group, step_name)->needs >> place_of(group, needed) & 1) != 0;
 }
 
-static void test_wanted_is_the_peak_or_more(void **state) {
+TEST(test_wanted_is_the_peak_or_more, SCALED) {
     struct group *group = *state;
     assert_int_equal(capacity_wanted(group->state, 0, 0), 2);
     assert_int_equal(peak(group, 0, 12), CORE_OK);
@@ -78,8 +78,7 @@ static void test_wanted_is_the_peak_or_more(void **state) {
     assert_int_equal(peak(group, 0, 1), CORE_NOT_SUPPORTED);
 }
 
-static void test_enough_is_rounded_up(void **state) {
-    (void)state;
+TEST(test_enough_is_rounded_up) {
     struct spec_capacity half = {.enough_percent = 50};
     struct spec_capacity none = {.enough_percent = 0};
     assert_int_equal(capacity_enough(&half, 1), 1);
@@ -89,7 +88,7 @@ static void test_enough_is_rounded_up(void **state) {
 }
 
 /* A peak goes with the name of its capacity, not with its place. */
-static void test_a_new_spec_keeps_the_peaks(void **state) {
+TEST(test_a_new_spec_keeps_the_peaks, SCALED) {
     struct group *group = *state;
     assert_int_equal(peak(group, 0, 12), CORE_OK);
     assert_int_equal(peak(group, 1, 7), CORE_OK);
@@ -111,7 +110,7 @@ static void test_a_new_spec_keeps_the_peaks(void **state) {
 
 /* Everything goes on beside it, and only the switch waits. The numbers are those of the decision.
  */
-static void test_a_failover_switches_behind_its_capacity(void **state) {
+TEST(test_a_failover_switches_behind_its_capacity, SCALED) {
     struct group *group = *state;
     assert_int_equal(peak(group, 0, 12), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -131,7 +130,7 @@ static void test_a_failover_switches_behind_its_capacity(void **state) {
 }
 
 /* Copies that never come hold up neither the switch nor the next move. */
-static void test_missing_copies_give_way(void **state) {
+TEST(test_missing_copies_give_way, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "scale-app", 0), CORE_OK);
@@ -190,7 +189,7 @@ static void expect_raise(const struct group *group, uint32_t asked, uint32_t unm
     assert_int_equal(raise.unmet[0], unmet);
 }
 
-static void test_a_repair_continues_the_raise(void **state) {
+TEST(test_a_repair_continues_the_raise, SCALED) {
     struct group *group = *state;
     fail_over_short(group);
     assert_int_equal(capacity_still_raised(group_service(group), WEST), 1);
@@ -213,7 +212,7 @@ static void test_a_repair_continues_the_raise(void **state) {
     assert_false(capacity_may_continue(group->state, 0, EXECUTION_ADOPT, EAST));
 }
 
-static void test_older_nodes_neither_continue_nor_remember(void **state) {
+TEST(test_older_nodes_neither_continue_nor_remember, SCALED) {
     struct group *group = *state;
     group->state->feature_level = 2;
     fail_over_short(group);
@@ -229,7 +228,7 @@ static void reach_level(struct group *group, uint32_t level) {
     assert_int_equal(group_do(group, command), CORE_OK);
 }
 
-static void test_an_upgrade_forgets_what_ended_moves_asked_for(void **state) {
+TEST(test_an_upgrade_forgets_what_ended_moves_asked_for, SCALED) {
     struct group *group = *state;
     group->state->feature_level = 1;
     reach_level(group, 2);
@@ -247,7 +246,7 @@ static void test_an_upgrade_forgets_what_ended_moves_asked_for(void **state) {
     expect_raise(group, 0, find_step(group, "scale-app")->number);
 }
 
-static void test_a_raise_is_remembered_while_the_service_stays(void **state) {
+TEST(test_a_raise_is_remembered_while_the_service_stays, SCALED) {
     struct group *group = *state;
     fail_over_short(group);
     struct step *scale = &group_service(group)->execution.steps[place_of(group, "scale-app")];
@@ -270,7 +269,7 @@ static void test_a_raise_is_remembered_while_the_service_stays(void **state) {
 }
 
 /* The dead region's successor dies while its capacity still rises: the cooldown holds. */
-static void test_a_rising_move_counts_for_the_cooldown(void **state) {
+TEST(test_a_rising_move_counts_for_the_cooldown, SCALED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_decided));
     struct execution *execution = &group_service(group)->execution;
@@ -289,7 +288,7 @@ static void test_a_rising_move_counts_for_the_cooldown(void **state) {
     assert_int_equal(gates[GATE_COOLDOWN].result, GATE_FAIL);
 }
 
-static void test_a_switchover_prepares_first(void **state) {
+TEST(test_a_switchover_prepares_first, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_true(needs(group, "lease", "capacity"));
@@ -310,7 +309,7 @@ static void test_a_switchover_prepares_first(void **state) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_a_person_may_not_wait(void **state) {
+TEST(test_a_person_may_not_wait, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -318,7 +317,7 @@ static void test_a_person_may_not_wait(void **state) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_a_switchover_that_isnt_ready_moves_nothing(void **state) {
+TEST(test_a_switchover_that_isnt_ready_moves_nothing, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "scale-app", 0), CORE_OK);
@@ -336,7 +335,7 @@ static void test_a_switchover_that_isnt_ready_moves_nothing(void **state) {
 }
 
 /* Minutes later its region may be suspected, and the other one down or forbidden. */
-static void test_a_prepared_switchover_is_judged_anew(void **state) {
+TEST(test_a_prepared_switchover_is_judged_anew, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "capacity", 0), CORE_OK);
@@ -352,7 +351,7 @@ static void test_a_prepared_switchover_is_judged_anew(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_standby_is_for_quiet_times(void **state) {
+TEST(test_standby_is_for_quiet_times, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_STANDBY, 0), CORE_NO_REGION);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
@@ -371,7 +370,7 @@ static void test_standby_is_for_quiet_times(void **state) {
 }
 
 /* Sent once; then it shows, or a person looks. */
-static void test_lowering_is_sent_once(void **state) {
+TEST(test_lowering_is_sent_once, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "lower-app", 0), CORE_OK);
@@ -382,7 +381,7 @@ static void test_lowering_is_sent_once(void **state) {
 }
 
 /* The region may have to take over in a moment. */
-static void test_nothing_is_lowered_in_a_suspicion(void **state) {
+TEST(test_nothing_is_lowered_in_a_suspicion, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "lower-app", 0), CORE_OK);
@@ -393,7 +392,7 @@ static void test_nothing_is_lowered_in_a_suspicion(void **state) {
 }
 
 /* A cancel needs no answer of an API that may be dead. */
-static void test_a_cancel_ends_what_rises(void **state) {
+TEST(test_a_cancel_ends_what_rises, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "scale-app", 0), CORE_OK);
@@ -427,7 +426,7 @@ static void held_by_scale(struct plan *plan) {
     plan->steps[0].continue_on_failure = false;
 }
 
-static void test_unsound_plans_are_refused(void **state) {
+TEST(test_unsound_plans_are_refused, SCALED) {
     struct group *group = *state;
     static void (*const breaks[])(struct plan *) = {
         without_capacity, switch_at_once, scale_last, scale_twice, scale_nothing, held_by_scale};
@@ -457,7 +456,7 @@ static void begin_raising(struct group *group) {
     assert_false(execution_is_moving(group_execution(group)));
 }
 
-static void test_a_cancel_of_raising_leaves_it_moved(void **state) {
+TEST(test_a_cancel_of_raising_leaves_it_moved, SCALED) {
     struct group *group = *state;
     begin_raising(group);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -466,7 +465,7 @@ static void test_a_cancel_of_raising_leaves_it_moved(void **state) {
     assert_false(group_service(group)->half_moved);
 }
 
-static void test_a_move_counts_while_it_raises(void **state) {
+TEST(test_a_move_counts_while_it_raises, SCALED) {
     struct group *group = *state;
     group->state->feature_level = group->supports = 3; /* later, a move counts at its cut-over */
     begin_raising(group);
@@ -475,7 +474,7 @@ static void test_a_move_counts_while_it_raises(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
-static void test_a_cancel_of_preparing_keeps_the_suspicion(void **state) {
+TEST(test_a_cancel_of_preparing_keeps_the_suspicion, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "capacity", 0), CORE_OK);
@@ -485,7 +484,7 @@ static void test_a_cancel_of_preparing_keeps_the_suspicion(void **state) {
 }
 
 /* Nor does a person who gives up the waiting go past a veto. */
-static void test_a_veto_holds_a_preparing_switchover(void **state) {
+TEST(test_a_veto_holds_a_preparing_switchover, SCALED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(step(group, COMMAND_INTENT, "capacity", 0), CORE_OK);
@@ -496,7 +495,7 @@ static void test_a_veto_holds_a_preparing_switchover(void **state) {
 }
 
 /* `max_active` is for services that are there, or on their way. */
-static void test_preparing_takes_no_room(void **state) {
+TEST(test_preparing_takes_no_room, SCALED) {
     struct group *group = *state;
     struct spec *spec = malloc(sizeof *spec);
     assert_non_null(spec);
@@ -511,44 +510,12 @@ static void test_preparing_takes_no_room(void **state) {
     assert_true(target_has_room(group->state, other, WEST));
 }
 
-static void test_only_several_copies_are_kept_from_an_outage(void **state) {
+TEST(test_only_several_copies_are_kept_from_an_outage) {
     const struct restart_strategy pairs = {.at_once = 2};
     const struct restart_strategy never = {.obstacle = "OnDelete"};
-    (void)state;
     assert_null(restart_refusal(&pairs, 1, RUN_OUTAGE_REFUSE));
     assert_non_null(restart_refusal(&pairs, 2, RUN_OUTAGE_REFUSE));
     assert_null(restart_refusal(&pairs, 2, RUN_OUTAGE_ACCEPT));
     assert_null(restart_refusal(&pairs, 3, RUN_OUTAGE_REFUSE));
     assert_string_equal(restart_refusal(&never, 1, RUN_OUTAGE_ACCEPT), "OnDelete");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SCALED(test_wanted_is_the_peak_or_more),
-        cmocka_unit_test(test_enough_is_rounded_up),
-        SCALED(test_a_new_spec_keeps_the_peaks),
-        SCALED(test_a_failover_switches_behind_its_capacity),
-        SCALED(test_missing_copies_give_way),
-        SCALED(test_a_repair_continues_the_raise),
-        SCALED(test_older_nodes_neither_continue_nor_remember),
-        SCALED(test_an_upgrade_forgets_what_ended_moves_asked_for),
-        SCALED(test_a_raise_is_remembered_while_the_service_stays),
-        SCALED(test_a_rising_move_counts_for_the_cooldown),
-        SCALED(test_a_switchover_prepares_first),
-        SCALED(test_a_person_may_not_wait),
-        SCALED(test_a_switchover_that_isnt_ready_moves_nothing),
-        SCALED(test_a_prepared_switchover_is_judged_anew),
-        SCALED(test_standby_is_for_quiet_times),
-        SCALED(test_lowering_is_sent_once),
-        SCALED(test_nothing_is_lowered_in_a_suspicion),
-        SCALED(test_a_cancel_ends_what_rises),
-        SCALED(test_unsound_plans_are_refused),
-        SCALED(test_a_cancel_of_raising_leaves_it_moved),
-        SCALED(test_a_move_counts_while_it_raises),
-        SCALED(test_a_cancel_of_preparing_keeps_the_suspicion),
-        SCALED(test_a_veto_holds_a_preparing_switchover),
-        SCALED(test_preparing_takes_no_room),
-        cmocka_unit_test(test_only_several_copies_are_kept_from_an_outage),
-    };
-    return cmocka_run_group_tests_name("capacity", tests, NULL, NULL);
 }

@@ -22,8 +22,7 @@ static void read_clocks(struct group *group, const int64_t *off_ms, struct clock
     clocks_read(group->state, &group->input, ret);
 }
 
-static void test_whose_is_wrong(void **state) {
-    (void)state;
+TEST(test_whose_is_wrong) {
     static const struct {
         const char *wrong, *right; /* by place */
         int64_t off_ms[NODE_MAX];
@@ -73,7 +72,7 @@ static void test_whose_is_wrong(void **state) {
     }
 }
 
-static void test_by_how_much(void **state) {
+TEST(test_by_how_much, ADOPTED) {
     struct group *group = *state;
     struct clocks clocks;
     read_clocks(group, (const int64_t[NODE_MAX]){0, 300, HOUR}, &clocks);
@@ -90,12 +89,4 @@ static void test_by_how_much(void **state) {
     clocks_read(group->state, &group->input, &clocks);
     assert_true(clocks.agree);
     assert_false(clocks_is_wrong(&clocks, 1));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_whose_is_wrong),
-        ADOPTED(test_by_how_much),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,7 +35,7 @@ static int setup_cold(void **state) {
     return 0;
 }
 
-#define COLD(test) cmocka_unit_test_setup_teardown(test, setup_cold, teardown_group)
+#define COLD setup_cold, teardown_group
 
 static enum core_error wait_step(struct group *group, enum command_kind kind,
                                  enum step_phase outcome) {
@@ -44,7 +44,7 @@ static enum core_error wait_step(struct group *group, enum command_kind kind,
     return group_step(group, kind, &fields);
 }
 
-static void test_every_condition_counts(void **state) {
+TEST(test_every_condition_counts, COLD) {
     struct group *group = *state;
     struct spec_service *spec = &group->state->spec.services[0];
     assert_true(capacity_is_cold(group->state, 0, WEST));
@@ -69,14 +69,14 @@ static void test_every_condition_counts(void **state) {
     assert_true(capacity_is_cold(group->state, 0, WEST));
 }
 
-static void test_older_nodes_know_no_cold_standby(void **state) {
+TEST(test_older_nodes_know_no_cold_standby, COLD) {
     struct group *group = *state;
     group->state->feature_level = group->supports = 2;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_GATE);
     assert_false(group_run(group, WITHOUT_EAST, east_alone_down, 60, 1000, has_decided));
 }
 
-static void test_a_failover_raises_it(void **state) {
+TEST(test_a_failover_raises_it, COLD) {
     struct group *group = *state;
     assert_int_equal(capacity_warming_region(group->state, 0), NONE_INDEX);
     assert_true(group_run(group, WITHOUT_EAST, east_alone_down, 60, 1000, has_decided));
@@ -91,7 +91,7 @@ static void test_a_failover_raises_it(void **state) {
     assert_int_equal(capacity_warming_region(group->state, 0), NONE_INDEX);
 }
 
-static void test_users_leave_a_living_region_only_for_checks_that_pass(void **state) {
+TEST(test_users_leave_a_living_region_only_for_checks_that_pass, COLD) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
@@ -102,7 +102,7 @@ static void test_users_leave_a_living_region_only_for_checks_that_pass(void **st
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_below_level_4_the_wait_for_copies_holds_the_users(void **state) {
+TEST(test_below_level_4_the_wait_for_copies_holds_the_users, COLD) {
     struct group *group = *state;
     group->state->feature_level = group->supports = 3;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -112,7 +112,7 @@ static void test_below_level_4_the_wait_for_copies_holds_the_users(void **state)
     assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_OK);
 }
 
-static void test_a_person_may_skip_the_checks(void **state) {
+TEST(test_a_person_may_skip_the_checks, COLD) {
     struct group *group = *state;
     assert_int_equal(
         group_move(group, "us-west-2", EXECUTION_FAILOVER, GATE_BIT(GATE_TARGET_HEALTHY)), CORE_OK);
@@ -121,7 +121,7 @@ static void test_a_person_may_skip_the_checks(void **state) {
 }
 
 /* While it starts, its checks fail: that must not keep a failover from taking over. */
-static void test_a_switchover_waits_for_the_checks(void **state) {
+TEST(test_a_switchover_waits_for_the_checks, COLD) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
@@ -130,37 +130,21 @@ static void test_a_switchover_waits_for_the_checks(void **state) {
     assert_int_equal(group_execution(group)->kind, EXECUTION_FAILOVER);
 }
 
-static void test_a_lowering_probes_nothing(void **state) {
+TEST(test_a_lowering_probes_nothing, COLD) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
     assert_int_equal(capacity_warming_region(group->state, 0), NONE_INDEX);
 }
 
-static void test_one_whose_nodes_are_silent_comes_last(void **state) {
+TEST(test_one_whose_nodes_are_silent_comes_last) {
     static struct group group;
     enum gate why_not[REGION_MAX];
     struct spec *spec = cold_spec();
     uint32_t north = spec_add_region(spec, "ca-central-1");
-    (void)state;
     (void)TEXT_COPY(spec->services[0].checks[0].url[north], "http://north/health");
     open_cold(&group, spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", NULL});
     assert_int_equal(policy_choose_target(group.state, &group.input, 0, why_not), WEST);
     group.state->nodes[1].expired = true;
     assert_int_equal(policy_choose_target(group.state, &group.input, 0, why_not), north);
     group_close(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        COLD(test_every_condition_counts),
-        COLD(test_older_nodes_know_no_cold_standby),
-        COLD(test_a_failover_raises_it),
-        COLD(test_users_leave_a_living_region_only_for_checks_that_pass),
-        COLD(test_below_level_4_the_wait_for_copies_holds_the_users),
-        COLD(test_a_person_may_skip_the_checks),
-        COLD(test_a_switchover_waits_for_the_checks),
-        COLD(test_a_lowering_probes_nothing),
-        cmocka_unit_test(test_one_whose_nodes_are_silent_comes_last),
-    };
-    return cmocka_run_group_tests_name("cold standby", tests, NULL, NULL);
 }

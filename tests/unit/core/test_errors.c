@@ -16,7 +16,7 @@ static bool runs_into(struct group *group, uint32_t seconds, bool (*until)(const
     return group_run(group, EVERYBODY, all_up, seconds, 1000, until);
 }
 
-static void test_too_many_errors_move_the_service_after_confirm(void **state) {
+TEST(test_too_many_errors_move_the_service_after_confirm, ADOPTED) {
     struct group *group = *state;
     see(group, ERRORS_TOO_MANY, ERRORS_FEW, true);
     assert_false(runs_into(group, CONFIRM_S - 1, has_decided));
@@ -26,7 +26,7 @@ static void test_too_many_errors_move_the_service_after_confirm(void **state) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_errors_without_the_key_move_nothing(void **state) {
+TEST(test_errors_without_the_key_move_nothing, ADOPTED) {
     struct group *group = *state;
     see(group, ERRORS_MANY, ERRORS_FEW, true);
     assert_false(runs_into(group, 3 * CONFIRM_S, has_suspect));
@@ -34,14 +34,14 @@ static void test_errors_without_the_key_move_nothing(void **state) {
     assert_false(errors_are_seen(group->state, 0, WEST));
 }
 
-static void test_the_own_vote_moves_nothing(void **state) {
+TEST(test_the_own_vote_moves_nothing, ADOPTED) {
     struct group *group = *state;
     see(group, ERRORS_TOO_MANY, ERRORS_FEW, true);
     assert_false(group_run(group, BIT(EAST) | BIT(WEST), all_up, 60, 1000, has_suspect));
     assert_true(errors_are_seen(group->state, 0, EAST));
 }
 
-static void test_regions_that_fail_alike_stay_until_one_dies(void **state) {
+TEST(test_regions_that_fail_alike_stay_until_one_dies, ADOPTED) {
     struct group *group = *state;
     see(group, ERRORS_TOO_MANY, ERRORS_TOO_MANY, false);
     assert_false(runs_into(group, 3 * CONFIRM_S, has_suspect));
@@ -55,7 +55,7 @@ static void test_regions_that_fail_alike_stay_until_one_dies(void **state) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_the_end_of_errors_is_no_false_alarm(void **state) {
+TEST(test_the_end_of_errors_is_no_false_alarm, ADOPTED) {
     struct group *group = *state;
     for (uint32_t i = 0; i < 2 * FLAP_MAX; i++) {
         see(group, ERRORS_TOO_MANY, ERRORS_FEW, true);
@@ -67,7 +67,7 @@ static void test_the_end_of_errors_is_no_false_alarm(void **state) {
     assert_int_equal(steady_confirm_ms(group->state, 0), CONFIRM_S * 1000);
 }
 
-static void test_errors_that_begin_in_a_window_need_their_own(void **state) {
+TEST(test_errors_that_begin_in_a_window_need_their_own, ADOPTED) {
     struct group *group = *state;
     assert_false(group_run(group, EVERYBODY, east_down, CONFIRM_S - 5, 1000, has_decided));
     see(group, ERRORS_TOO_MANY, ERRORS_FEW, true);
@@ -77,7 +77,7 @@ static void test_errors_that_begin_in_a_window_need_their_own(void **state) {
     assert_true(runs_into(group, 8, has_decided));
 }
 
-static void test_apply_refuses_failures_from_before_the_tick(void **state) {
+TEST(test_apply_refuses_failures_from_before_the_tick, ADOPTED) {
     struct group *group = *state;
     see(group, ERRORS_TOO_MANY, ERRORS_FEW, true);
     struct command *decide = group_await_decide(group, EVERYBODY, all_up);
@@ -86,7 +86,7 @@ static void test_apply_refuses_failures_from_before_the_tick(void **state) {
     assert_int_equal(group_do(group, decide), CORE_EVIDENCE);
 }
 
-static void test_a_veto_holds_the_move(void **state) {
+TEST(test_a_veto_holds_the_move, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 3600000), CORE_OK);
     see(group, ERRORS_TOO_MANY, ERRORS_FEW, true);
@@ -101,13 +101,12 @@ static void open_with(struct group *group, struct spec *spec) {
     group_adopt_all(group);
 }
 
-static void test_only_a_better_region_gets_the_users(void **state) {
+TEST(test_only_a_better_region_gets_the_users) {
     static const enum opinion_value seen[REGION_MAX] = {OPINION_UP, OPINION_UP, OPINION_UP,
                                                         OPINION_UP};
     struct group group;
     struct spec *spec = spec_example();
     uint32_t south = spec_add_region(spec, "ap-south-1");
-    (void)state;
     open_with(&group, spec);
     group.errors[EAST] = ERRORS_TOO_MANY;
     group.is_better[south] = true;
@@ -118,10 +117,9 @@ static void test_only_a_better_region_gets_the_users(void **state) {
     group_close(&group);
 }
 
-static void test_a_move_is_withdrawn_when_the_errors_change_sides(void **state) {
+TEST(test_a_move_is_withdrawn_when_the_errors_change_sides) {
     struct group group;
     struct spec *spec = spec_example();
-    (void)state;
     (void)spec_add_capacity(spec, "app");
     open_with(&group, spec);
     see(&group, ERRORS_TOO_MANY, ERRORS_FEW, true);
@@ -138,7 +136,7 @@ static void test_a_move_is_withdrawn_when_the_errors_change_sides(void **state) 
     group_close(&group);
 }
 
-static void test_older_levels_know_no_errors(void **state) {
+TEST(test_older_levels_know_no_errors, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     struct spec_check *check = &spec->services[0].checks[0];
@@ -154,21 +152,4 @@ static void test_older_levels_know_no_errors(void **state) {
     opinion->opinion = (struct command_opinion){
         .node_id = 1, .boot = 9, .spec_index = group->state->spec_index, .errors = ERRORS_MANY};
     assert_int_equal(group_do(group, opinion), CORE_NOT_SUPPORTED);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_too_many_errors_move_the_service_after_confirm),
-        ADOPTED(test_errors_without_the_key_move_nothing),
-        ADOPTED(test_the_own_vote_moves_nothing),
-        ADOPTED(test_regions_that_fail_alike_stay_until_one_dies),
-        ADOPTED(test_the_end_of_errors_is_no_false_alarm),
-        ADOPTED(test_errors_that_begin_in_a_window_need_their_own),
-        ADOPTED(test_apply_refuses_failures_from_before_the_tick),
-        ADOPTED(test_a_veto_holds_the_move),
-        cmocka_unit_test(test_only_a_better_region_gets_the_users),
-        cmocka_unit_test(test_a_move_is_withdrawn_when_the_errors_change_sides),
-        ADOPTED(test_older_levels_know_no_errors),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

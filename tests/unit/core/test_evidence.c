@@ -23,7 +23,7 @@ static enum core_error decide(struct good *good) {
     return error;
 }
 
-static void test_unbroken_is_accepted(void **state) {
+TEST(test_unbroken_is_accepted, ADOPTED) {
     struct good good = good_decide(*state);
     assert_int_equal(decide(&good), CORE_OK);
     assert_int_equal(group_service(*state)->epoch, 2);
@@ -96,7 +96,7 @@ static void break_field(struct command_decide *decide, const struct broken *b) {
     memcpy(at, &value, b->size);
 }
 
-static void test_each_field_broken(void **state) {
+TEST(test_each_field_broken, ADOPTED) {
     struct good good = good_decide(*state);
     for (size_t i = 0; i < ARRAY_LENGTH(broken); i++) {
         struct command *command = group_new(COMMAND_DECIDE);
@@ -112,13 +112,13 @@ static void test_each_field_broken(void **state) {
     assert_int_equal(decide(&good), CORE_OK);
 }
 
-static void test_two_steps_of_one_name(void **state) {
+TEST(test_two_steps_of_one_name, ADOPTED) {
     struct good good = good_decide(*state);
     (void)TEXT_COPY(fields_of(&good)->plan.steps[1].name, "switch");
     assert_int_equal(decide(&good), CORE_PLAN);
 }
 
-static void test_stale_term(void **state) {
+TEST(test_stale_term, ADOPTED) {
     struct good good = good_decide(*state);
     good.decide->term--;
     good.group->term--; /* group_apply puts the group's term in */
@@ -126,7 +126,7 @@ static void test_stale_term(void **state) {
     good.group->term++;
 }
 
-static void test_after_another_leader(void **state) {
+TEST(test_after_another_leader, ADOPTED) {
     struct good good = good_decide(*state);
     uint64_t tick_index = good.group->state->tick_index;
     assert_int_equal(group_leader(good.group, 3), CORE_OK);
@@ -144,14 +144,14 @@ static void test_after_another_leader(void **state) {
     assert_int_equal(decide(&good), CORE_EVIDENCE);
 }
 
-static void test_last_probe_before_the_last_tick(void **state) {
+TEST(test_last_probe_before_the_last_tick, ADOPTED) {
     struct good good = good_decide(*state);
     assert_int_equal(group_tick(good.group), CORE_OK);
     fields_of(&good)->tick_index = good.group->state->tick_index;
     assert_int_equal(decide(&good), CORE_EVIDENCE);
 }
 
-static void test_report_before_expire(void **state) {
+TEST(test_report_before_expire, ADOPTED) {
     struct good good = good_decide(*state);
     const struct node *node = &good.group->state->nodes[WEST];
     struct command *command = group_new(COMMAND_EXPIRE);
@@ -161,7 +161,7 @@ static void test_report_before_expire(void **state) {
     assert_int_equal(decide(&good), CORE_STALE_REPORT);
 }
 
-static void test_opinion_after_the_report(void **state) {
+TEST(test_opinion_after_the_report, ADOPTED) {
     struct good good = good_decide(*state);
     struct command *command = group_new(COMMAND_OPINION);
     const struct cited_report *cited = &fields_of(&good)->cited[0];
@@ -176,27 +176,27 @@ static void test_opinion_after_the_report(void **state) {
     assert_int_equal(decide(&good), CORE_STALE_REPORT);
 }
 
-static void test_no_committed_opinion(void **state) {
+TEST(test_no_committed_opinion, ADOPTED) {
     struct good good = good_decide(*state);
     good.group->state->services[0].opinions[EAST][WEST].value = OPINION_UNKNOWN;
     assert_int_equal(decide(&good), CORE_EVIDENCE);
 }
 
-static void test_alive_since_suspect(void **state) {
+TEST(test_alive_since_suspect, ADOPTED) {
     struct good good = good_decide(*state);
     struct state *s = good.group->state;
     s->services[0].opinions[EAST][WEST].last_alive_index = s->services[0].suspect.index;
     assert_int_equal(decide(&good), CORE_EVIDENCE);
 }
 
-static void test_two_regions_decide_nothing(void **state) {
+TEST(test_two_regions_decide_nothing, ADOPTED) {
     struct good good = good_decide(*state);
     (void)TEXT_COPY(good.group->state->nodes[EU].region, "us-west-2");
     assert_int_equal(decide(&good), CORE_VOTES);
 }
 
 /* A node in each of many regions that nobody knows yet: they ask for more votes, and have none. */
-static void test_unknown_regions_ask_for_votes(void **state) {
+TEST(test_unknown_regions_ask_for_votes, ADOPTED) {
     struct good good = good_decide(*state);
     struct state *s = good.group->state;
     s->node_count = 5;
@@ -252,7 +252,7 @@ static void unadopt(struct state *s) {
     s->services[0].adopted = false;
 }
 
-static void test_committed_gates(void **state) {
+TEST(test_committed_gates, ADOPTED) {
     static const struct {
         void (*change)(struct state *);
         enum core_error error;
@@ -282,7 +282,7 @@ static void test_committed_gates(void **state) {
     assert_int_equal(decide(&good), CORE_OK);
 }
 
-static void test_not_adopted(void **state) {
+TEST(test_not_adopted, ADOPTED) {
     struct good good = good_decide(*state);
     unadopt(good.group->state);
     good.group->state->services[0].active = NONE_INDEX;
@@ -290,14 +290,14 @@ static void test_not_adopted(void **state) {
     assert_int_equal(decide(&good), CORE_NOT_ADOPTED);
 }
 
-static void test_cooldown_ends_exactly(void **state) {
+TEST(test_cooldown_ends_exactly, ADOPTED) {
     struct good good = good_decide(*state);
     struct state *s = good.group->state;
     s->services[0].last_move_end_ms = s->time_ms - s->spec.services[0].policy.cooldown_ms;
     assert_int_equal(decide(&good), CORE_OK);
 }
 
-static void test_overrides_refuse(void **state) {
+TEST(test_overrides_refuse, ADOPTED) {
     struct good good = good_decide(*state);
     static const struct {
         enum override_kind kind;
@@ -320,7 +320,7 @@ static void test_overrides_refuse(void **state) {
     assert_int_equal(decide(&good), CORE_OK);
 }
 
-static void test_no_room_at_the_target(void **state) {
+TEST(test_no_room_at_the_target, ADOPTED) {
     struct good good = good_decide(*state);
     struct state *s = good.group->state;
     s->spec.regions[WEST].max_active = 1;
@@ -336,7 +336,7 @@ static void test_no_room_at_the_target(void **state) {
     assert_int_equal(decide(&good), CORE_OK);
 }
 
-static void test_one_window_serves_one_decide(void **state) {
+TEST(test_one_window_serves_one_decide, ADOPTED) {
     struct good good = good_decide(*state);
     struct command *again = group_new(COMMAND_DECIDE);
     *again = *good.decide;
@@ -351,7 +351,7 @@ static void test_one_window_serves_one_decide(void **state) {
 
 /* It was suspended before the region died, wakes up and reports what its probes had seen then: an
  * index from before SUSPECT. Its vote is missing, so nothing moves. */
-static void test_a_stalled_process_old_results(void **state) {
+TEST(test_a_stalled_process_old_results, ADOPTED) {
     struct group *group = *state;
     uint64_t old = group->index;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
@@ -365,29 +365,4 @@ static void test_a_stalled_process_old_results(void **state) {
         assert_false(has_decided(group));
     }
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_decided));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_unbroken_is_accepted),
-        ADOPTED(test_each_field_broken),
-        ADOPTED(test_two_steps_of_one_name),
-        ADOPTED(test_stale_term),
-        ADOPTED(test_after_another_leader),
-        ADOPTED(test_last_probe_before_the_last_tick),
-        ADOPTED(test_report_before_expire),
-        ADOPTED(test_opinion_after_the_report),
-        ADOPTED(test_no_committed_opinion),
-        ADOPTED(test_alive_since_suspect),
-        ADOPTED(test_two_regions_decide_nothing),
-        ADOPTED(test_unknown_regions_ask_for_votes),
-        ADOPTED(test_committed_gates),
-        ADOPTED(test_not_adopted),
-        ADOPTED(test_cooldown_ends_exactly),
-        ADOPTED(test_overrides_refuse),
-        ADOPTED(test_no_room_at_the_target),
-        ADOPTED(test_one_window_serves_one_decide),
-        ADOPTED(test_a_stalled_process_old_results),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

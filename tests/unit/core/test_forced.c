@@ -31,7 +31,7 @@ static struct mongo_verdict judge(struct scene *scene, uint32_t dead) {
     return verdict;
 }
 
-static void test_a_declaration(void **state) {
+TEST(test_a_declaration, ADOPTED) {
     struct scene *scene = lost_scene(state);
     struct mongo_verdict verdict = judge(scene, 0);
     assert_int_equal(verdict.kind, MONGO_CASE_FORCED);
@@ -54,7 +54,7 @@ static void test_a_declaration(void **state) {
     assert_false(judge(scene, LOST).declared);
 }
 
-static void test_nothing_happens_by_itself(void **state) {
+TEST(test_nothing_happens_by_itself, ADOPTED) {
     struct scene *scene = lost_scene(state);
     assert_int_equal(failover(scene, 0, 0), CORE_GATE);
     assert_int_equal(failover(scene, BIT(E1) | BIT(E2), 0), CORE_GATE);
@@ -68,7 +68,7 @@ static void test_nothing_happens_by_itself(void **state) {
     assert_int_equal(failover(scene, LOST, GATE_BIT(GATE_REPLICATION_LAG)), CORE_OK);
 }
 
-static void test_a_declaration_that_nothing_needs(void **state) {
+TEST(test_a_declaration_that_nothing_needs, ADOPTED) {
     struct scene *scene = lost_scene(state);
     scene->facts = mongo_example();
     gone(scene, E1, 25000);
@@ -84,7 +84,7 @@ static void test_a_declaration_that_nothing_needs(void **state) {
     assert_int_equal(failover(scene, 0, 0), CORE_OK);
 }
 
-static void test_an_automatic_move_declares_nobody(void **state) {
+TEST(test_an_automatic_move_declares_nobody, ADOPTED) {
     struct scene *scene = lost_scene(state);
     struct group *group = scene->group;
     scene->facts = mongo_example();
@@ -124,7 +124,7 @@ static void do_next(struct scene *scene) {
     assert_int_equal(group_do(scene->group, command), CORE_OK);
 }
 
-static void test_a_forced_move(void **state) {
+TEST(test_a_forced_move, ADOPTED) {
     struct scene *scene = lost_scene(state);
     struct group *group = scene->group;
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
@@ -150,7 +150,7 @@ static void test_a_forced_move(void **state) {
 
 /* Of three that are left two may elect one of them before they hear from the third, in a term that
  * only that one knows to be used. What doesn't vote elects nobody. */
-static void test_the_voter_that_knows_least(void **state) {
+TEST(test_the_voter_that_knows_least, ADOPTED) {
     struct scene *scene = lost_scene(state);
     scene->facts.members[W1].term = 6;
     scene->facts.members[W2].term = 5;
@@ -172,7 +172,7 @@ static struct step *sent(struct scene *scene) {
     return force;
 }
 
-static void test_it_is_sent_once(void **state) {
+TEST(test_it_is_sent_once, ADOPTED) {
     struct scene *scene = lost_scene(state);
     struct step *force = sent(scene);
     struct command_step fields = {.step = 0, .attempt = 2};
@@ -200,7 +200,7 @@ static struct target_reading reading_of(const char *fence, enum target_sync sync
         .sync = sync, .fence_present = true, .fence = fence, .state_as_before = true, .late = late};
 }
 
-static void test_what_a_read_says(void **state) {
+TEST(test_what_a_read_says, ADOPTED) {
     struct scene *scene = lost_scene(state);
     (void)sent(scene);
     const struct state *s = scene->group->state;
@@ -227,7 +227,7 @@ static void test_what_a_read_says(void **state) {
     assert_int_equal(step_after_read(s, 0, 0, &reading, &why), ACTION_DONE);
 }
 
-static void test_cancelled_before_it_is_sent(void **state) {
+TEST(test_cancelled_before_it_is_sent, ADOPTED) {
     struct scene *scene = lost_scene(state);
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
     do_next(scene);
@@ -238,7 +238,7 @@ static void test_cancelled_before_it_is_sent(void **state) {
 }
 
 /* What was sent can't be told to be gone: nobody can go on as if it were. */
-static void test_it_is_not_released(void **state) {
+TEST(test_it_is_not_released, ADOPTED) {
     struct scene *scene = lost_scene(state);
     (void)sent(scene);
     assert_int_equal(group_choice(scene->group, COMMAND_RELEASE, "force"), CORE_PHASE);
@@ -247,7 +247,7 @@ static void test_it_is_not_released(void **state) {
 }
 
 /* The intent names just the dead, each with what it takes to put it back. */
-static void test_who_is_left_out(void **state) {
+TEST(test_who_is_left_out, ADOPTED) {
     struct scene *scene = lost_scene(state);
     struct group *group = scene->group;
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
@@ -306,7 +306,7 @@ static void test_who_is_left_out(void **state) {
 }
 
 /* What is from before the forced config is the old side's: nothing follows on it. */
-static void test_the_old_side_is_left_alone(void **state) {
+TEST(test_the_old_side_is_left_alone, ADOPTED) {
     struct scene *scene = lost_scene(state);
     struct group *group = scene->group;
     assert_int_equal(failover(scene, LOST, 0), CORE_OK);
@@ -330,7 +330,7 @@ static void test_the_old_side_is_left_alone(void **state) {
 }
 
 /* A group that was recovered goes on from what its earlier incarnation wrote, forced or not. */
-static void test_fences_of_an_earlier_incarnation(void **state) {
+TEST(test_fences_of_an_earlier_incarnation, ADOPTED) {
     struct scene *scene = kept_scene(state);
     struct group *group = scene->group;
     for (uint64_t forced_epoch = 0; forced_epoch <= 1; forced_epoch++) {
@@ -347,7 +347,7 @@ static void test_fences_of_an_earlier_incarnation(void **state) {
 
 /* Left out once more: what is known of those that came back is told anew, of the others kept, and
  * the oldest make room. */
-static void test_left_out_again(void **state) {
+TEST(test_left_out_again, ADOPTED) {
     struct scene *scene = lost_scene(state);
     struct service *service = group_service(scene->group);
     static const char *const before[] = {"z1:27017", "w1:27017", "e1:27017"};
@@ -402,7 +402,7 @@ static const char *refusal(struct scene *scene, const char *host) {
     return words == NULL ? "none" : words;
 }
 
-static void test_readmission(void **state) {
+TEST(test_readmission, ADOPTED) {
     struct scene *scene = kept_scene(state);
     struct group *group = scene->group;
     assert_string_equal(refusal(scene, "w1:27017"), "none");
@@ -418,7 +418,7 @@ static void test_readmission(void **state) {
 }
 
 /* What only a person can mend ends it, so that a failover can begin: proved undone, by a burn. */
-static void test_a_readmission_that_gets_nowhere(void **state) {
+TEST(test_a_readmission_that_gets_nowhere, ADOPTED) {
     struct scene *scene = kept_scene(state);
     struct group *group = scene->group;
     const struct step *step = group_execution(group)->steps;
@@ -450,7 +450,7 @@ static void test_a_readmission_that_gets_nowhere(void **state) {
 }
 
 /* One that a forced config left out isn't in any report: whether it answers, the driver asks. */
-static void test_one_that_was_left_out(void **state) {
+TEST(test_one_that_was_left_out, ADOPTED) {
     struct scene *scene = kept_scene(state);
     struct service *service = group_service(scene->group);
     (void)TEXT_COPY(service->left_out[0].host, "y1:27017");
@@ -473,7 +473,7 @@ static void test_one_that_was_left_out(void **state) {
     assert_string_equal(service->left_out[0].host, "y1:27017");
 }
 
-static void test_a_readmission_has_one_step(void **state) {
+TEST(test_a_readmission_has_one_step, ADOPTED) {
     struct scene *scene = kept_scene(state);
     const struct state *s = scene->group->state;
     struct mongo_view view;
@@ -495,7 +495,7 @@ static void test_a_readmission_has_one_step(void **state) {
     assert_int_equal(policy_plan(s, 0, EXECUTION_READMIT, EAST, 0, &view, &plan), CORE_GATE);
 }
 
-static void test_who_is_not_readmitted(void **state) {
+TEST(test_who_is_not_readmitted, ADOPTED) {
     struct scene *scene = kept_scene(state);
     struct mongo_member *m = &scene->facts.members[W1];
     const struct mongo_member well = *m;
@@ -531,29 +531,4 @@ static void test_who_is_not_readmitted(void **state) {
     gone(scene, W2, 9000);
     gone(scene, X1, 9000);
     assert_string_equal(refusal(scene, "w1:27017"), nothing_goes);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_a_declaration),
-        ADOPTED(test_nothing_happens_by_itself),
-        ADOPTED(test_a_declaration_that_nothing_needs),
-        ADOPTED(test_an_automatic_move_declares_nobody),
-        ADOPTED(test_a_forced_move),
-        ADOPTED(test_it_is_sent_once),
-        ADOPTED(test_what_a_read_says),
-        ADOPTED(test_cancelled_before_it_is_sent),
-        ADOPTED(test_it_is_not_released),
-        ADOPTED(test_the_voter_that_knows_least),
-        ADOPTED(test_who_is_left_out),
-        ADOPTED(test_the_old_side_is_left_alone),
-        ADOPTED(test_fences_of_an_earlier_incarnation),
-        ADOPTED(test_left_out_again),
-        ADOPTED(test_readmission),
-        ADOPTED(test_a_readmission_that_gets_nowhere),
-        ADOPTED(test_one_that_was_left_out),
-        ADOPTED(test_a_readmission_has_one_step),
-        ADOPTED(test_who_is_not_readmitted),
-    };
-    return cmocka_run_group_tests_name("forced", tests, NULL, NULL);
 }

@@ -99,7 +99,7 @@ static void make_ready(struct group *group) {
     }
 }
 
-static void test_each_gate(void **state) {
+TEST(test_each_gate) {
     bool seen[GATE_COUNT] = {false};
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct group group;
@@ -126,10 +126,9 @@ static void test_each_gate(void **state) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         assert_true(seen[gate] || gate_is_of_set((enum gate)gate));
     }
-    (void)state;
 }
 
-static void test_approval_opens_mode(void **state) {
+TEST(test_approval_opens_mode, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     group->state->spec.services[0].mode = MODE_ADVISE;
@@ -143,7 +142,7 @@ static void test_approval_opens_mode(void **state) {
     assert_true((read_gates(group, true, 0) & GATE_BIT(GATE_MODE)) != 0);
 }
 
-static void test_no_target_and_nothing_adopted(void **state) {
+TEST(test_no_target_and_nothing_adopted, OPENED) {
     struct group *group = *state;
     uint32_t failing =
         policy_read_gates(group->state, &group->input, 0, NONE_INDEX, true, 0, NULL, gates);
@@ -153,7 +152,7 @@ static void test_no_target_and_nothing_adopted(void **state) {
     assert_int_equal(gates[GATE_TARGET_READY].result, GATE_NOT_APPLICABLE);
 }
 
-static void test_words(void **state) {
+TEST(test_words) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         const char *word = gate_word((enum gate)gate);
         assert_int_equal(gate_from_word(word), gate);
@@ -188,15 +187,4 @@ static void test_words(void **state) {
         assert_string_not_equal(command_kind_text((enum command_kind)kind), "?");
     }
     assert_string_equal(command_kind_text((enum command_kind)0), "?");
-    (void)state;
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_gate),
-        ADOPTED(test_approval_opens_mode),
-        OPENED(test_no_target_and_nothing_adopted),
-        cmocka_unit_test(test_words),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

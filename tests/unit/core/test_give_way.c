@@ -36,9 +36,8 @@ static void assert_takes_over(struct group *group, uint32_t to) {
     assert_int_equal(group_execution(group)->to, to);
 }
 
-static void test_only_the_records_of_the_next_failover_wait_for_the_debt(void **state) {
+TEST(test_only_the_records_of_the_next_failover_wait_for_the_debt, PLAY) {
     struct group *group = open_switched(0);
-    (void)state;
     swap_health(group);
     assert_int_equal(debts_count(group_service(group)), 1);
     assert_takes_over(group, EAST); /* no user was moved, so `cooldown` doesn't hold it */
@@ -55,9 +54,8 @@ static void test_only_the_records_of_the_next_failover_wait_for_the_debt(void **
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
-static void test_records_that_were_never_sent_leave_no_debt(void **state) {
+TEST(test_records_that_were_never_sent_leave_no_debt, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_DNS);
     play_kill(group, WEST);
@@ -67,9 +65,8 @@ static void test_records_that_were_never_sent_leave_no_debt(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
-static void test_sent_records_and_a_sent_latch_both_become_debts(void **state) {
+TEST(test_sent_records_and_a_sent_latch_both_become_debts, PLAY) {
     struct group *group = open_switched(WITH_LATCH);
-    (void)state;
     (void)send_latch(group);
     swap_health(group);
     assert_takes_over(group, EAST);
@@ -81,9 +78,8 @@ static void test_sent_records_and_a_sent_latch_both_become_debts(void **state) {
 }
 
 /* The move itself stays open all the time, since Route 53 never reports its change in sync. */
-static void test_cooldown_holds_the_way_back_once_the_records_are_accepted(void **state) {
+TEST(test_cooldown_holds_the_way_back_once_the_records_are_accepted, PLAY) {
     struct group *group = open_switched(0);
-    (void)state;
     play_next(group);
     assert_int_equal(play_step(group, STEP_DNS)->phase, STEP_ACCEPTED);
     assert_int_equal(move_users_region(group_service(group)), WEST);
@@ -93,9 +89,8 @@ static void test_cooldown_holds_the_way_back_once_the_records_are_accepted(void 
     assert_true(play_lead(group, 4 * CONFIRM_S));
 }
 
-static void test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region(void **state) {
+TEST(test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region, PLAY) {
     struct group *group = open_switched(WITH_LATCH);
-    (void)state;
     play_next(group);
     play_next(group);
     assert_int_equal(play_step(group, STEP_DNS)->phase, STEP_DONE);
@@ -105,8 +100,7 @@ static void test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region(vo
     assert_true(play_lead(group, 4 * CONFIRM_S));
 }
 
-static void test_only_an_armed_latch_starts_the_cooldown(void **state) {
-    (void)state;
+TEST(test_only_an_armed_latch_starts_the_cooldown, PLAY) {
     for (uint32_t is_armed = 0; is_armed < 2; is_armed++) {
         struct group *group = open_switched(WITH_LATCH);
         struct command_step latch = send_latch(group);
@@ -118,9 +112,8 @@ static void test_only_an_armed_latch_starts_the_cooldown(void **state) {
 }
 
 /* The latch sends users home or to the west, so it has moved none of them to the north. */
-static void test_the_latch_moves_no_users_to_a_third_region(void **state) {
+TEST(test_the_latch_moves_no_users_to_a_third_region, PLAY) {
     struct group *group = play_open(WITH_LATCH | WITH_MORE_REGIONS);
-    (void)state;
     play_kill(group, WEST);
     play_failover(group);
     assert_int_equal(group_execution(group)->to, NORTH);
@@ -134,10 +127,9 @@ static void test_the_latch_moves_no_users_to_a_third_region(void **state) {
     assert_takes_over(group, EAST); /* `cooldown` hasn't begun */
 }
 
-static void test_max_moves_holds_the_way_back_until_its_window_has_passed(void **state) {
+TEST(test_max_moves_holds_the_way_back_until_its_window_has_passed, PLAY) {
     struct group *group = open_switched(0);
     struct spec_policy *policy = &group->state->spec.services[0].policy;
-    (void)state;
     policy->max_moves = 1;
     policy->max_moves_window_ms = 600000;
     swap_health(group);
@@ -145,9 +137,8 @@ static void test_max_moves_holds_the_way_back_until_its_window_has_passed(void *
     assert_true(play_lead(group, 4 * CONFIRM_S));
 }
 
-static void test_a_failover_by_a_person_gives_way_only_to_a_person(void **state) {
+TEST(test_a_failover_by_a_person_gives_way_only_to_a_person, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_order(group, EXECUTION_FAILOVER, WEST);
     play_until(group, STEP_SWITCH);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_IN_PROGRESS);
@@ -160,9 +151,8 @@ static void test_a_failover_by_a_person_gives_way_only_to_a_person(void **state)
     play_assert_arrives(group, EAST);
 }
 
-static void test_a_move_home_that_cannot_begin_gives_way_to_a_person(void **state) {
+TEST(test_a_move_home_that_cannot_begin_gives_way_to_a_person, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     (void)play_begin_run(group);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -174,9 +164,8 @@ static void test_a_move_home_that_cannot_begin_gives_way_to_a_person(void **stat
     play_assert_arrives(group, WEST);
 }
 
-static void test_a_move_does_not_give_way_while_its_forced_config_is_under_way(void **state) {
+TEST(test_a_move_does_not_give_way_while_its_forced_config_is_under_way, PLAY) {
     struct group *group = play_open(WITH_SET);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_DNS);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -191,19 +180,17 @@ static void test_a_move_does_not_give_way_while_its_forced_config_is_under_way(v
     assert_false(move_holds_failover(group_service(group), false));
 }
 
-static void test_a_move_does_not_give_way_without_room_for_its_debts(void **state) {
+TEST(test_a_move_does_not_give_way_without_room_for_its_debts, PLAY) {
     struct group *group = open_switched(0);
-    (void)state;
     group_service(group)->debt_count = DEBT_MAX - 2;
     assert_false(move_holds_failover(group_service(group), true));
     group_service(group)->debt_count++;
     assert_true(move_holds_failover(group_service(group), true));
 }
 
-static void test_without_zones_the_switch_starts_the_cooldown(void **state) {
+TEST(test_without_zones_the_switch_starts_the_cooldown, PLAY) {
     struct group *group = play_open(WITH_COPIES);
     struct spec_service *spec = &group->state->spec.services[0];
-    (void)state;
     spec->zone_count = spec->record_count = 0;
     play_failover(group);
     assert_int_equal(play_start(group, STEP_CAPACITY), CORE_OK);
@@ -215,9 +202,8 @@ static void test_without_zones_the_switch_starts_the_cooldown(void **state) {
     assert_int_equal(group_service(group)->last_move_end_ms, group->state->time_ms);
 }
 
-static void test_errors_open_no_window_while_the_move_arrives(void **state) {
+TEST(test_errors_open_no_window_while_the_move_arrives, PLAY) {
     struct group *group = open_switched(0);
-    (void)state;
     play_revive(group, EAST);
     play_errors(group, WEST, ERRORS_TOO_MANY, false);
     play_errors(group, EAST, ERRORS_FEW, true);
@@ -228,9 +214,8 @@ static void test_errors_open_no_window_while_the_move_arrives(void **state) {
     assert_true(has_suspect(group));
 }
 
-static void test_the_window_outlasts_steps_and_a_cancel_of_the_move(void **state) {
+TEST(test_the_window_outlasts_steps_and_a_cancel_of_the_move, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_failover(group);
     play_until(group, STEP_DNS);
     play_vote(group, WEST, OPINION_DOWN);
@@ -244,9 +229,8 @@ static void test_the_window_outlasts_steps_and_a_cancel_of_the_move(void **state
     assert_false(play_lead(group, 2 * COOLDOWN_S)); /* a person has left it half-moved */
 }
 
-static void test_an_undo_gives_way_when_the_origin_dies(void **state) {
+TEST(test_an_undo_gives_way_when_the_origin_dies, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK | WITH_MORE_REGIONS);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     (void)play_begin_run(group);
     play_kill(group, WEST);
@@ -258,9 +242,8 @@ static void test_an_undo_gives_way_when_the_origin_dies(void **state) {
     play_assert_arrives(group, NORTH);
 }
 
-static void test_a_takeover_that_lapses_is_decided_again(void **state) {
+TEST(test_a_takeover_that_lapses_is_decided_again, PLAY) {
     struct group *group = open_switched(0);
-    (void)state;
     swap_health(group);
     assert_takes_over(group, EAST);
     assert_int_equal(group_leader(group, 3), CORE_OK);
@@ -272,9 +255,8 @@ static void test_a_takeover_that_lapses_is_decided_again(void **state) {
 }
 
 /* Nobody else would put the records right, or give the lease to anybody. */
-static void test_a_takeover_is_undone_rather_than_ended(void **state) {
+TEST(test_a_takeover_is_undone_rather_than_ended, PLAY) {
     struct group *group = open_switched(WITH_COPIES);
-    (void)state;
     swap_health(group);
     assert_takes_over(group, EAST);
     play_next(group);
@@ -287,9 +269,8 @@ static void test_a_takeover_is_undone_rather_than_ended(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
-static void test_errors_do_not_hold_a_takeover(void **state) {
+TEST(test_errors_do_not_hold_a_takeover, PLAY) {
     struct group *group = open_switched(0);
-    (void)state;
     swap_health(group);
     assert_takes_over(group, EAST);
     play_next(group);
@@ -299,9 +280,8 @@ static void test_errors_do_not_hold_a_takeover(void **state) {
 }
 
 /* The takeover's origin is the west, but the records still name the east. */
-static void test_records_leave_only_a_dead_region_for_one_that_is_down(void **state) {
+TEST(test_records_leave_only_a_dead_region_for_one_that_is_down, PLAY) {
     struct group *group = open_switched(WITH_MORE_REGIONS);
-    (void)state;
     play_kill(group, WEST);
     assert_takes_over(group, NORTH);
     play_until(group, STEP_DNS);
@@ -311,9 +291,8 @@ static void test_records_leave_only_a_dead_region_for_one_that_is_down(void **st
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
 }
 
-static void test_a_cold_region_is_probed_while_the_records_name_it(void **state) {
+TEST(test_a_cold_region_is_probed_while_the_records_name_it, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
-    (void)state;
     play_order(group, EXECUTION_FAILOVER, WEST);
     play_vote(group, WEST, OPINION_UP);
     play_until_sent(group, STEP_DNS);
@@ -325,9 +304,8 @@ static void test_a_cold_region_is_probed_while_the_records_name_it(void **state)
 }
 
 /* After the switch the east is a cold standby, but one that is probed and known to be down. */
-static void test_no_failover_goes_back_to_a_cold_origin_that_is_down(void **state) {
+TEST(test_no_failover_goes_back_to_a_cold_origin_that_is_down, PLAY) {
     struct group *group = play_open(WITH_COLD);
-    (void)state;
     play_failover(group);
     play_vote(group, WEST, OPINION_UP);
     play_until_sent(group, STEP_DNS);
@@ -339,9 +317,8 @@ static void test_no_failover_goes_back_to_a_cold_origin_that_is_down(void **stat
     assert_takes_over(group, EAST);
 }
 
-static void test_the_records_of_a_cancelled_move_stay_in_the_living_region(void **state) {
+TEST(test_the_records_of_a_cancelled_move_stay_in_the_living_region, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_DNS);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -351,9 +328,8 @@ static void test_the_records_of_a_cancelled_move_stay_in_the_living_region(void 
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
 }
 
-static void test_a_cancel_does_not_hide_where_the_users_are(void **state) {
+TEST(test_a_cancel_does_not_hide_where_the_users_are, PLAY) {
     struct group *group = play_open(WITH_MORE_REGIONS);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_DNS);
     play_kill(group, WEST);
@@ -364,9 +340,8 @@ static void test_a_cancel_does_not_hide_where_the_users_are(void **state) {
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
 }
 
-static void test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held(void **state) {
+TEST(test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_DNS);
     play_kill(group, WEST);
@@ -377,10 +352,9 @@ static void test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held(
     play_assert_turns(group, TURN_UNDO, WEST);
 }
 
-static void test_the_second_zone_follows_the_first_out_of_a_dead_region(void **state) {
+TEST(test_the_second_zone_follows_the_first_out_of_a_dead_region, PLAY) {
     struct group *group = play_open(0);
     struct spec_service *spec = &group->state->spec.services[0];
-    (void)state;
     spec->zones[spec->zone_count++] = spec->zones[0];
     play_failover(group);
     play_wait(group, CONFIRM_S);
@@ -391,36 +365,4 @@ static void test_the_second_zone_follows_the_first_out_of_a_dead_region(void **s
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_NONE);
     play_vote(group, EAST, OPINION_UP);
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAY(test_the_second_zone_follows_the_first_out_of_a_dead_region),
-        PLAY(test_a_cancel_does_not_hide_where_the_users_are),
-        PLAY(test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held),
-        PLAY(test_only_the_records_of_the_next_failover_wait_for_the_debt),
-        PLAY(test_records_that_were_never_sent_leave_no_debt),
-        PLAY(test_sent_records_and_a_sent_latch_both_become_debts),
-        PLAY(test_cooldown_holds_the_way_back_once_the_records_are_accepted),
-        PLAY(test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region),
-        PLAY(test_only_an_armed_latch_starts_the_cooldown),
-        PLAY(test_the_latch_moves_no_users_to_a_third_region),
-        PLAY(test_max_moves_holds_the_way_back_until_its_window_has_passed),
-        PLAY(test_a_failover_by_a_person_gives_way_only_to_a_person),
-        PLAY(test_a_move_home_that_cannot_begin_gives_way_to_a_person),
-        PLAY(test_a_move_does_not_give_way_while_its_forced_config_is_under_way),
-        PLAY(test_a_move_does_not_give_way_without_room_for_its_debts),
-        PLAY(test_without_zones_the_switch_starts_the_cooldown),
-        PLAY(test_errors_open_no_window_while_the_move_arrives),
-        PLAY(test_the_window_outlasts_steps_and_a_cancel_of_the_move),
-        PLAY(test_an_undo_gives_way_when_the_origin_dies),
-        PLAY(test_a_takeover_that_lapses_is_decided_again),
-        PLAY(test_a_takeover_is_undone_rather_than_ended),
-        PLAY(test_errors_do_not_hold_a_takeover),
-        PLAY(test_records_leave_only_a_dead_region_for_one_that_is_down),
-        PLAY(test_a_cold_region_is_probed_while_the_records_name_it),
-        PLAY(test_no_failover_goes_back_to_a_cold_origin_that_is_down),
-        PLAY(test_the_records_of_a_cancelled_move_stay_in_the_living_region),
-    };
-    return cmocka_run_group_tests_name("giving way", tests, NULL, NULL);
 }

@@ -78,7 +78,7 @@ static void expect_row(enum mongo_case set_case, uint64_t lost_ms, uint64_t lost
 
 /* --- whoever is elected has all that a majority acknowledged --- */
 
-static void test_a_handover(void **state) {
+TEST(test_a_handover, ADOPTED) {
     begin_scene(state);
     west_is_behind(4200);
     failover(0);
@@ -86,7 +86,7 @@ static void test_a_handover(void **state) {
     expect_row(MONGO_CASE_HANDOVER, 0, 0);
 }
 
-static void test_an_election(void **state) {
+TEST(test_an_election, ADOPTED) {
     begin_scene(state);
     west_is_behind(4200);
     lose(BIT(E1) | BIT(E2));
@@ -95,14 +95,14 @@ static void test_an_election(void **state) {
     expect_row(MONGO_CASE_ELECTION, 0, 0);
 }
 
-static void test_an_automatic_move(void **state) {
+TEST(test_an_automatic_move, ADOPTED) {
     begin_scene(state);
     assert_int_equal(group_do(group, group_await_decide(group, WITHOUT_EAST, east_down)), CORE_OK);
     group_carry_out(group);
     expect_row(MONGO_CASE_HANDOVER, 0, 0);
 }
 
-static void test_the_primary_is_there_already(void **state) {
+TEST(test_the_primary_is_there_already, ADOPTED) {
     begin_scene(state);
     facts.members[E1].writable = false;
     facts.members[E1].state = MONGO_SECONDARY;
@@ -117,7 +117,7 @@ static void test_the_primary_is_there_already(void **state) {
 
 /* --- forced: what the survivors don't have --- */
 
-static void test_a_forced_move(void **state) {
+TEST(test_a_forced_move, ADOPTED) {
     begin_scene(state);
     west_is_behind(4200);
     lose(LOST);
@@ -127,7 +127,7 @@ static void test_a_forced_move(void **state) {
     expect_row(MONGO_CASE_FORCED, 4200, 550); /* at 130.85 a second */
 }
 
-static void test_who_has_all_that_is_known(void **state) {
+TEST(test_who_has_all_that_is_known, ADOPTED) {
     begin_scene(state);
     lose(LOST);
     failover(LOST);
@@ -135,7 +135,7 @@ static void test_who_has_all_that_is_known(void **state) {
     expect_row(MONGO_CASE_FORCED, 0, 0);
 }
 
-static void test_an_unknown_rate(void **state) {
+TEST(test_an_unknown_rate, ADOPTED) {
     begin_scene(state);
     facts.write_rate_milli = MONGO_RATE_UNKNOWN;
     west_is_behind(4200);
@@ -145,7 +145,7 @@ static void test_an_unknown_rate(void **state) {
     expect_row(MONGO_CASE_FORCED, 4200, UINT64_MAX);
 }
 
-static void test_an_unknown_lag(void **state) {
+TEST(test_an_unknown_lag, ADOPTED) {
     begin_scene(state);
     facts.members[W1].optime.seconds = 0;
     facts.members[W2].optime.seconds = 0;
@@ -158,7 +158,7 @@ static void test_an_unknown_lag(void **state) {
 
 /* If it landed, the survivors elect one of them by themselves, and the move that goes on from there
  * finds an election, or the primary. */
-static void test_a_force_of_which_nobody_knows(void **state) {
+TEST(test_a_force_of_which_nobody_knows, ADOPTED) {
     begin_scene(state);
     west_is_behind(4200);
     lose(LOST);
@@ -169,7 +169,7 @@ static void test_a_force_of_which_nobody_knows(void **state) {
     expect_row(MONGO_CASE_FORCED, 4200, 550);
 }
 
-static void test_a_force_that_was_not_sent(void **state) {
+TEST(test_a_force_that_was_not_sent, ADOPTED) {
     begin_scene(state);
     west_is_behind(4200);
     lose(LOST);
@@ -181,7 +181,7 @@ static void test_a_force_that_was_not_sent(void **state) {
 
 /* --- what made no primary --- */
 
-static void test_a_promotion_that_was_not_sent(void **state) {
+TEST(test_a_promotion_that_was_not_sent, ADOPTED) {
     begin_scene(state);
     lose(BIT(E1) | BIT(E2));
     failover(0);
@@ -194,7 +194,7 @@ static void test_a_promotion_that_was_not_sent(void **state) {
 }
 
 /* It may land late. */
-static void test_a_promotion_that_was_sent(void **state) {
+TEST(test_a_promotion_that_was_sent, ADOPTED) {
     begin_scene(state);
     lose(BIT(E1) | BIT(E2));
     failover(0);
@@ -206,7 +206,7 @@ static void test_a_promotion_that_was_sent(void **state) {
 }
 
 /* The set was first: a read shows it, and nothing is sent. */
-static void test_a_promotion_that_nobody_had_to_send(void **state) {
+TEST(test_a_promotion_that_nobody_had_to_send, ADOPTED) {
     begin_scene(state);
     lose(BIT(E1) | BIT(E2));
     failover(0);
@@ -220,7 +220,7 @@ static void test_a_promotion_that_nobody_had_to_send(void **state) {
     expect_row(MONGO_CASE_ELECTION, 0, 0);
 }
 
-static void test_a_move_that_lapsed(void **state) {
+TEST(test_a_move_that_lapsed, ADOPTED) {
     begin_scene(state);
     assert_int_equal(group_do(group, group_await_decide(group, WITHOUT_EAST, east_down)), CORE_OK);
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 60000), CORE_OK);
@@ -228,7 +228,7 @@ static void test_a_move_that_lapsed(void **state) {
     expect_row(MONGO_CASE_NONE, 0, 0);
 }
 
-static void test_what_would_have_moved(void **state) {
+TEST(test_what_would_have_moved, ADOPTED) {
     begin_scene(state);
     group->state->spec.services[0].mode = MODE_OBSERVE;
     group_run(group, WITHOUT_EAST, east_down, 90, 1000, NULL);
@@ -236,7 +236,7 @@ static void test_what_would_have_moved(void **state) {
     expect_row(MONGO_CASE_NONE, 0, 0);
 }
 
-static void test_what_moves_nothing(void **state) {
+TEST(test_what_moves_nothing, ADOPTED) {
     begin_scene(state);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
     group_carry_out(group);
@@ -257,32 +257,9 @@ static void test_what_moves_nothing(void **state) {
     expect_row(MONGO_CASE_NONE, 0, 0);
 }
 
-static void test_a_service_without_a_set(void **state) {
+TEST(test_a_service_without_a_set, ADOPTED) {
     group = *state;
     failover(0);
     group_carry_out(group);
     expect_row(MONGO_CASE_NONE, 0, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_a_handover),
-        ADOPTED(test_an_election),
-        ADOPTED(test_an_automatic_move),
-        ADOPTED(test_the_primary_is_there_already),
-        ADOPTED(test_a_forced_move),
-        ADOPTED(test_who_has_all_that_is_known),
-        ADOPTED(test_an_unknown_rate),
-        ADOPTED(test_an_unknown_lag),
-        ADOPTED(test_a_force_of_which_nobody_knows),
-        ADOPTED(test_a_force_that_was_not_sent),
-        ADOPTED(test_a_promotion_that_was_not_sent),
-        ADOPTED(test_a_promotion_that_was_sent),
-        ADOPTED(test_a_promotion_that_nobody_had_to_send),
-        ADOPTED(test_a_move_that_lapsed),
-        ADOPTED(test_what_would_have_moved),
-        ADOPTED(test_what_moves_nothing),
-        ADOPTED(test_a_service_without_a_set),
-    };
-    return cmocka_run_group_tests_name("history", tests, NULL, NULL);
 }

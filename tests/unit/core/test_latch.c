@@ -15,7 +15,7 @@ static int setup_latched(void **state) {
     return 0;
 }
 
-#define LATCHED(test) cmocka_unit_test_setup_teardown(test, setup_latched, teardown_group)
+#define LATCHED setup_latched, teardown_group
 
 static const struct step *find_step(const struct group *group, const char *name) {
     const struct execution *execution = group_execution(group);
@@ -43,7 +43,7 @@ static void arm(struct group *group) {
     assert_true(group_service(group)->armed);
 }
 
-static void test_a_move_writes_both(void **state) {
+TEST(test_a_move_writes_both, LATCHED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     const struct step *latch = find_step(group, "dns-latch");
@@ -56,7 +56,7 @@ static void test_a_move_writes_both(void **state) {
 }
 
 /* Its bucket isn't there yet, say. */
-static void test_it_holds_nothing_up(void **state) {
+TEST(test_it_holds_nothing_up, LATCHED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* switch */
@@ -88,7 +88,7 @@ static void move_without_the_latch(struct group *group, const char *to, bool sen
 }
 
 /* Its region is dead, and its object can't be written: the next move can't wait for that. */
-static void test_a_dead_latch_gives_way(void **state) {
+TEST(test_a_dead_latch_gives_way, LATCHED) {
     struct group *group = *state;
     move_without_the_latch(group, "us-west-2", false);
     assert_true(execution_is_open(group_execution(group)));
@@ -103,14 +103,14 @@ static void test_a_dead_latch_gives_way(void **state) {
     assert_int_equal(group->state->moves[group->state->move_count - 1].result, RESULT_RELEASED);
 }
 
-static void test_a_cancel_of_the_latch_alone_is_no_half_move(void **state) {
+TEST(test_a_cancel_of_the_latch_alone_is_no_half_move, LATCHED) {
     struct group *group = *state;
     move_without_the_latch(group, "us-west-2", false);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
     assert_false(group_service(group)->half_moved);
 }
 
-static void test_it_is_armed_until_records_are_written(void **state) {
+TEST(test_it_is_armed_until_records_are_written, LATCHED) {
     struct group *group = *state;
     assert_false(group_service(group)->armed);
     arm(group);
@@ -124,7 +124,7 @@ static void test_it_is_armed_until_records_are_written(void **state) {
 }
 
 /* Nobody would look after an object that still moves traffic. */
-static void test_an_armed_latch_stays_in_the_spec(void **state) {
+TEST(test_an_armed_latch_stays_in_the_spec, LATCHED) {
     struct group *group = *state;
     struct spec *spec = malloc(sizeof *spec);
     assert_non_null(spec);
@@ -142,7 +142,7 @@ static void test_an_armed_latch_stays_in_the_spec(void **state) {
 }
 
 /* Another bucket, or another region of the same name. */
-static void test_an_armed_latch_keeps_its_place(void **state) {
+TEST(test_an_armed_latch_keeps_its_place, LATCHED) {
     struct group *group = *state;
     struct spec *spec = malloc(sizeof *spec);
     assert_non_null(spec);
@@ -158,7 +158,7 @@ static void test_an_armed_latch_keeps_its_place(void **state) {
     free(spec);
 }
 
-static void test_an_arming_that_fails_arms_nothing(void **state) {
+TEST(test_an_arming_that_fails_arms_nothing, LATCHED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_PREPARE, 0), CORE_OK);
     refuse(group, "adopt-latch");
@@ -167,7 +167,7 @@ static void test_an_arming_that_fails_arms_nothing(void **state) {
     assert_false(group_service(group)->armed);
 }
 
-static void test_only_at_home(void **state) {
+TEST(test_only_at_home, LATCHED) {
     struct group *group = *state;
     struct plan plan;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_PREPARE, 0), CORE_NO_REGION);
@@ -183,7 +183,7 @@ static void test_only_at_home(void **state) {
                      CORE_GATE);
 }
 
-static void test_only_an_admin_prepares(void **state) {
+TEST(test_only_an_admin_prepares, LATCHED) {
     struct group *group = *state;
     struct command *command = group_new_move(group, "us-east-1", EXECUTION_PREPARE, 0);
     assert_int_equal(command->kind, COMMAND_ADOPT);
@@ -191,7 +191,7 @@ static void test_only_an_admin_prepares(void **state) {
     assert_int_equal(group_do(group, command), CORE_MALFORMED);
 }
 
-static void test_plans_of_preparing(void **state) {
+TEST(test_plans_of_preparing, LATCHED) {
     struct group *group = *state;
     const struct state *s = group->state;
     struct plan plan;
@@ -213,7 +213,7 @@ static void test_plans_of_preparing(void **state) {
 }
 
 /* What was released there is burnt in the object. */
-static void test_a_debt_at_the_latch(void **state) {
+TEST(test_a_debt_at_the_latch, LATCHED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     while (find_step(group, "dns-latch")->phase != STEP_ATTEMPTED) {
@@ -236,7 +236,7 @@ static void test_a_debt_at_the_latch(void **state) {
     assert_int_equal(group_service(group)->debt_count, 0);
 }
 
-static void test_plans_with_a_debt_at_the_latch(void **state) {
+TEST(test_plans_with_a_debt_at_the_latch, LATCHED) {
     struct group *group = *state;
     const struct state *s = group->state;
     struct service *service = group_service(group);
@@ -271,7 +271,7 @@ static void owe_the_zone(struct group *group) {
     assert_int_equal(group_service(group)->debt_count, 1);
 }
 
-static void test_a_debt_at_a_zone_holds_only_the_records(void **state) {
+TEST(test_a_debt_at_a_zone_holds_only_the_records, LATCHED) {
     struct group *group = *state;
     owe_the_zone(group);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -303,7 +303,7 @@ static bool switch_waits_for_debt(const struct group *group, enum execution_kind
     return waits;
 }
 
-static void test_which_moves_pass_a_debt_at_a_zone(void **state) {
+TEST(test_which_moves_pass_a_debt_at_a_zone, LATCHED) {
     struct group *group = *state;
     owe_the_zone(group);
     assert_false(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
@@ -317,33 +317,11 @@ static void test_which_moves_pass_a_debt_at_a_zone(void **state) {
     assert_true(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
 }
 
-static void test_it_waits_for_its_level(void **state) {
+TEST(test_it_waits_for_its_level, LATCHED) {
     struct group *group = *state;
     assert_string_equal(spec_beyond_level(&group->state->spec, 1), "`latch`");
     assert_null(spec_beyond_level(&group->state->spec, 2));
     group->state->spec.services[0].policy.switchover_needs_dns = true;
     assert_string_equal(spec_beyond_level(&group->state->spec, 2), "`switchover_needs_dns`");
     assert_null(spec_beyond_level(&group->state->spec, 3));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LATCHED(test_a_move_writes_both),
-        LATCHED(test_it_holds_nothing_up),
-        LATCHED(test_a_dead_latch_gives_way),
-        LATCHED(test_a_cancel_of_the_latch_alone_is_no_half_move),
-        LATCHED(test_it_is_armed_until_records_are_written),
-        LATCHED(test_an_armed_latch_stays_in_the_spec),
-        LATCHED(test_an_armed_latch_keeps_its_place),
-        LATCHED(test_an_arming_that_fails_arms_nothing),
-        LATCHED(test_only_at_home),
-        LATCHED(test_only_an_admin_prepares),
-        LATCHED(test_plans_of_preparing),
-        LATCHED(test_a_debt_at_the_latch),
-        LATCHED(test_plans_with_a_debt_at_the_latch),
-        LATCHED(test_a_debt_at_a_zone_holds_only_the_records),
-        LATCHED(test_which_moves_pass_a_debt_at_a_zone),
-        LATCHED(test_it_waits_for_its_level),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static void carry_out_one(struct group *group, enum command_kind kind) {
     assert_int_equal(group_do(group, command), CORE_OK);
 }
 
-static void test_without_a_lease(void **state) {
+TEST(test_without_a_lease, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(holder(group), NONE_INDEX);
     assert_false(lease_must_run_out(group->state, 0, WEST));
@@ -34,7 +34,7 @@ static void test_without_a_lease(void **state) {
     assert_int_equal(group_execution(group)->steps[0].kind, STEP_SWITCH);
 }
 
-static void test_not_before_it_is_adopted(void **state) {
+TEST(test_not_before_it_is_adopted, OPENED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_int_equal(holder(group), NONE_INDEX);
@@ -46,7 +46,7 @@ static void test_not_before_it_is_adopted(void **state) {
 }
 
 /* From DECIDE on the old region gets none; the new one from the switch on. */
-static void test_a_move(void **state) {
+TEST(test_a_move, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_int_equal(holder(group), EAST);
@@ -76,7 +76,7 @@ static void test_a_move(void **state) {
     assert_int_equal(holder(group), WEST);
 }
 
-static void test_an_intent_with_something_in_it(void **state) {
+TEST(test_an_intent_with_something_in_it, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -85,7 +85,7 @@ static void test_an_intent_with_something_in_it(void **state) {
     assert_int_equal(group_step(group, COMMAND_INTENT, &fields), CORE_MALFORMED);
 }
 
-static void test_a_cancel_gives_it_back(void **state) {
+TEST(test_a_cancel_gives_it_back, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -97,7 +97,7 @@ static void test_a_cancel_gives_it_back(void **state) {
 }
 
 /* An operator's word that nobody writes there. */
-static void test_a_release(void **state) {
+TEST(test_a_release, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -110,7 +110,7 @@ static void test_a_release(void **state) {
 }
 
 /* A shorter lease doesn't shorten the wait until one was outlasted. */
-static void test_a_shortened_lease(void **state) {
+TEST(test_a_shortened_lease, ADOPTED) {
     struct group *group = *state;
     const struct service *service = group_service(group);
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
@@ -131,7 +131,7 @@ static void test_a_shortened_lease(void **state) {
 }
 
 /* An adoption of where it is already takes nothing away, and proves nothing about grants. */
-static void test_an_adoption_of_where_it_is(void **state) {
+TEST(test_an_adoption_of_where_it_is, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_int_equal(set_lease(group, 1000), CORE_OK);
@@ -149,7 +149,7 @@ static void test_an_adoption_of_where_it_is(void **state) {
 
 /* The wait begins with the intent: a failover isn't lost because it takes longer than evidence may
  * be old. */
-static void test_an_automatic_move_begins_at_once(void **state) {
+TEST(test_an_automatic_move_begins_at_once, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
     assert_true(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_decided));
@@ -164,19 +164,4 @@ static void test_an_automatic_move_begins_at_once(void **state) {
     group_carry_out(group);
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
     assert_int_equal(holder(group), WEST);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_without_a_lease),
-        OPENED(test_not_before_it_is_adopted),
-        ADOPTED(test_a_move),
-        ADOPTED(test_an_intent_with_something_in_it),
-        ADOPTED(test_a_cancel_gives_it_back),
-        ADOPTED(test_a_release),
-        ADOPTED(test_a_shortened_lease),
-        ADOPTED(test_an_adoption_of_where_it_is),
-        ADOPTED(test_an_automatic_move_begins_at_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

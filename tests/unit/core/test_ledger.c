@@ -58,7 +58,7 @@ static void switch_to_west(struct group *group) {
     assert_string_equal(open_one(group)->active, "us-west-2");
 }
 
-static void test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done(void **state) {
+TEST(test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done, ADOPTED) {
     struct group *group = *state;
     group->state->spec.services[0].records[0].ttl_s = 20;
     pass(group, 60 * SECOND);
@@ -79,7 +79,7 @@ static void test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done(v
     assert_int_equal(open_one(group)->began_wall_ms, 0);
 }
 
-static void test_one_observer_and_a_standby_make_no_outage(void **state) {
+TEST(test_one_observer_and_a_standby_make_no_outage, ADOPTED) {
     static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     struct group *group = *state;
     assert_int_equal(group_opinion(group, EU, EAST, OPINION_DOWN), CORE_OK);
@@ -88,7 +88,7 @@ static void test_one_observer_and_a_standby_make_no_outage(void **state) {
     assert_int_equal(group->state->outage_count + open_one(group)->began_wall_ms, 0);
 }
 
-static void test_outages_neither_overlap_nor_precede_the_ledger(void **state) {
+TEST(test_outages_neither_overlap_nor_precede_the_ledger, ADOPTED) {
     struct group *group = *state;
     uint64_t earliest_ms = group_service(group)->watched_wall_ms;
     for (uint32_t i = 0; i < OUTAGE_MAX + 2; i++) {
@@ -108,7 +108,7 @@ static void test_outages_neither_overlap_nor_precede_the_ledger(void **state) {
     assert_int_equal(last(group)->ended_wall_ms, last(group)->began_wall_ms);
 }
 
-static void test_refused_dns_keeps_the_outage_open_until_a_repair(void **state) {
+TEST(test_refused_dns_keeps_the_outage_open_until_a_repair, ADOPTED) {
     struct group *group = *state;
     switch_to_west(group);
     struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
@@ -120,7 +120,7 @@ static void test_refused_dns_keeps_the_outage_open_until_a_repair(void **state) 
     assert_int_equal(group->state->outage_count, 1);
 }
 
-static void test_records_by_a_person_end_the_outage(void **state) {
+TEST(test_records_by_a_person_end_the_outage, ADOPTED) {
     struct group *group = *state;
     switch_to_west(group);
     struct command_step refused = {.step = place_of(group, "dns"), .outcome = STEP_REFUSED};
@@ -130,7 +130,7 @@ static void test_records_by_a_person_end_the_outage(void **state) {
     assert_int_equal(group->state->outage_count, 1);
 }
 
-static void test_an_armed_latch_ends_the_outage_without_the_records(void **state) {
+TEST(test_an_armed_latch_ends_the_outage_without_the_records, ADOPTED) {
     struct group *group = *state;
     change_spec(group, spec_add_latch);
     group_service(group)->armed = true;
@@ -141,7 +141,7 @@ static void test_an_armed_latch_ends_the_outage_without_the_records(void **state
     assert_int_equal(last(group)->ttl_ms, 40 * SECOND);
 }
 
-static void test_a_latch_that_is_not_armed_moves_no_user(void **state) {
+TEST(test_a_latch_that_is_not_armed_moves_no_user, ADOPTED) {
     struct group *group = *state;
     change_spec(group, spec_add_latch);
     switch_to_west(group);
@@ -151,7 +151,7 @@ static void test_a_latch_that_is_not_armed_moves_no_user(void **state) {
     assert_true(open_one(group)->awaits_traffic);
 }
 
-static void test_a_destination_that_is_down_serves_nobody(void **state) {
+TEST(test_a_destination_that_is_down_serves_nobody, ADOPTED) {
     struct group *group = *state;
     switch_to_west(group);
     assert_true(group_run(group, WITHOUT_EAST, both_down, 35, SECOND, NULL));
@@ -161,7 +161,7 @@ static void test_a_destination_that_is_down_serves_nobody(void **state) {
     assert_int_equal(group->state->outage_count, 1);
 }
 
-static void test_errors_that_move_the_service_are_one_outage(void **state) {
+TEST(test_errors_that_move_the_service_are_one_outage, ADOPTED) {
     struct group *group = *state;
     group->errors[EAST] = ERRORS_TOO_MANY;
     group->is_better[WEST] = true;
@@ -173,7 +173,7 @@ static void test_errors_that_move_the_service_are_one_outage(void **state) {
     assert_true(last(group)->ended_wall_ms - last(group)->began_wall_ms >= 30 * SECOND);
 }
 
-static void test_a_release_ends_the_record(void **state) {
+TEST(test_a_release_ends_the_record, ADOPTED) {
     struct group *group = *state;
     lose_east(group, 0);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_RELEASE, 0), CORE_OK);
@@ -214,7 +214,7 @@ static void run(struct group *group, const char *runbook, enum run_step_phase en
     }
 }
 
-static void test_backups_and_drills_are_counted_by_day(void **state) {
+TEST(test_backups_and_drills_are_counted_by_day, ADOPTED) {
     struct group *group = *state;
     const struct run_day *days = group->state->run_days;
     change_spec(group, add_runbooks);
@@ -244,7 +244,7 @@ static void add_hourly_backup(struct spec *spec) {
         (struct spec_schedule){.kind = SCHEDULE_EVERY, .every_ms = HOUR};
 }
 
-static void test_missed_backups_are_counted(void **state) {
+TEST(test_missed_backups_are_counted, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_hourly_backup);
     see_all_up(group);
@@ -257,7 +257,7 @@ static void expect_backups(const struct group *group, struct run_tally expected)
     assert_memory_equal(&group->state->run_days[0].backups, &expected, sizeof expected);
 }
 
-static void test_a_backup_that_a_move_stops_is_missed(void **state) {
+TEST(test_a_backup_that_a_move_stops_is_missed, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_runbooks);
     begin_run(group, "backup");
@@ -274,7 +274,7 @@ static void add_backup_that_scales(struct spec *spec) {
         (struct spec_run_step){.kind = RUN_RESTART, .text = "web"};
 }
 
-static void test_a_backup_that_a_new_spec_stops_is_missed(void **state) {
+TEST(test_a_backup_that_a_new_spec_stops_is_missed, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_backup_that_scales);
     begin_run(group, "backup");
@@ -292,7 +292,7 @@ static void fill_all_places_with_backups(struct group *group) {
     group->state->run_count = RUN_MAX;
 }
 
-static void test_a_backup_that_loses_its_place_is_missed(void **state) {
+TEST(test_a_backup_that_loses_its_place_is_missed, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_runbooks);
     fill_all_places_with_backups(group);
@@ -307,7 +307,7 @@ static void add_before_switch(struct spec *spec) {
     spec->services[0].runbooks[COUNTS_AS_RUN].timeout_ms = HOUR;
 }
 
-static void test_a_backup_whose_place_a_move_takes_is_missed(void **state) {
+TEST(test_a_backup_whose_place_a_move_takes_is_missed, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_before_switch);
     fill_all_places_with_backups(group);
@@ -318,7 +318,7 @@ static void test_a_backup_whose_place_a_move_takes_is_missed(void **state) {
     expect_backups(group, (struct run_tally){.missed = 1});
 }
 
-static void test_a_backup_has_no_next_time_until_its_schedule_counts(void **state) {
+TEST(test_a_backup_has_no_next_time_until_its_schedule_counts, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_hourly_backup);
     assert_int_equal(schedule_next_run_ms(group->state, 0, COUNTS_AS_BACKUP, group->wall_ms), 0);
@@ -327,7 +327,7 @@ static void test_a_backup_has_no_next_time_until_its_schedule_counts(void **stat
                      (group->wall_ms / HOUR + 1) * HOUR);
 }
 
-static void test_an_aborted_backup_is_bad(void **state) {
+TEST(test_an_aborted_backup_is_bad, ADOPTED) {
     struct group *group = *state;
     change_spec(group, add_runbooks);
     begin_run(group, "backup");
@@ -338,7 +338,7 @@ static void test_an_aborted_backup_is_bad(void **state) {
     expect_backups(group, (struct run_tally){.bad = 1});
 }
 
-static void test_all_of_it_waits_for_feature_level_3(void **state) {
+TEST(test_all_of_it_waits_for_feature_level_3, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = group->supports = 2;
     lose_east(group, 5 * SECOND);
@@ -356,13 +356,12 @@ static void test_all_of_it_waits_for_feature_level_3(void **state) {
     free(spec);
 }
 
-static void test_rules_of_watched_backups(void **state) {
+TEST(test_rules_of_watched_backups, ADOPTED) {
     static const struct spec_backup wrong[] = {{.bucket = "b", .every_ms = 1},
                                                {.name = "a", .bucket = "b/", .every_ms = 1},
                                                {.name = "a", .bucket = "b"}};
     struct spec *spec = spec_example();
     struct spec_service *service = &spec->services[0];
-    (void)state;
     service->backup_count = 1;
     for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++) {
         service->backups[0] = wrong[i];
@@ -376,30 +375,4 @@ static void test_rules_of_watched_backups(void **state) {
     service->record_count = 2;
     assert_int_equal(spec_longest_ttl_ms(service), 60 * SECOND);
     free(spec);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done),
-        ADOPTED(test_one_observer_and_a_standby_make_no_outage),
-        ADOPTED(test_outages_neither_overlap_nor_precede_the_ledger),
-        ADOPTED(test_refused_dns_keeps_the_outage_open_until_a_repair),
-        ADOPTED(test_records_by_a_person_end_the_outage),
-        ADOPTED(test_an_armed_latch_ends_the_outage_without_the_records),
-        ADOPTED(test_a_latch_that_is_not_armed_moves_no_user),
-        ADOPTED(test_a_destination_that_is_down_serves_nobody),
-        ADOPTED(test_errors_that_move_the_service_are_one_outage),
-        ADOPTED(test_a_release_ends_the_record),
-        ADOPTED(test_backups_and_drills_are_counted_by_day),
-        ADOPTED(test_missed_backups_are_counted),
-        ADOPTED(test_a_backup_that_a_move_stops_is_missed),
-        ADOPTED(test_a_backup_that_a_new_spec_stops_is_missed),
-        ADOPTED(test_a_backup_that_loses_its_place_is_missed),
-        ADOPTED(test_a_backup_whose_place_a_move_takes_is_missed),
-        ADOPTED(test_a_backup_has_no_next_time_until_its_schedule_counts),
-        ADOPTED(test_an_aborted_backup_is_bad),
-        ADOPTED(test_all_of_it_waits_for_feature_level_3),
-        ADOPTED(test_rules_of_watched_backups),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

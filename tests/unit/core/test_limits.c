@@ -18,7 +18,7 @@ static enum core_error nodes(struct group *group, uint32_t count) {
     return group_do(group, command);
 }
 
-static void test_nodes(void **state) {
+TEST(test_nodes, OPENED) {
     struct group *group = *state;
     assert_int_equal(nodes(group, 0), CORE_LIMIT);
     assert_int_equal(nodes(group, NODE_MAX + 1), CORE_LIMIT);
@@ -32,7 +32,7 @@ static enum core_error apply_spec(struct group *group, struct spec *spec) {
     return group_spec(group, spec);
 }
 
-static void test_services_and_regions(void **state) {
+TEST(test_services_and_regions, OPENED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     char name[8] = "svc-00";
@@ -67,7 +67,7 @@ static void test_services_and_regions(void **state) {
     free(spec);
 }
 
-static void test_counts_within_a_service(void **state) {
+TEST(test_counts_within_a_service, OPENED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     struct spec_service *service = &spec->services[0];
@@ -107,7 +107,7 @@ static void test_counts_within_a_service(void **state) {
     free(spec);
 }
 
-static void test_revisions(void **state) {
+TEST(test_revisions, OPENED) {
     struct group *group = *state;
     uint64_t indexes[SPEC_REVISION_MAX + 1];
     struct spec *spec = spec_example();
@@ -126,7 +126,7 @@ static void test_revisions(void **state) {
     free(spec);
 }
 
-static void test_spec_text(void **state) {
+TEST(test_spec_text, OPENED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     char *text = calloc(1, SPEC_TEXT_MAX + 1);
@@ -157,7 +157,7 @@ static void test_spec_text(void **state) {
     free(spec);
 }
 
-static void test_overrides(void **state) {
+TEST(test_overrides, ADOPTED) {
     struct group *group = *state;
     for (uint32_t i = 0; i < OVERRIDE_MAX; i++) {
         assert_int_equal(group_override(group, OVERRIDE_VETO, "", i % 2 == 0 ? 0 : 1000 + i),
@@ -169,7 +169,7 @@ static void test_overrides(void **state) {
     assert_int_equal(group->state->override_count, OVERRIDE_MAX / 2);
 }
 
-static void test_events_and_moves(void **state) {
+TEST(test_events_and_moves, ADOPTED) {
     struct group *group = *state;
     struct state *s = group->state;
     uint32_t value = OPINION_DOWN;
@@ -192,7 +192,7 @@ static void test_events_and_moves(void **state) {
     assert_int_equal(s->moves[1].epoch, 2);
 }
 
-static void test_debts(void **state) {
+TEST(test_debts, ADOPTED) {
     struct group *group = *state;
     struct service *service = group_service(group);
     service->debt_count = DEBT_MAX - 1;
@@ -231,7 +231,7 @@ static void test_debts(void **state) {
     assert_int_equal(service->debt_count, DEBT_MAX);
 }
 
-static void test_blobs(void **state) {
+TEST(test_blobs, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
@@ -253,7 +253,7 @@ static void test_blobs(void **state) {
 }
 
 /* Nodes of the first release have no more places, and must hold the same state. */
-static void test_blobs_at_level_1(void **state) {
+TEST(test_blobs_at_level_1, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
@@ -266,7 +266,7 @@ static void test_blobs_at_level_1(void **state) {
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
 }
 
-static void test_indexes_rise(void **state) {
+TEST(test_indexes_rise, ADOPTED) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_EXPIRE);
     command->term = group->term;
@@ -285,7 +285,7 @@ static void test_indexes_rise(void **state) {
     free(command);
 }
 
-static void test_nothing_before_nodes(void **state) {
+TEST(test_nothing_before_nodes) {
     struct state *s = calloc(1, sizeof *s);
     assert_non_null(s);
     state_init(s);
@@ -295,23 +295,4 @@ static void test_nothing_before_nodes(void **state) {
     assert_int_equal(s->applied_index, 1);
     free(command);
     free(s);
-    (void)state;
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        OPENED(test_nodes),
-        OPENED(test_services_and_regions),
-        OPENED(test_counts_within_a_service),
-        OPENED(test_spec_text),
-        OPENED(test_revisions),
-        ADOPTED(test_overrides),
-        ADOPTED(test_events_and_moves),
-        ADOPTED(test_debts),
-        ADOPTED(test_blobs),
-        ADOPTED(test_blobs_at_level_1),
-        ADOPTED(test_indexes_rise),
-        cmocka_unit_test(test_nothing_before_nodes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,7 +17,7 @@ static void release(struct group *group) {
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_a_release(void **state) {
+TEST(test_a_release, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(ask(group, EXECUTION_RELEASE), CORE_OK);
     assert_int_equal(group_execution(group)->step_count, 2);
@@ -33,7 +33,7 @@ static void test_a_release(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_released_is_left_alone(void **state) {
+TEST(test_released_is_left_alone, ADOPTED) {
     struct group *group = *state;
     release(group);
     assert_false(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_suspect));
@@ -45,7 +45,7 @@ static void test_released_is_left_alone(void **state) {
     assert_int_equal(ask(group, EXECUTION_RELEASE), CORE_NOT_ADOPTED);
 }
 
-static void test_adopted_again(void **state) {
+TEST(test_adopted_again, ADOPTED) {
     struct group *group = *state;
     release(group);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_ADOPT, 0), CORE_OK);
@@ -57,7 +57,7 @@ static void test_adopted_again(void **state) {
 }
 
 /* A suspicion ends when its service is let go of. */
-static void test_a_release_under_suspicion(void **state) {
+TEST(test_a_release_under_suspicion, ADOPTED) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     assert_int_equal(ask(group, EXECUTION_RELEASE), CORE_OK);
@@ -67,7 +67,7 @@ static void test_a_release_under_suspicion(void **state) {
 }
 
 /* Only a released service may go from the spec; another of its name begins above its epochs. */
-static void test_it_may_leave_the_spec(void **state) {
+TEST(test_it_may_leave_the_spec, ADOPTED) {
     struct group *group = *state;
     struct spec *empty = spec_example();
     empty->service_count = 0;
@@ -83,7 +83,7 @@ static void test_it_may_leave_the_spec(void **state) {
     assert_int_equal(group_execution(group)->epoch, 3);
 }
 
-static void test_the_fence_was_gone(void **state) {
+TEST(test_the_fence_was_gone, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(ask(group, EXECUTION_RELEASE), CORE_OK);
     struct command *intent = group_next_step(group, 0);
@@ -100,7 +100,7 @@ static void test_the_fence_was_gone(void **state) {
 }
 
 /* Another's fence is not ours to delete. */
-static void test_a_foreign_fence_stays(void **state) {
+TEST(test_a_foreign_fence_stays, ADOPTED) {
     struct group *group = *state;
     static const char *const fences[] = {"staging/nocturnal/5.1/0", "prod/other/5.1/0", "anything"};
     assert_int_equal(ask(group, EXECUTION_RELEASE), CORE_OK);
@@ -111,7 +111,7 @@ static void test_a_foreign_fence_stays(void **state) {
     }
 }
 
-static void test_a_cancelled_release_leaves_it_managed(void **state) {
+TEST(test_a_cancelled_release_leaves_it_managed, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(ask(group, EXECUTION_RELEASE), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* INTENT */
@@ -127,7 +127,7 @@ static void test_a_cancelled_release_leaves_it_managed(void **state) {
     assert_false(group_service(group)->half_moved);
 }
 
-static void test_only_an_admin_releases(void **state) {
+TEST(test_only_an_admin_releases, ADOPTED) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_MOVE); /* an operator's */
     (void)TEXT_COPY(command->move.service, "nocturnal");
@@ -140,7 +140,7 @@ static void test_only_an_admin_releases(void **state) {
     assert_int_equal(command_least_role(COMMAND_ADOPT), ROLE_ADMIN);
 }
 
-static void test_a_repair(void **state) {
+TEST(test_a_repair, ADOPTED) {
     struct group *group = *state;
     uint64_t moved_ms = group_service(group)->last_move_end_ms;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_REPAIR, 0), CORE_NO_REGION);
@@ -155,7 +155,7 @@ static void test_a_repair(void **state) {
 }
 
 /* It takes its time only: nothing is between two regions afterwards. */
-static void test_a_repair_that_fails(void **state) {
+TEST(test_a_repair_that_fails, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(ask(group, EXECUTION_REPAIR), CORE_OK);
     struct command_step refused = {.step = 0, .outcome = STEP_REFUSED};
@@ -164,7 +164,7 @@ static void test_a_repair_that_fails(void **state) {
     assert_false(group_service(group)->half_moved);
 }
 
-static void test_a_repair_ends_half_moved(void **state) {
+TEST(test_a_repair_ends_half_moved, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* switch */
@@ -177,7 +177,7 @@ static void test_a_repair_ends_half_moved(void **state) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_nothing_to_repair(void **state) {
+TEST(test_nothing_to_repair, ADOPTED) {
     struct group *group = *state;
     struct plan plan;
     group->state->spec.services[0].zone_count = 0;
@@ -191,7 +191,7 @@ static void test_nothing_to_repair(void **state) {
 }
 
 /* Debts are settled first: a late request must find nothing to land on. */
-static void test_unsound_plans(void **state) {
+TEST(test_unsound_plans, ADOPTED) {
     struct group *group = *state;
     struct state *s = group->state;
     struct plan plan;
@@ -212,24 +212,4 @@ static void test_unsound_plans(void **state) {
     assert_int_equal(policy_plan(s, 0, EXECUTION_FAILOVER, WEST, 0, NULL, &plan), CORE_OK);
     assert_false(plan_is_sound(s, 0, EXECUTION_REPAIR, WEST, 0, NULL, &plan));
     group_service(group)->debt_count = 0;
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_a_release),
-        ADOPTED(test_released_is_left_alone),
-        ADOPTED(test_adopted_again),
-        ADOPTED(test_a_release_under_suspicion),
-        ADOPTED(test_it_may_leave_the_spec),
-        ADOPTED(test_the_fence_was_gone),
-        ADOPTED(test_a_foreign_fence_stays),
-        ADOPTED(test_a_cancelled_release_leaves_it_managed),
-        ADOPTED(test_only_an_admin_releases),
-        ADOPTED(test_a_repair),
-        ADOPTED(test_a_repair_that_fails),
-        ADOPTED(test_a_repair_ends_half_moved),
-        ADOPTED(test_nothing_to_repair),
-        ADOPTED(test_unsound_plans),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

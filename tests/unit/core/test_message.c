@@ -40,7 +40,7 @@ static void begin_move(struct group *group) {
     }
 }
 
-static void test_beginning_progress_and_end_are_told_once(void **state) {
+TEST(test_beginning_progress_and_end_are_told_once, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(due(group), MESSAGE_NONE); /* the adoption moved nothing */
     begin_move(group);
@@ -61,7 +61,7 @@ static void test_beginning_progress_and_end_are_told_once(void **state) {
     assert_int_equal(due(group), MESSAGE_NONE);
 }
 
-static void test_beginning_is_told_even_when_the_move_is_over(void **state) {
+TEST(test_beginning_is_told_even_when_the_move_is_over, ADOPTED) {
     struct group *group = *state;
     begin_move(group);
     group_carry_out(group);
@@ -70,7 +70,7 @@ static void test_beginning_is_told_even_when_the_move_is_over(void **state) {
     assert_int_equal(due(group), MESSAGE_LAST);
 }
 
-static void test_new_spec_tells_nothing_of_an_old_move(void **state) {
+TEST(test_new_spec_tells_nothing_of_an_old_move, ADOPTED) {
     struct group *group = *state;
     begin_move(group);
     assert_int_equal(tell(group, MESSAGE_FIRST), CORE_OK);
@@ -85,7 +85,7 @@ static void test_new_spec_tells_nothing_of_an_old_move(void **state) {
     assert_int_equal(due(group), MESSAGE_LAST); /* who knows the beginning hears the end */
 }
 
-static void test_stopped_move_is_no_resolution(void **state) {
+TEST(test_stopped_move_is_no_resolution, ADOPTED) {
     struct group *group = *state;
     begin_move(group);
     group_service(group)->execution.phase = EXECUTION_ENDED;
@@ -93,7 +93,7 @@ static void test_stopped_move_is_no_resolution(void **state) {
     assert_int_equal(message_kind_of(group->state, 0, MESSAGE_LAST), MESSAGE_STOPPED);
 }
 
-static void test_late_or_wrong_entries_change_nothing(void **state) {
+TEST(test_late_or_wrong_entries_change_nothing, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(tell(group, MESSAGE_FIRST), CORE_CHANGED); /* nothing has moved */
     struct command *nobody = group_new(COMMAND_TOLD);
@@ -111,7 +111,7 @@ static void test_late_or_wrong_entries_change_nothing(void **state) {
     assert_int_equal(tell(group, 4), CORE_NOT_SUPPORTED);
 }
 
-static void test_names_of_older_moves_make_room(void **state) {
+TEST(test_names_of_older_moves_make_room, ADOPTED) {
     struct group *group = *state;
     char name[NAME_SIZE];
     begin_move(group);
@@ -126,7 +126,7 @@ static void test_names_of_older_moves_make_room(void **state) {
     assert_string_equal(group_service(group)->told[5].receiver, "chat");
 }
 
-static void test_preparing_is_no_news(void **state) {
+TEST(test_preparing_is_no_news, ADOPTED) {
     struct group *group = *state;
     (void)spec_add_capacity(&group->state->spec, "app");
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
@@ -138,7 +138,7 @@ static void test_preparing_is_no_news(void **state) {
     assert_int_equal(due(group), MESSAGE_NONE);
 }
 
-static void test_new_receiver_hears_of_an_open_move(void **state) {
+TEST(test_new_receiver_hears_of_an_open_move, ADOPTED) {
     struct group *group = *state;
     begin_move(group);
     group->state->spec_index = group->index + 1;
@@ -148,7 +148,7 @@ static void test_new_receiver_hears_of_an_open_move(void **state) {
     group_service(group)->told_count = 0;
 }
 
-static void test_delayed_receiver_hears_of_what_lasts(void **state) {
+TEST(test_delayed_receiver_hears_of_what_lasts, ADOPTED) {
     struct group *group = *state;
     begin_move(group);
     group->wall_ms = group_execution(group)->start_wall_ms + DELAY_MS - 1;
@@ -161,7 +161,7 @@ static void test_delayed_receiver_hears_of_what_lasts(void **state) {
     assert_int_equal(due_to(group, "chat", EVERY_MS, DELAY_MS), MESSAGE_LAST);
 }
 
-static void test_delayed_receiver_hears_nothing_of_a_short_move(void **state) {
+TEST(test_delayed_receiver_hears_nothing_of_a_short_move, ADOPTED) {
     struct group *group = *state;
     begin_move(group);
     group_carry_out(group);
@@ -217,7 +217,7 @@ static enum core_error tell_of_run(struct group *group, uint64_t run, uint64_t i
     return group_do(group, command);
 }
 
-static void test_incident_of_a_run_gets_updates_and_an_end(void **state) {
+TEST(test_incident_of_a_run_gets_updates_and_an_end, ADOPTED) {
     struct group *group = *state;
     struct run *run = add_run(group);
     assert_int_equal(due_of(group, run, 0), MESSAGE_NONE);
@@ -235,7 +235,7 @@ static void test_incident_of_a_run_gets_updates_and_an_end(void **state) {
     assert_int_equal(due_of(group, run, 0), MESSAGE_NONE);
 }
 
-static void test_delay_counts_from_each_incident_of_a_run(void **state) {
+TEST(test_delay_counts_from_each_incident_of_a_run, ADOPTED) {
     struct group *group = *state;
     struct run *run = add_run(group);
     go_to(group, run, WORK);
@@ -253,7 +253,7 @@ static void test_delay_counts_from_each_incident_of_a_run(void **state) {
     assert_int_equal(due_of(group, run, DELAY_MS), MESSAGE_FIRST);
 }
 
-static void test_wrong_entries_about_runs_change_nothing(void **state) {
+TEST(test_wrong_entries_about_runs_change_nothing, ADOPTED) {
     struct group *group = *state;
     struct run *run = add_run(group);
     assert_int_equal(tell_of_run(group, 1, 0, MESSAGE_FIRST), CORE_CHANGED);
@@ -267,7 +267,7 @@ static void test_wrong_entries_about_runs_change_nothing(void **state) {
     assert_int_equal(message_told_of_run(run, "chat"), 3);
 }
 
-static void test_full_run_takes_no_further_receiver(void **state) {
+TEST(test_full_run_takes_no_further_receiver, ADOPTED) {
     struct group *group = *state;
     struct run *run = add_run(group);
     go_to(group, run, WORK);
@@ -280,7 +280,7 @@ static void test_full_run_takes_no_further_receiver(void **state) {
     run->told_count = 0;
 }
 
-static void test_move_knows_its_run(void **state) {
+TEST(test_move_knows_its_run, ADOPTED) {
     struct group *group = *state;
     begin_move(group);
     struct run *run = add_run(group);
@@ -289,25 +289,4 @@ static void test_move_knows_its_run(void **state) {
     assert_ptr_equal(message_run_of_move(group->state, 0), run);
     (void)TEXT_COPY(run->service, "other");
     assert_null(message_run_of_move(group->state, 0));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_beginning_progress_and_end_are_told_once),
-        ADOPTED(test_beginning_is_told_even_when_the_move_is_over),
-        ADOPTED(test_new_spec_tells_nothing_of_an_old_move),
-        ADOPTED(test_stopped_move_is_no_resolution),
-        ADOPTED(test_late_or_wrong_entries_change_nothing),
-        ADOPTED(test_names_of_older_moves_make_room),
-        ADOPTED(test_preparing_is_no_news),
-        ADOPTED(test_new_receiver_hears_of_an_open_move),
-        ADOPTED(test_delayed_receiver_hears_of_what_lasts),
-        ADOPTED(test_delayed_receiver_hears_nothing_of_a_short_move),
-        ADOPTED(test_incident_of_a_run_gets_updates_and_an_end),
-        ADOPTED(test_delay_counts_from_each_incident_of_a_run),
-        ADOPTED(test_wrong_entries_about_runs_change_nothing),
-        ADOPTED(test_full_run_takes_no_further_receiver),
-        ADOPTED(test_move_knows_its_run),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

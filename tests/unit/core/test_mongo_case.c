@@ -2,7 +2,7 @@
  * is behind, and what would be lost. */
 #include "mongo_test.h"
 
-static void test_all_is_well(void **state) {
+TEST(test_all_is_well, ADOPTED) {
     struct scene scene = scene_of(state);
     look(&scene);
     assert_int_equal(scene.view.primary, E1);
@@ -18,7 +18,7 @@ static void test_all_is_well(void **state) {
     assert_int_equal(scene.verdict.leaderless_ms, 0);
 }
 
-static void test_cases(void **state) {
+TEST(test_cases, ADOPTED) {
     struct scene scene = scene_of(state);
     gone(&scene, E1, 9000);
     gone(&scene, E2, 9000);
@@ -51,7 +51,7 @@ static void test_cases(void **state) {
     assert_true(scene.verdict.lag_ms == UINT64_MAX);
 }
 
-static void test_the_best_member(void **state) {
+TEST(test_the_best_member, ADOPTED) {
     struct scene scene = scene_of(state);
     member(&scene, W1)->optime.count = 4;
     look(&scene);
@@ -88,7 +88,7 @@ static void old_answer(struct mongo_member *m) {
     m->age_ms = 6001;
 }
 
-static void test_who_is_never_promoted(void **state) {
+TEST(test_who_is_never_promoted, ADOPTED) {
     static void (*const spoil[])(struct mongo_member *) = {hide,       delay,        no_priority,
                                                            no_vote,    make_arbiter, elsewhere,
                                                            recovering, rolling_back, old_answer};
@@ -103,7 +103,7 @@ static void test_who_is_never_promoted(void **state) {
     }
 }
 
-static void test_lag(void **state) {
+TEST(test_lag, ADOPTED) {
     struct scene scene = scene_of(state);
     /* Written a second and a half ago by the primary's clock. */
     for (uint32_t i = W1; i <= W2; i++) {
@@ -124,7 +124,7 @@ static void test_lag(void **state) {
     assert_int_equal(scene.verdict.lag_ms, 0);
 }
 
-static void test_age(void **state) {
+TEST(test_age, ADOPTED) {
     struct scene scene = scene_of(state);
     gone(&scene, E1, 31000);
     look(&scene);
@@ -134,7 +134,7 @@ static void test_age(void **state) {
     assert_true(scene.verdict.age_ms == UINT64_MAX);
 }
 
-static void test_loss(void **state) {
+TEST(test_loss, ADOPTED) {
     struct scene scene = scene_of(state);
     member(&scene, W1)->optime = (struct mongo_optime){7, 906, 1, 906400};
     member(&scene, W1)->optime_age_ms = 700;
@@ -180,24 +180,9 @@ static void test_loss(void **state) {
     assert_true(mongo_loss(&scene.view, W1).writes == UINT64_MAX);
 }
 
-static void test_texts(void **state) {
-    (void)state;
+TEST(test_texts) {
     assert_string_equal(mongo_state_text(MONGO_SECONDARY), "SECONDARY");
     assert_string_equal(mongo_state_text(MONGO_STATE_COUNT), "?");
     assert_string_equal(mongo_case_text(MONGO_CASE_FORCED), "forced");
     assert_string_equal(mongo_case_text(MONGO_CASE_COUNT), "?");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_all_is_well),
-        ADOPTED(test_cases),
-        ADOPTED(test_the_best_member),
-        ADOPTED(test_who_is_never_promoted),
-        ADOPTED(test_lag),
-        ADOPTED(test_age),
-        ADOPTED(test_loss),
-        cmocka_unit_test(test_texts),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,7 +25,7 @@ static struct mongo_facts shaped(const char *shape) {
     return facts;
 }
 
-static void test_counts(void **state) {
+TEST(test_counts) {
     static const struct {
         const char *shape;
         struct mongo_premise premise;
@@ -47,7 +47,6 @@ static void test_counts(void **state) {
         {"VVVvd", {.left_out = 7, .ignores_delays = true}, {2, 2, 2, 2, 2, 2, 2}, true},
         {"VVVva", {.left_out = 7}, {2, 2, 2, 1, 1, 1, 1}, false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct mongo_facts facts = shaped(rows[i].shape);
         struct mongo_count count = mongo_count(&facts, rows[i].premise);
@@ -84,7 +83,7 @@ static bool writes_alone(struct scene *scene, uint32_t skip) {
                               skip);
 }
 
-static void test_a_delayed_voter_holds_the_move_from_level_3_on(void **state) {
+TEST(test_a_delayed_voter_holds_the_move_from_level_3_on, ADOPTED) {
     struct scene scene = stalled_scene(state);
     assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_GATE);
     scene.group->state->feature_level = 2;
@@ -92,7 +91,7 @@ static void test_a_delayed_voter_holds_the_move_from_level_3_on(void **state) {
     assert_int_equal(group_execution(scene.group)->mongo.feature_level, 0);
 }
 
-static void test_only_a_skipped_gate_that_fails_allows_a_w1_write(void **state) {
+TEST(test_only_a_skipped_gate_that_fails_allows_a_w1_write, ADOPTED) {
     struct scene scene = stalled_scene(state);
     assert_true(writes_alone(&scene, SKIP_DATA));
     assert_false(writes_alone(&scene, 0));
@@ -104,7 +103,7 @@ static void test_only_a_skipped_gate_that_fails_allows_a_w1_write(void **state) 
     assert_false(writes_alone(&scene, SKIP_DATA));
 }
 
-static void test_history_keeps_the_w1_write(void **state) {
+TEST(test_history_keeps_the_w1_write, ADOPTED) {
     struct scene scene = stalled_scene(state);
     const struct state *s = scene.group->state;
     assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, SKIP_DATA), CORE_OK);
@@ -112,7 +111,7 @@ static void test_history_keeps_the_w1_write(void **state) {
     assert_true(s->moves[s->move_count - 1].wrote_alone);
 }
 
-static void test_apply_takes_no_decision_by_the_older_rules(void **state) {
+TEST(test_apply_takes_no_decision_by_the_older_rules, ADOPTED) {
     struct scene scene = scene_of(state);
     scene.group->mongo = &scene.facts;
     struct command *decide = group_await_decide(scene.group, WITHOUT_EAST, east_down);
@@ -123,7 +122,7 @@ static void test_apply_takes_no_decision_by_the_older_rules(void **state) {
     assert_int_equal(group_do(scene.group, decide), CORE_OK);
 }
 
-static void test_apply_takes_no_decision_towards_the_old_side(void **state) {
+TEST(test_apply_takes_no_decision_towards_the_old_side, ADOPTED) {
     struct scene scene = scene_of(state);
     scene.facts.fence_epoch = 5;
     scene.group->mongo = &scene.facts;
@@ -136,7 +135,7 @@ static void test_apply_takes_no_decision_towards_the_old_side(void **state) {
     assert_int_equal(group_do(scene.group, decide), CORE_OK);
 }
 
-static void test_apply_takes_no_person_s_move_towards_the_old_side(void **state) {
+TEST(test_apply_takes_no_person_s_move_towards_the_old_side, ADOPTED) {
     struct scene scene = scene_of(state);
     const uint32_t skip = GATE_BIT(GATE_MONGO_CONFIG);
     scene.facts.fence_epoch = 4;
@@ -157,7 +156,7 @@ static bool config_gate_fails(struct scene *scene, uint64_t fence_epoch, bool au
             bit) != 0;
 }
 
-static void test_the_old_side_fails_a_gate_that_nobody_skips(void **state) {
+TEST(test_the_old_side_fails_a_gate_that_nobody_skips, ADOPTED) {
     struct scene scene = scene_of(state);
     assert_false(config_gate_fails(&scene, 4, true));
     group_service(scene.group)->forced_epoch = 5;
@@ -176,7 +175,7 @@ static const char *refusal_of_x1(struct scene *scene) {
     return words == NULL ? "none" : words;
 }
 
-static void test_a_delayed_member_gets_its_vote_when_others_carry_the_writes(void **state) {
+TEST(test_a_delayed_member_gets_its_vote_when_others_carry_the_writes, ADOPTED) {
     struct scene scene = scene_of(state);
     delay(member(&scene, X1));
     member(&scene, X1)->votes = false;
@@ -190,26 +189,9 @@ static void test_a_delayed_member_gets_its_vote_when_others_carry_the_writes(voi
     assert_non_null(strstr(refusal_of_x1(&scene), "max_lag"));
 }
 
-static void test_strangers(void **state) {
-    (void)state;
+TEST(test_strangers) {
     assert_non_null(strstr(mongo_stranger_text(MONGO_TROUBLE_STANDALONE), "--replSet"));
     assert_non_null(strstr(mongo_stranger_text(MONGO_TROUBLE_MONGOS), "mongos"));
     assert_non_null(strstr(mongo_stranger_text(MONGO_TROUBLE_OTHER_SET), "replicaSet"));
     assert_null(mongo_stranger_text("timeout"));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_counts),
-        cmocka_unit_test(test_strangers),
-        ADOPTED(test_a_delayed_voter_holds_the_move_from_level_3_on),
-        ADOPTED(test_only_a_skipped_gate_that_fails_allows_a_w1_write),
-        ADOPTED(test_history_keeps_the_w1_write),
-        ADOPTED(test_apply_takes_no_decision_by_the_older_rules),
-        ADOPTED(test_apply_takes_no_decision_towards_the_old_side),
-        ADOPTED(test_apply_takes_no_person_s_move_towards_the_old_side),
-        ADOPTED(test_the_old_side_fails_a_gate_that_nobody_skips),
-        ADOPTED(test_a_delayed_member_gets_its_vote_when_others_carry_the_writes),
-    };
-    return cmocka_run_group_tests_name("mongo_count", tests, NULL, NULL);
 }

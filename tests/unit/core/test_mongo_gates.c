@@ -64,7 +64,7 @@ static uint32_t read_gates(struct scene *scene, bool automatic, uint32_t skip,
     return policy_read_gates(group->state, &group->input, 0, WEST, automatic, skip, NULL, gates);
 }
 
-static void test_each_gate(void **state) {
+TEST(test_each_gate, ADOPTED) {
     struct gate_reading gates[GATE_COUNT];
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct scene scene = scene_of(state);
@@ -85,7 +85,7 @@ static void test_each_gate(void **state) {
     }
 }
 
-static void test_no_set_no_gates(void **state) {
+TEST(test_no_set_no_gates, ADOPTED) {
     struct scene scene = scene_of(state);
     struct gate_reading gates[GATE_COUNT];
     scene.group->state->spec.services[0].mongo.used = false;
@@ -96,7 +96,7 @@ static void test_no_set_no_gates(void **state) {
 }
 
 /* What the server doesn't tell holds nothing up. */
-static void test_unknown_oplog_and_versions(void **state) {
+TEST(test_unknown_oplog_and_versions, ADOPTED) {
     struct scene scene = scene_of(state);
     struct gate_reading gates[GATE_COUNT];
     scene.facts.oplog_window_s = 0;
@@ -109,7 +109,7 @@ static void test_unknown_oplog_and_versions(void **state) {
 }
 
 /* A region without a member that could be promoted is passed over. */
-static void test_choice_of_the_target(void **state) {
+TEST(test_choice_of_the_target, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     enum gate why_not[REGION_MAX];
@@ -126,7 +126,7 @@ static void test_choice_of_the_target(void **state) {
 }
 
 /* Apply reads the gates itself, from the facts in the command. */
-static void test_apply_checks_the_facts(void **state) {
+TEST(test_apply_checks_the_facts, ADOPTED) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct scene scene = scene_of(state);
         struct group *group = scene.group;
@@ -142,15 +142,4 @@ static void test_apply_checks_the_facts(void **state) {
             assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_each_gate),
-        ADOPTED(test_no_set_no_gates),
-        ADOPTED(test_unknown_oplog_and_versions),
-        ADOPTED(test_choice_of_the_target),
-        ADOPTED(test_apply_checks_the_facts),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

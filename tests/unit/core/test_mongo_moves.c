@@ -4,7 +4,7 @@
 #include "mongo_test.h"
 #include "plan_rules.h"
 
-static void test_plans(void **state) {
+TEST(test_plans, ADOPTED) {
     struct scene scene = scene_of(state);
     const enum execution_kind failover = EXECUTION_FAILOVER;
     assert_string_equal(plan_of(&scene, failover, WEST), "prefer promote write switch dns");
@@ -30,7 +30,7 @@ static void test_plans(void **state) {
     assert_string_equal(plan_of(&scene, failover, WEST), "none");
 }
 
-static void test_a_move_by_hand(void **state) {
+TEST(test_a_move_by_hand, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     look(&scene);
@@ -41,7 +41,7 @@ static void test_a_move_by_hand(void **state) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_an_automatic_move(void **state) {
+TEST(test_an_automatic_move, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     group->mongo = &scene.facts;
@@ -59,7 +59,7 @@ static void test_an_automatic_move(void **state) {
 }
 
 /* A promotion that was sent can't be taken back: cancelled, the service is between two regions. */
-static void test_cancel_of_a_promotion(void **state) {
+TEST(test_cancel_of_a_promotion, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     gone(&scene, E1, 25000);
@@ -98,7 +98,7 @@ static void let_promotion_be_cancelled(struct scene *scene) {
 }
 
 /* The primary may yet come up in the west: no writer of the east may think that it goes on. */
-static void test_no_lease_after_a_promotion_was_sent(void **state) {
+TEST(test_no_lease_after_a_promotion_was_sent, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     group->state->spec.services[0].policy.lease_ms = 15000;
@@ -123,7 +123,7 @@ static void test_no_lease_after_a_promotion_was_sent(void **state) {
     assert_false(group_service(group)->half_moved);
 }
 
-static void test_a_lease_after_a_promotion_that_was_undone(void **state) {
+TEST(test_a_lease_after_a_promotion_that_was_undone, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     group->state->spec.services[0].policy.lease_ms = 15000;
@@ -158,7 +158,7 @@ static struct command_step let_preference_be_cancelled(struct scene *scene) {
 }
 
 /* With that config the set moves its primary to the west by itself, however the move ended. */
-static void test_no_lease_after_a_preference(void **state) {
+TEST(test_no_lease_after_a_preference, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     struct command_step done = let_preference_be_cancelled(&scene);
@@ -173,7 +173,7 @@ static void test_no_lease_after_a_preference(void **state) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-static void test_no_lease_after_a_preference_whose_fence_is_gone(void **state) {
+TEST(test_no_lease_after_a_preference_whose_fence_is_gone, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     (void)let_preference_be_cancelled(&scene);
@@ -183,7 +183,7 @@ static void test_no_lease_after_a_preference_whose_fence_is_gone(void **state) {
     assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
 }
 
-static void test_a_lease_after_a_preference_that_was_burnt(void **state) {
+TEST(test_a_lease_after_a_preference_that_was_burnt, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     struct command_step burnt = let_preference_be_cancelled(&scene);
@@ -198,7 +198,7 @@ static void test_a_lease_after_a_preference_that_was_burnt(void **state) {
 }
 
 /* The switch says where it is, whatever became of the rest of the move. */
-static void test_a_lease_after_the_switch(void **state) {
+TEST(test_a_lease_after_the_switch, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     group->state->spec.services[0].policy.lease_ms = 15000;
@@ -214,7 +214,7 @@ static void test_a_lease_after_the_switch(void **state) {
 }
 
 /* Let go, a promotion leaves nothing to burn; the config's change does. */
-static void test_release(void **state) {
+TEST(test_release, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     look(&scene);
@@ -238,21 +238,4 @@ static void test_release(void **state) {
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_execution(group)->steps[0].kind, STEP_SETTLE);
     assert_true(step_is_of_set(group->state, 0, 0));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_plans),
-        ADOPTED(test_a_move_by_hand),
-        ADOPTED(test_an_automatic_move),
-        ADOPTED(test_cancel_of_a_promotion),
-        ADOPTED(test_no_lease_after_a_promotion_was_sent),
-        ADOPTED(test_a_lease_after_a_promotion_that_was_undone),
-        ADOPTED(test_no_lease_after_a_preference),
-        ADOPTED(test_no_lease_after_a_preference_whose_fence_is_gone),
-        ADOPTED(test_a_lease_after_a_preference_that_was_burnt),
-        ADOPTED(test_a_lease_after_the_switch),
-        ADOPTED(test_release),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

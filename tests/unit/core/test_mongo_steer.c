@@ -46,7 +46,7 @@ static uint32_t gates_with(struct scene *scene, enum gate_result result) {
     return bits;
 }
 
-static void test_steer_needs_level_3(void **state) {
+TEST(test_steer_needs_level_3, ADOPTED) {
     struct scene scene = scene_of(state);
     scene.group->state->feature_level = 2;
     assert_int_equal(steer(&scene, MONGO_STEER_PRIMARY), CORE_NOT_SUPPORTED);
@@ -58,7 +58,7 @@ static void test_steer_needs_level_3(void **state) {
     assert_int_equal(steer(&scene, MONGO_STEER_NONE), CORE_OK);
 }
 
-static void test_plans_of_primary(void **state) {
+TEST(test_plans_of_primary, ADOPTED) {
     struct scene scene = steered(state, MONGO_STEER_PRIMARY);
     assert_string_equal(plan_of(&scene, EXECUTION_ADOPT, EAST), "adopt switch");
     assert_string_equal(plan_of(&scene, EXECUTION_RELEASE, EAST), "unmark switch");
@@ -72,7 +72,7 @@ static void test_plans_of_primary(void **state) {
     assert_string_equal(plan_of(&scene, EXECUTION_FAILOVER, WEST), "none");
 }
 
-static void test_plans_of_none(void **state) {
+TEST(test_plans_of_none, ADOPTED) {
     struct scene scene = steered(state, MONGO_STEER_NONE);
     assert_string_equal(plan_of(&scene, EXECUTION_ADOPT, EAST), "adopt switch");
     assert_string_equal(plan_of(&scene, EXECUTION_RELEASE, EAST), "unmark switch");
@@ -85,7 +85,7 @@ static void test_plans_of_none(void **state) {
     assert_int_equal(s->moves[s->move_count - 1].set_case, MONGO_CASE_NONE);
 }
 
-static void test_apply_refuses_a_plan_that_steers_more(void **state) {
+TEST(test_apply_refuses_a_plan_that_steers_more, ADOPTED) {
     for (int value = MONGO_STEER_CONFIG; value < MONGO_STEER_NONE; value++) {
         struct scene scene = steered(state, (enum mongo_steer)value);
         look(&scene);
@@ -95,7 +95,7 @@ static void test_apply_refuses_a_plan_that_steers_more(void **state) {
     }
 }
 
-static void test_gates_guard_only_steps_that_are_taken(void **state) {
+TEST(test_gates_guard_only_steps_that_are_taken, ADOPTED) {
     const uint32_t of_config = GATE_BIT(GATE_MONGO_CONFIG) | GATE_BIT(GATE_MONGO_VERSIONS);
     struct scene scene = steered(state, MONGO_STEER_PRIMARY);
     assert_int_equal(gates_with(&scene, GATE_NOT_APPLICABLE), of_config);
@@ -110,7 +110,7 @@ static void test_gates_guard_only_steps_that_are_taken(void **state) {
                      GATE_BIT(GATE_MONGO_MAJORITY) | GATE_BIT(GATE_MONGO_DATA));
 }
 
-static void test_nothing_is_forced_or_readmitted(void **state) {
+TEST(test_nothing_is_forced_or_readmitted, ADOPTED) {
     static const char *const lines[] = {NULL, "steer: primary", "steer: none"};
     for (int value = MONGO_STEER_PRIMARY; value <= MONGO_STEER_NONE; value++) {
         struct scene scene = steered(state, (enum mongo_steer)value);
@@ -131,7 +131,7 @@ static void test_nothing_is_forced_or_readmitted(void **state) {
 }
 
 /* The service once forced a config. Now another service steers the set, with lower epochs. */
-static void test_a_neighbours_fence_is_no_old_side(void **state) {
+TEST(test_a_neighbours_fence_is_no_old_side, ADOPTED) {
     struct scene scene = steered(state, MONGO_STEER_CONFIG);
     group_service(scene.group)->forced_epoch = 5;
     scene.facts.fence_epoch = 1;
@@ -142,7 +142,7 @@ static void test_a_neighbours_fence_is_no_old_side(void **state) {
     assert_false(mongo_is_old_side(group_service(scene.group), &scene.view));
 }
 
-static void test_debts_at_the_set_end_with_steer_config(void **state) {
+TEST(test_debts_at_the_set_end_with_steer_config, ADOPTED) {
     struct scene scene = steered(state, MONGO_STEER_CONFIG);
     struct service *service = group_service(scene.group);
     service->debts[0] = (struct debt){.epoch = 1, .eid = "nocturnal/1.1/0", .of_set = true};
@@ -175,7 +175,7 @@ static bool restores(struct scene *scene, const char *fence) {
     return group_service(scene->group)->set_fence_restored;
 }
 
-static void test_a_restored_fence_is_remembered(void **state) {
+TEST(test_a_restored_fence_is_remembered, ADOPTED) {
     struct scene scene = steered(state, MONGO_STEER_CONFIG);
     struct spec_mongo mongo = *spec_of(&scene);
     scene.group->state->feature_level = 2;
@@ -193,7 +193,7 @@ static void test_a_restored_fence_is_remembered(void **state) {
     assert_false(restores(&scene, ""));
 }
 
-static void test_the_fence_of_another_service_stays(void **state) {
+TEST(test_the_fence_of_another_service_stays, ADOPTED) {
     struct scene scene = steered(state, MONGO_STEER_CONFIG);
     struct state *s = scene.group->state;
     struct spec *spec = spec_example();
@@ -221,7 +221,7 @@ static void test_the_fence_of_another_service_stays(void **state) {
     assert_int_equal(mongo_fence_keeper(s, 0, fence), NONE_INDEX);
 }
 
-static void test_priorities(void **state) {
+TEST(test_priorities, ADOPTED) {
     struct scene scene = scene_of(state);
     assert_int_equal(mongo_priority_rival(&scene.facts, WEST), E1);
     assert_int_equal(mongo_priority_rival(&scene.facts, EAST), NONE_INDEX);
@@ -233,7 +233,7 @@ static void test_priorities(void **state) {
     assert_int_equal(mongo_priority_rival(&scene.facts, WEST), NONE_INDEX);
 }
 
-static void test_a_tag_names_one_region(void **state) {
+TEST(test_a_tag_names_one_region) {
     static const char *const names[] = {"us-east-1", "eu-west-1", "EU_WEST_1", "a-b", "a_b"};
     static const struct {
         const char *tag;
@@ -241,29 +241,10 @@ static void test_a_tag_names_one_region(void **state) {
     } rows[] = {{"us-east-1", 0},    {"US_EAST_1", 0}, {"US-EAST-1", NONE_INDEX},
                 {"eu-west-1", 1},    {"EU_WEST_1", 2}, {"a_b", 4},
                 {"A_B", NONE_INDEX}, {"", NONE_INDEX}, {NULL, NONE_INDEX}};
-    (void)state;
     for (uint32_t r = 0; r < ARRAY_LENGTH(names); r++) {
         const struct mongo_region region = mongo_region_at(names, ARRAY_LENGTH(names), r);
         for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
             assert_int_equal(mongo_region_has_tag(&region, rows[i].tag), rows[i].region == r);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_steer_needs_level_3),
-        ADOPTED(test_plans_of_primary),
-        ADOPTED(test_plans_of_none),
-        ADOPTED(test_apply_refuses_a_plan_that_steers_more),
-        ADOPTED(test_gates_guard_only_steps_that_are_taken),
-        ADOPTED(test_nothing_is_forced_or_readmitted),
-        ADOPTED(test_a_neighbours_fence_is_no_old_side),
-        ADOPTED(test_debts_at_the_set_end_with_steer_config),
-        ADOPTED(test_a_restored_fence_is_remembered),
-        ADOPTED(test_the_fence_of_another_service_stays),
-        ADOPTED(test_priorities),
-        cmocka_unit_test(test_a_tag_names_one_region),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

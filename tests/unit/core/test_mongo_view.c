@@ -2,7 +2,7 @@
 #include "mongo_test.h"
 
 /* A primary that slept through an election says that it is one still. */
-static void test_a_stale_primary(void **state) {
+TEST(test_a_stale_primary, ADOPTED) {
     struct scene scene = scene_of(state);
     elected(&scene, X1);
     member(&scene, E1)->term = 7;
@@ -20,7 +20,7 @@ static void test_a_stale_primary(void **state) {
 }
 
 /* Each node sees its own part; of each member whoever asked it last is believed. */
-static void test_many_views(void **state) {
+TEST(test_many_views, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     look(&scene);
@@ -53,7 +53,7 @@ static void test_many_views(void **state) {
 }
 
 /* A region's node goes with it: what it said last of the members that went as well. */
-static void test_overdue(void **state) {
+TEST(test_overdue, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     look(&scene);
@@ -82,7 +82,7 @@ static void test_overdue(void **state) {
 }
 
 /* The newest config says who is a member: by term and version; a forced one has no term. */
-static void test_configs(void **state) {
+TEST(test_configs, ADOPTED) {
     static const struct {
         uint64_t version, term;
         bool is_newer;
@@ -102,7 +102,7 @@ static void test_configs(void **state) {
 }
 
 /* Writes are counted of one primary: by whoever saw it last, or, of the same, whoever counted. */
-static void test_write_rates(void **state) {
+TEST(test_write_rates, ADOPTED) {
     static const struct {
         uint32_t age_ms, primary, rate, result;
         uint64_t term;
@@ -145,7 +145,7 @@ static void test_write_rates(void **state) {
 }
 
 /* Whoever saw it last; and what a member is like now is another matter. */
-static void test_rollbacks(void **state) {
+TEST(test_rollbacks, ADOPTED) {
     struct scene scene = scene_of(state);
     struct group *group = scene.group;
     member(&scene, E2)->rollback_age_ms = 60000;
@@ -186,12 +186,4 @@ static void test_rollbacks(void **state) {
                                    .rollback_age_ms = rows[i].rollback_age_ms};
         assert_int_equal(mongo_member_fell_silent_in_rollback(&one), rows[i].silent);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_a_stale_primary), ADOPTED(test_many_views),  ADOPTED(test_overdue),
-        ADOPTED(test_configs),         ADOPTED(test_write_rates), ADOPTED(test_rollbacks),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 /* A region dies, the group decides, the plan is carried out; and everything that must hold it back.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "group.h"
 
 static bool has_suspect(const struct group *group) {
@@ -35,14 +30,14 @@ static int teardown(void **state) {
     return 0;
 }
 
-static void test_adopted_service_is_active_at_home(void **state) {
+TEST(test_adopted_service_is_active_at_home, setup, teardown) {
     struct group *group = *state;
     assert_int_equal(group_service(group)->active, EAST);
     assert_int_equal(group_service(group)->epoch, 1);
     assert_int_equal(group->state->moves[0].result, RESULT_DONE);
 }
 
-static void test_steady_group_writes_nothing(void **state) {
+TEST(test_steady_group_writes_nothing, setup, teardown) {
     struct group *group = *state;
     group_run(group, EVERYBODY, all_up, 5, 1000, NULL);
     uint64_t index = group->index;
@@ -50,7 +45,7 @@ static void test_steady_group_writes_nothing(void **state) {
     assert_int_equal(group->index, index);
 }
 
-static void test_dead_region_is_left_after_confirm(void **state) {
+TEST(test_dead_region_is_left_after_confirm, setup, teardown) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     uint64_t since = group->now_ms;
@@ -65,7 +60,7 @@ static void test_dead_region_is_left_after_confirm(void **state) {
     assert_false(group_service(group)->suspect.open);
 }
 
-static void test_one_observer_is_not_enough(void **state) {
+TEST(test_one_observer_is_not_enough, setup, teardown) {
     struct group *group = *state;
     for (int i = 0; i < 10; i++) {
         group->now_ms += 1000;
@@ -78,14 +73,14 @@ static void test_one_observer_is_not_enough(void **state) {
     assert_false(has_suspect(group));
 }
 
-static void test_silence_is_not_down(void **state) {
+TEST(test_silence_is_not_down, setup, teardown) {
     struct group *group = *state;
     static const enum opinion_value silent[REGION_MAX] = {OPINION_UNKNOWN, OPINION_UP};
     group_run(group, WITHOUT_EAST, silent, 60, 1000, NULL);
     assert_false(group_saw(group, EVENT_SUSPECT));
 }
 
-static void test_up_vote_ends_the_window(void **state) {
+TEST(test_up_vote_ends_the_window, setup, teardown) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     assert_int_equal(group_opinion(group, 1, EAST, OPINION_UP), CORE_OK);
@@ -93,14 +88,14 @@ static void test_up_vote_ends_the_window(void **state) {
     assert_true(group_saw(group, EVENT_UNSUSPECT));
 }
 
-static void test_missing_vote_only_pauses(void **state) {
+TEST(test_missing_vote_only_pauses, setup, teardown) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
     assert_int_equal(group_opinion(group, 1, EAST, OPINION_UNKNOWN), CORE_OK);
     assert_true(has_suspect(group));
 }
 
-static void test_two_regions_dying_together_stay(void **state) {
+TEST(test_two_regions_dying_together_stay, setup, teardown) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, both_down, 90, 1000, was_blocked));
     group_run(group, WITHOUT_EAST, both_down, 60, 1000, NULL);
@@ -108,14 +103,14 @@ static void test_two_regions_dying_together_stay(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_veto_holds_and_its_end_lets_go(void **state) {
+TEST(test_veto_holds_and_its_end_lets_go, setup, teardown) {
     struct group *group = *state;
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 120000), CORE_OK);
     assert_false(group_run(group, WITHOUT_EAST, east_down, 100, 1000, has_decided));
     assert_true(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_decided));
 }
 
-static void test_veto_between_decide_and_begin_lapses(void **state) {
+TEST(test_veto_between_decide_and_begin_lapses, setup, teardown) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 60000), CORE_OK);
@@ -125,7 +120,7 @@ static void test_veto_between_decide_and_begin_lapses(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_new_leader_lapses_what_has_not_begun(void **state) {
+TEST(test_new_leader_lapses_what_has_not_begun, setup, teardown) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
     assert_int_equal(group_leader(group, 3), CORE_OK);
@@ -133,7 +128,7 @@ static void test_new_leader_lapses_what_has_not_begun(void **state) {
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
 }
 
-static void test_old_evidence_begins_nothing(void **state) {
+TEST(test_old_evidence_begins_nothing, setup, teardown) {
     struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
     struct command_step fields = {.step = 0, .begin_age_ms = BEGIN_WITHIN_MS + 1};
@@ -142,7 +137,7 @@ static void test_old_evidence_begins_nothing(void **state) {
     assert_int_equal(group_step(group, COMMAND_SWITCH, &fields), CORE_OK);
 }
 
-static void test_observe_only_notes(void **state) {
+TEST(test_observe_only_notes, setup, teardown) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     spec->services[0].mode = MODE_OBSERVE;
@@ -159,7 +154,7 @@ static void test_observe_only_notes(void **state) {
     assert_true(move->gates[GATE_CONFIRMED].value >= 30000);
 }
 
-static void test_advise_needs_an_approval(void **state) {
+TEST(test_advise_needs_an_approval, setup, teardown) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     spec->services[0].mode = MODE_ADVISE;
@@ -172,7 +167,7 @@ static void test_advise_needs_an_approval(void **state) {
     assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_decided));
 }
 
-static void test_cooldown_holds_the_next_move(void **state) {
+TEST(test_cooldown_holds_the_next_move, setup, teardown) {
     struct group *group = *state;
     static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     assert_true(group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided));
@@ -184,7 +179,7 @@ static void test_cooldown_holds_the_next_move(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_switchover_by_an_operator(void **state) {
+TEST(test_switchover_by_an_operator, setup, teardown) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_IN_PROGRESS);
@@ -193,7 +188,7 @@ static void test_switchover_by_an_operator(void **state) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_NO_REGION);
 }
 
-static void test_cancel_before_anything_was_sent(void **state) {
+TEST(test_cancel_before_anything_was_sent, setup, teardown) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -201,7 +196,7 @@ static void test_cancel_before_anything_was_sent(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_released_step_is_a_debt_that_is_settled_first(void **state) {
+TEST(test_released_step_is_a_debt_that_is_settled_first, setup, teardown) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     struct command_step fields = {.step = 0};
@@ -224,29 +219,4 @@ static void test_released_step_is_a_debt_that_is_settled_first(void **state) {
     group_carry_out(group);
     assert_int_equal(group_service(group)->debt_count, 0);
     assert_int_equal(group_service(group)->active, EAST);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-#define T(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-        T(test_adopted_service_is_active_at_home),
-        T(test_steady_group_writes_nothing),
-        T(test_dead_region_is_left_after_confirm),
-        T(test_one_observer_is_not_enough),
-        T(test_silence_is_not_down),
-        T(test_up_vote_ends_the_window),
-        T(test_missing_vote_only_pauses),
-        T(test_two_regions_dying_together_stay),
-        T(test_veto_holds_and_its_end_lets_go),
-        T(test_veto_between_decide_and_begin_lapses),
-        T(test_new_leader_lapses_what_has_not_begun),
-        T(test_old_evidence_begins_nothing),
-        T(test_observe_only_notes),
-        T(test_advise_needs_an_approval),
-        T(test_cooldown_holds_the_next_move),
-        T(test_switchover_by_an_operator),
-        T(test_cancel_before_anything_was_sent),
-        T(test_released_step_is_a_debt_that_is_settled_first),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

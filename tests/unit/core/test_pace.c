@@ -8,7 +8,7 @@ static void set_pace(struct spec_check *check, uint32_t interval_ms, uint32_t ti
     check->timeout_ms = timeout_ms;
 }
 
-static void test_time_to_a_decision(void **state) {
+TEST(test_time_to_a_decision, OPENED) {
     static const struct {
         uint32_t interval_ms, timeout_ms, fall, confirm_ms;
         uint64_t window_ms, decision_ms;
@@ -30,7 +30,7 @@ static void test_time_to_a_decision(void **state) {
     }
 }
 
-static void test_the_slowest_check_that_vouches_counts(void **state) {
+TEST(test_the_slowest_check_that_vouches_counts, OPENED) {
     struct group *group = *state;
     struct spec_service *spec = &group->state->spec.services[0];
     struct spec_check *slow = &spec->checks[spec->check_count++];
@@ -48,7 +48,7 @@ static void test_the_slowest_check_that_vouches_counts(void **state) {
     assert_int_equal(pace_window_ms(group->state, 0), 15000);
 }
 
-static void test_slow_checks_need_level_4(void **state) {
+TEST(test_slow_checks_need_level_4, OPENED) {
     static const struct {
         uint32_t interval_ms, timeout_ms;
         bool critical;
@@ -91,21 +91,10 @@ static uint64_t tick_age_at_decision_ms(struct group *group, uint32_t feature_le
     return group->now_ms - group->input.tick_proposed_ms;
 }
 
-static void test_a_decided_move_can_wait_for_a_hanging_member(void **state) {
+TEST(test_a_decided_move_can_wait_for_a_hanging_member, ADOPTED) {
     assert_true(tick_age_at_decision_ms(*state, 4) + QUICK_INTERVAL_MAX_MS < BEGIN_WITHIN_MS);
 }
 
-static void test_level_3_leaves_its_probes_time_after_a_tick(void **state) {
+TEST(test_level_3_leaves_its_probes_time_after_a_tick, ADOPTED) {
     assert_int_equal(tick_age_at_decision_ms(*state, 3), 6000);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        OPENED(test_time_to_a_decision),
-        OPENED(test_the_slowest_check_that_vouches_counts),
-        OPENED(test_slow_checks_need_level_4),
-        ADOPTED(test_a_decided_move_can_wait_for_a_hanging_member),
-        ADOPTED(test_level_3_leaves_its_probes_time_after_a_tick),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@ static struct command *veto(void) {
     return command;
 }
 
-static void test_roles(void **state) {
+TEST(test_roles, ADOPTED) {
     struct group *group = *state;
     for (unsigned kind = COMMAND_SPEC; kind <= COMMAND_RESUME_AUTOMATION; kind++) {
         enum role least = command_least_role((enum command_kind)kind);
@@ -34,7 +34,7 @@ static void test_roles(void **state) {
     }
 }
 
-static void test_owners(void **state) {
+TEST(test_owners, ADOPTED) {
     struct group *group = *state;
     /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): columns as one reads them */
     static const struct {
@@ -73,7 +73,7 @@ static enum core_error ask(struct group *group, uint8_t client, uint64_t sequenc
     return error;
 }
 
-static void test_repeats_do_nothing(void **state) {
+TEST(test_repeats_do_nothing, ADOPTED) {
     struct group *group = *state;
     uint64_t known = group->index;
     assert_int_equal(ask(group, 1, 0, known), CORE_MALFORMED);
@@ -91,7 +91,7 @@ static void test_repeats_do_nothing(void **state) {
 }
 
 /* The window is bounded: what may be as old as a forgotten answer is refused, not executed. */
-static void test_forgotten_answers_are_refused(void **state) {
+TEST(test_forgotten_answers_are_refused, ADOPTED) {
     struct group *group = *state;
     struct service *service = group_service(group);
     uint64_t known = group->index;
@@ -117,7 +117,7 @@ static void test_forgotten_answers_are_refused(void **state) {
     assert_int_equal(service->epoch, 1);
 }
 
-static void test_overrides_are_taken_back(void **state) {
+TEST(test_overrides_are_taken_back, ADOPTED) {
     struct group *group = *state;
     struct command *end = group_new(COMMAND_OVERRIDE_END);
     end->override.kind = OVERRIDE_VETO;
@@ -133,7 +133,7 @@ static void test_overrides_are_taken_back(void **state) {
     assert_int_equal(group->state->overrides[0].kind, OVERRIDE_PAUSE);
 }
 
-static void test_malformed_overrides(void **state) {
+TEST(test_malformed_overrides, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_override(group, OVERRIDE_VETO, "us-east-1", 0), CORE_MALFORMED);
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "", 0), CORE_MALFORMED);
@@ -152,7 +152,7 @@ static void test_malformed_overrides(void **state) {
     assert_int_equal(group->state->override_count, 0);
 }
 
-static void test_approvals_are_of_one_epoch_and_target(void **state) {
+TEST(test_approvals_are_of_one_epoch_and_target, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_choice(group, COMMAND_APPROVE, ""), CORE_NOT_SUSPECTED);
     assert_int_equal(group_choice(group, COMMAND_REJECT, ""), CORE_NOT_SUSPECTED);
@@ -182,7 +182,7 @@ static void test_approvals_are_of_one_epoch_and_target(void **state) {
     assert_false(group_service(group)->suspect.approved); /* used up */
 }
 
-static void test_cancel_and_release_name_what_is_open(void **state) {
+TEST(test_cancel_and_release_name_what_is_open, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_NOT_OPEN);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_NOT_OPEN);
@@ -193,7 +193,7 @@ static void test_cancel_and_release_name_what_is_open(void **state) {
     assert_int_equal(group_do(group, command), CORE_NOT_OPEN);
 }
 
-static void test_moves_skip_gates_by_name(void **state) {
+TEST(test_moves_skip_gates_by_name, ADOPTED) {
     struct group *group = *state;
     static const struct {
         enum override_kind kind;
@@ -224,7 +224,7 @@ static void test_moves_skip_gates_by_name(void **state) {
         group_move(group, "us-west-2", EXECUTION_FAILOVER, GATE_BIT(GATE_TARGET_HEALTHY)), CORE_OK);
 }
 
-static void test_pause_holds_between_steps(void **state) {
+TEST(test_pause_holds_between_steps, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
@@ -241,7 +241,7 @@ static void test_pause_holds_between_steps(void **state) {
     assert_int_equal(group_do(group, again), CORE_OK);
 }
 
-static void test_operator_moves_are_made_for_what_is(void **state) {
+TEST(test_operator_moves_are_made_for_what_is, ADOPTED) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_MOVE);
     (void)TEXT_COPY(command->move.service, "nocturnal");
@@ -265,7 +265,7 @@ static void test_operator_moves_are_made_for_what_is(void **state) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_GATE);
 }
 
-static void test_room_holds_people_too(void **state) {
+TEST(test_room_holds_people_too, ADOPTED) {
     struct group *group = *state;
     struct state *s = group->state;
     s->spec.regions[WEST].max_active = 1;
@@ -279,28 +279,9 @@ static void test_room_holds_people_too(void **state) {
         group_move(group, "us-west-2", EXECUTION_FAILOVER, GATE_BIT(GATE_TARGET_READY)), CORE_OK);
 }
 
-static void test_not_adopted_does_not_move(void **state) {
+TEST(test_not_adopted_does_not_move, OPENED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, UINT32_MAX),
                      CORE_NOT_ADOPTED);
     assert_int_equal(group_do(group, group_new(COMMAND_SUSPECT)), CORE_NOT_ADOPTED);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_roles),
-        ADOPTED(test_owners),
-        ADOPTED(test_repeats_do_nothing),
-        ADOPTED(test_forgotten_answers_are_refused),
-        ADOPTED(test_overrides_are_taken_back),
-        ADOPTED(test_malformed_overrides),
-        ADOPTED(test_approvals_are_of_one_epoch_and_target),
-        ADOPTED(test_cancel_and_release_name_what_is_open),
-        ADOPTED(test_moves_skip_gates_by_name),
-        ADOPTED(test_pause_holds_between_steps),
-        ADOPTED(test_operator_moves_are_made_for_what_is),
-        ADOPTED(test_room_holds_people_too),
-        OPENED(test_not_adopted_does_not_move),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

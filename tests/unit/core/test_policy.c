@@ -18,7 +18,7 @@ static const struct command *proposed(struct group *group, enum command_kind kin
     return NULL;
 }
 
-static void test_tells_regions(void **state) {
+TEST(test_tells_regions, ADOPTED) {
     struct group *group = *state;
     struct node *node = &group->state->nodes[EU];
     memset(node->region, 0, sizeof node->region);
@@ -35,7 +35,7 @@ static void test_tells_regions(void **state) {
     assert_null(proposed(group, COMMAND_NODES));
 }
 
-static void test_raises_no_unknown_feature(void **state) {
+TEST(test_raises_no_unknown_feature, ADOPTED) {
     struct group *group = *state;
     group_report(group, EVERYBODY, all_up);
     group->state->feature_level = 0;
@@ -51,7 +51,7 @@ static void test_raises_no_unknown_feature(void **state) {
     free(command);
 }
 
-static void test_different_digests_halt(void **state) {
+TEST(test_different_digests_halt, ADOPTED) {
     struct group *group = *state;
     group_report(group, EVERYBODY, all_up);
     for (int n = 0; n < 3; n++) {
@@ -69,7 +69,7 @@ static void test_different_digests_halt(void **state) {
     assert_int_equal(group_do(group, group_new(COMMAND_HALT)), CORE_OK); /* again: nothing */
 }
 
-static void test_expires_silent_nodes_once(void **state) {
+TEST(test_expires_silent_nodes_once, ADOPTED) {
     struct group *group = *state;
     group->now_ms += REPORT_EXPIRE_MS;
     assert_null(proposed(group, COMMAND_EXPIRE));
@@ -82,7 +82,7 @@ static void test_expires_silent_nodes_once(void **state) {
     assert_non_null(proposed(group, COMMAND_OPINION));
 }
 
-static void test_full_output(void **state) {
+TEST(test_full_output) {
     struct spec *spec = spec_example();
     char name[8] = "svc-00";
     while (spec->service_count < 40) {
@@ -100,10 +100,9 @@ static void test_full_output(void **state) {
     group_adopt_all(&group); /* rounds go on until all is said */
     assert_int_equal(group.state->services[39].opinions[WEST][EU].value, OPINION_UP);
     group_close(&group);
-    (void)state;
 }
 
-static void test_plans(void **state) {
+TEST(test_plans, OPENED) {
     struct group *group = *state;
     struct plan plan;
     assert_int_equal(policy_plan(group->state, 1, EXECUTION_FAILOVER, WEST, 0, NULL, &plan),
@@ -124,7 +123,7 @@ static void test_plans(void **state) {
 }
 
 /* Each derived plan is sound; one thing changed in it isn't. */
-static void test_unsound_plans(void **state) {
+TEST(test_unsound_plans, ADOPTED) {
     struct group *group = *state;
     struct state *s = group->state;
     struct service *service = group_service(group);
@@ -168,7 +167,7 @@ static void test_unsound_plans(void **state) {
     service->debt_count = 0;
 }
 
-static void test_zone_of_a_step(void **state) {
+TEST(test_zone_of_a_step, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_string_equal(step_zone(group->state, 0, 1)->id, "Z1");
@@ -229,7 +228,7 @@ static void under_a_veto(struct state *s) {
     s->override_count = 1; /* a veto over all, until taken back */
 }
 
-static void test_each_invariant(void **state) {
+TEST(test_each_invariant) {
     static void (*const breaks[])(struct state *) = {
         high_epoch, other_name, nowhere_active, two_worlds,    deep_in_debt,
         old_open,   no_steps,   early_step,     blind_attempt, under_a_veto};
@@ -247,7 +246,6 @@ static void test_each_invariant(void **state) {
         assert_true(group.state->halted);
         group_close(&group);
     }
-    (void)state;
 }
 
 static void break_cluster(struct command_nodes *c) {
@@ -275,7 +273,7 @@ static void twin_name(struct command_nodes *c) {
     (void)TEXT_COPY(c->nodes[2].name, "n1");
 }
 
-static void test_malformed_nodes(void **state) {
+TEST(test_malformed_nodes, ADOPTED) {
     struct group *group = *state;
     static const struct {
         void (*change)(struct command_nodes *);
@@ -306,10 +304,9 @@ static void test_malformed_nodes(void **state) {
 }
 
 /* Also of the services that the one before had and this one hasn't. */
-static void test_a_report_is_copied_whole(void **state) {
+TEST(test_a_report_is_copied_whole) {
     static struct report to;
     static struct report from;
-    (void)state;
     to.service_count = 3;
     memset(to.opinions, 0x11, 3 * sizeof to.opinions[0]);
     memset(to.windows, 0x11, 3 * sizeof to.windows[0]);
@@ -321,21 +318,4 @@ static void test_a_report_is_copied_whole(void **state) {
     memset(from.mongo, 0x22, sizeof from.mongo[0]);
     report_copy(&to, &from);
     assert_memory_equal(&to, &from, sizeof to);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_report_is_copied_whole),
-        ADOPTED(test_tells_regions),
-        ADOPTED(test_raises_no_unknown_feature),
-        ADOPTED(test_different_digests_halt),
-        ADOPTED(test_expires_silent_nodes_once),
-        cmocka_unit_test(test_full_output),
-        OPENED(test_plans),
-        ADOPTED(test_unsound_plans),
-        ADOPTED(test_zone_of_a_step),
-        cmocka_unit_test(test_each_invariant),
-        ADOPTED(test_malformed_nodes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

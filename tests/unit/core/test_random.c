@@ -497,7 +497,7 @@ static void open_world(struct world *w, uint64_t seed) {
     keep(w);
 }
 
-static void test_random_commands(void **state) {
+TEST(test_random_commands) {
     const char *seed_text = getenv("CORE_SEED");
     const char *count_text = getenv("CORE_COMMANDS");
     uint64_t seed = seed_text != NULL ? strtoull(seed_text, NULL, 10) : 20261123;
@@ -535,10 +535,4 @@ static void test_random_commands(void **state) {
     free(w.services);
     free(w.scalars);
     group_close(&w.group);
-    (void)state;
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_random_commands)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

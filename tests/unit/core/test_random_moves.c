@@ -115,8 +115,7 @@ static struct group *play_events(uint32_t features, uint32_t count, bool with_pe
     return group;
 }
 
-static void test_every_move_ends_between_well_regions(void **state) {
-    (void)state;
+TEST(test_every_move_ends_between_well_regions, PLAY) {
     for (uint32_t features = 0; features < WITH_MORE_REGIONS; features++) {
         assert_comes_to_rest(play_events(features, EVENTS, true));
     }
@@ -126,8 +125,7 @@ static void test_every_move_ends_between_well_regions(void **state) {
 }
 
 /* Without cold standbys, of which nobody can know whether they would start. */
-static void test_without_people_the_last_living_region_gets_the_users(void **state) {
-    (void)state;
+TEST(test_without_people_the_last_living_region_gets_the_users, PLAY) {
     for (uint32_t i = 0; i < 4 * WITH_MORE_REGIONS; i++) {
         uint32_t features = i % WITH_MORE_REGIONS & ~(uint32_t)WITH_COLD;
         struct group *group = play_events(features, below(EVENTS), false);
@@ -137,12 +135,8 @@ static void test_without_people_the_last_living_region_gets_the_users(void **sta
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAY(test_every_move_ends_between_well_regions),
-        PLAY(test_without_people_the_last_living_region_gets_the_users),
-    };
     const char *seed_text = getenv("CORE_SEED");
     random_state = seed_text != NULL ? strtoull(seed_text, NULL, 10) : 20261226;
     printf("CORE_SEED=%llu\n", (unsigned long long)random_state);
-    return cmocka_run_group_tests_name("random moves", tests, NULL, NULL);
+    return test_run_all(NULL, NULL);
 }

@@ -110,7 +110,7 @@ static void try_all_reads(struct group *group, enum step_kind kind, enum step_ph
     }
 }
 
-static void test_every_read(void **state) {
+TEST(test_every_read, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     for (int cancelled = 0; cancelled < 2; cancelled++) {
@@ -124,7 +124,7 @@ static void test_every_read(void **state) {
     }
 }
 
-static void test_fences_are_read_as_written(void **state) {
+TEST(test_fences_are_read_as_written) {
     char eid[EID_SIZE];
     char text[FENCE_SIZE];
     struct fence fence;
@@ -180,13 +180,4 @@ static void test_fences_are_read_as_written(void **state) {
     assert_false(fence_parse(endless, "g", &fence));
     endless[100] = '/';
     assert_false(fence_parse(endless, "g", &fence)); /* a service's name of 98 */
-    (void)state;
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_every_read),
-        cmocka_unit_test(test_fences_are_read_as_written),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

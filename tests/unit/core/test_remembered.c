@@ -52,9 +52,8 @@ static void assert_runs_for(const struct run *run, const char *from, const char 
 
 /* --- regions that may be writable --- */
 
-static void test_a_move_whose_run_is_done_leaves_nothing(void **state) {
+TEST(test_a_move_whose_run_is_done_leaves_nothing, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     const struct run *run = begin_move(group, EXECUTION_SWITCHOVER, WEST);
     assert_int_equal(group_service(group)->writable, BIT(EAST) | BIT(WEST));
     play_finish_run(group, run);
@@ -63,9 +62,8 @@ static void test_a_move_whose_run_is_done_leaves_nothing(void **state) {
     assert_int_equal(group_service(group)->writable, 0);
 }
 
-static void test_the_way_back_names_the_other_region_after_a_repair(void **state) {
+TEST(test_the_way_back_names_the_other_region_after_a_repair, PLAY) {
     struct group *group = open_cancelled(0);
-    (void)state;
     play_order(group, EXECUTION_REPAIR, EAST);
     play_on(group);
     assert_int_equal(stray(group), WEST);
@@ -75,8 +73,7 @@ static void test_the_way_back_names_the_other_region_after_a_repair(void **state
     assert_int_equal(stray(group), NONE_INDEX);
 }
 
-static void test_a_switch_without_a_finished_run_remembers_the_origin(void **state) {
-    (void)state;
+TEST(test_a_switch_without_a_finished_run_remembers_the_origin, PLAY) {
     for (uint32_t is_released = 0; is_released < 2; is_released++) {
         struct group *group = play_open(WITH_RUNBOOK);
         play_order(group, EXECUTION_FAILOVER, WEST);
@@ -92,11 +89,10 @@ static void test_a_switch_without_a_finished_run_remembers_the_origin(void **sta
     }
 }
 
-static void test_only_a_successful_run_of_that_runbook_forgets_a_region(void **state) {
+TEST(test_only_a_successful_run_of_that_runbook_forgets_a_region, PLAY) {
     struct group *group = open_cancelled(0);
     struct spec *spec = play_spec(group);
     struct spec_service *service = &spec->services[0];
-    (void)state;
     service->runbooks[service->runbook_count++] = service->runbooks[0];
     (void)TEXT_COPY(service->runbooks[1].name, "verify");
     service->runbooks[1].timeout_ms = 0;
@@ -114,9 +110,8 @@ static void test_only_a_successful_run_of_that_runbook_forgets_a_region(void **s
     assert_int_equal(stray(group), NONE_INDEX);
 }
 
-static void test_each_run_forgets_one_region(void **state) {
+TEST(test_each_run_forgets_one_region, PLAY) {
     struct group *group = open_cancelled(WITH_MORE_REGIONS);
-    (void)state;
     assert_runs_for(begin_move(group, EXECUTION_SWITCHOVER, NORTH), "us-east-1", "north");
     play_on(group);
     assert_int_equal(group_service(group)->writable, BIT(WEST) | BIT(NORTH));
@@ -128,9 +123,8 @@ static void test_each_run_forgets_one_region(void **state) {
 
 /* A person starts the runbook for the east while the move's switch waits, and lets the run go on
  * after the switch. */
-static void test_a_run_for_a_region_that_was_left_meanwhile_is_remembered(void **state) {
+TEST(test_a_run_for_a_region_that_was_left_meanwhile_is_remembered, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     play_finish_run(group, begin_move(group, EXECUTION_SWITCHOVER, WEST));
     const struct run *run = run_by_hand(group, "prepare");
     assert_runs_for(run, "us-west-2", "us-east-1");
@@ -140,18 +134,16 @@ static void test_a_run_for_a_region_that_was_left_meanwhile_is_remembered(void *
     assert_int_equal(stray(group), EAST);
 }
 
-static void test_an_adoption_forgets_all_regions(void **state) {
+TEST(test_an_adoption_forgets_all_regions, PLAY) {
     struct group *group = open_cancelled(0);
-    (void)state;
     play_order(group, EXECUTION_ADOPT, EAST);
     play_on(group);
     assert_int_equal(group_service(group)->writable, 0);
 }
 
-static void test_a_spec_without_the_runbook_forgets_all_regions(void **state) {
+TEST(test_a_spec_without_the_runbook_forgets_all_regions, PLAY) {
     struct group *group = open_cancelled(0);
     struct spec *spec = play_spec(group);
-    (void)state;
     spec->services[0].before_switch[0] = '\0';
     spec->services[0].runbooks[0].timeout_ms = 0;
     assert_int_equal(group_spec(group, spec), CORE_OK);
@@ -176,10 +168,9 @@ static struct spec *swap_west_and_north(const struct group *group) {
     return spec;
 }
 
-static void test_what_is_remembered_follows_a_region_to_its_new_place(void **state) {
+TEST(test_what_is_remembered_follows_a_region_to_its_new_place, PLAY) {
     struct group *group = open_cancelled(WITH_MORE_REGIONS);
     struct service *service = group_service(group);
-    (void)state;
     play_kill(group, WEST);
     service->failed_start_ms[WEST] = 4711;
     service->execution.approved_to = WEST;
@@ -195,9 +186,8 @@ static void test_what_is_remembered_follows_a_region_to_its_new_place(void **sta
     assert_int_equal(service->execution.approved_to, NORTH);
 }
 
-static void test_a_region_that_leaves_the_spec_is_forgotten(void **state) {
+TEST(test_a_region_that_leaves_the_spec_is_forgotten, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK | WITH_MORE_REGIONS);
-    (void)state;
     (void)begin_move(group, EXECUTION_SWITCHOVER, SOUTH);
     cancel(group);
     struct spec *spec = play_spec(group);
@@ -216,10 +206,9 @@ static bool awaits(const struct group *group, const struct run *run, const struc
     return before_switch_awaits_program(group->state, run, report);
 }
 
-static void test_the_next_run_waits_until_the_node_reports_the_program_no_more(void **state) {
+TEST(test_the_next_run_waits_until_the_node_reports_the_program_no_more, PLAY) {
     struct group *group = open_cancelled(0);
     const struct started_program *program = before_switch_stopped_program(group->state, 0);
-    (void)state;
     assert_non_null(program);
     const struct run *run = begin_move(group, EXECUTION_SWITCHOVER, EAST);
     struct report *report = group->reports[EU];
@@ -244,7 +233,7 @@ static void test_the_next_run_waits_until_the_node_reports_the_program_no_more(v
     assert_false(awaits(group, run, report));
 }
 
-static void test_a_program_is_stopped_unless_its_node_has_told_its_end(void **state) {
+TEST(test_a_program_is_stopped_unless_its_node_has_told_its_end, PLAY) {
     static const struct {
         enum run_step_phase end;
         bool is_stopped;
@@ -252,7 +241,6 @@ static void test_a_program_is_stopped_unless_its_node_has_told_its_end(void **st
                 {RUN_STEP_FAILED, false},
                 {RUN_STEP_UNKNOWN, true},
                 {RUN_STEP_LAPSED, true}};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(ends); i++) {
         struct group *group = play_open(WITH_RUNBOOK);
         const struct run *run = begin_move(group, EXECUTION_SWITCHOVER, WEST);
@@ -263,18 +251,16 @@ static void test_a_program_is_stopped_unless_its_node_has_told_its_end(void **st
     }
 }
 
-static void test_a_stopped_program_outlasts_runs_that_start_nothing(void **state) {
+TEST(test_a_stopped_program_outlasts_runs_that_start_nothing, PLAY) {
     struct group *group = open_cancelled(0);
-    (void)state;
     const struct run *run = begin_move(group, EXECUTION_FAILOVER, WEST);
     assert_int_equal(play_run_step(group, run, RUN_STEP_FAILED), CORE_OK); /* it finds no node */
     play_on(group);
     assert_true(awaits(group, run_by_hand(group, "prepare"), NULL));
 }
 
-static void test_below_level_4_nothing_is_remembered(void **state) {
+TEST(test_below_level_4_nothing_is_remembered, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     group->state->feature_level = group->supports = 3;
     const struct run *run = begin_move(group, EXECUTION_FAILOVER, WEST);
     play_program(group, run, RUN_STEP_LAPSED);
@@ -285,9 +271,8 @@ static void test_below_level_4_nothing_is_remembered(void **state) {
 
 /* --- pauses --- */
 
-static void test_a_pause_holds_the_run_between_its_steps_and_stops_its_time(void **state) {
+TEST(test_a_pause_holds_the_run_between_its_steps_and_stops_its_time, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     const struct run *run = begin_move(group, EXECUTION_FAILOVER, WEST);
     assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_OK);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
@@ -304,9 +289,8 @@ static void test_a_pause_holds_the_run_between_its_steps_and_stops_its_time(void
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_a_pause_that_runs_out_lets_the_run_go_on(void **state) {
+TEST(test_a_pause_that_runs_out_lets_the_run_go_on, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     const struct run *run = begin_move(group, EXECUTION_SWITCHOVER, WEST);
     group->wall_ms -= 3000; /* the next leader's clock is behind */
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 600000), CORE_OK);
@@ -315,9 +299,8 @@ static void test_a_pause_that_runs_out_lets_the_run_go_on(void **state) {
     assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_OK);
 }
 
-static void test_a_person_who_skipped_the_pause_is_not_held_by_it(void **state) {
+TEST(test_a_person_who_skipped_the_pause_is_not_held_by_it, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, GATE_BIT(GATE_PAUSED)),
                      CORE_OK);
@@ -325,9 +308,8 @@ static void test_a_person_who_skipped_the_pause_is_not_held_by_it(void **state) 
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_a_program_that_never_began_does_not_start_under_a_pause(void **state) {
+TEST(test_a_program_that_never_began_does_not_start_under_a_pause, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     const struct run *run = play_begin_run(group);
     assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_OK);
@@ -335,28 +317,4 @@ static void test_a_program_that_never_began_does_not_start_under_a_pause(void **
     assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_IN_PROGRESS);
     play_lift(group, OVERRIDE_PAUSE, "");
     assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_OK);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAY(test_a_program_that_never_began_does_not_start_under_a_pause),
-        PLAY(test_a_move_whose_run_is_done_leaves_nothing),
-        PLAY(test_the_way_back_names_the_other_region_after_a_repair),
-        PLAY(test_a_switch_without_a_finished_run_remembers_the_origin),
-        PLAY(test_only_a_successful_run_of_that_runbook_forgets_a_region),
-        PLAY(test_each_run_forgets_one_region),
-        PLAY(test_a_run_for_a_region_that_was_left_meanwhile_is_remembered),
-        PLAY(test_an_adoption_forgets_all_regions),
-        PLAY(test_a_spec_without_the_runbook_forgets_all_regions),
-        PLAY(test_what_is_remembered_follows_a_region_to_its_new_place),
-        PLAY(test_a_region_that_leaves_the_spec_is_forgotten),
-        PLAY(test_the_next_run_waits_until_the_node_reports_the_program_no_more),
-        PLAY(test_a_program_is_stopped_unless_its_node_has_told_its_end),
-        PLAY(test_a_stopped_program_outlasts_runs_that_start_nothing),
-        PLAY(test_below_level_4_nothing_is_remembered),
-        PLAY(test_a_pause_holds_the_run_between_its_steps_and_stops_its_time),
-        PLAY(test_a_pause_that_runs_out_lets_the_run_go_on),
-        PLAY(test_a_person_who_skipped_the_pause_is_not_held_by_it),
-    };
-    return cmocka_run_group_tests_name("remembered", tests, NULL, NULL);
 }

@@ -34,8 +34,6 @@ static int setup_scaled(void **state) {
     return open_with(state, spec);
 }
 
-#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown_group)
-
 static struct command *new_repair(struct group *group, uint32_t region) {
     struct command *command = group_new(COMMAND_REPAIR);
     command->repair = (struct command_repair){.spec_index = group->state->spec_index,
@@ -69,7 +67,7 @@ static void advance_to(struct group *group, uint32_t step, enum step_phase phase
     }
 }
 
-static void test_records_of_a_region_that_is_down_are_repaired(void **state) {
+TEST(test_records_of_a_region_that_is_down_are_repaired, setup, teardown_group) {
     struct group *group = *state;
     uint64_t epoch = group_service(group)->epoch;
     run_s(group, west_down, 10);
@@ -88,7 +86,7 @@ static void test_records_of_a_region_that_is_down_are_repaired(void **state) {
     assert_int_equal(service_last_move_ms(group->state, 0), 0);
 }
 
-static void test_a_region_must_be_dead(void **state) {
+TEST(test_a_region_must_be_dead, setup, teardown_group) {
     struct group *group = *state;
     run_s(group, all_up, 1);
     assert_false(leader_repairs(group, west_down, 29));
@@ -96,7 +94,7 @@ static void test_a_region_must_be_dead(void **state) {
     assert_true(leader_repairs(group, west_down, 5));
 }
 
-static void test_users_may_be_sent_to_a_healthy_region(void **state) {
+TEST(test_users_may_be_sent_to_a_healthy_region, setup, teardown_group) {
     struct group *group = *state;
     run_s(group, all_up, 1);
     assert_false(leader_repairs(group, all_up, 10));
@@ -105,7 +103,7 @@ static void test_users_may_be_sent_to_a_healthy_region(void **state) {
     assert_int_equal(repair(group), CORE_VOTES);
 }
 
-static void test_three_an_hour(void **state) {
+TEST(test_three_an_hour, setup, teardown_group) {
     struct group *group = *state;
     for (int i = 0; i < 3; i++) {
         assert_true(leader_repairs(group, west_down, 2));
@@ -131,7 +129,7 @@ static void test_three_an_hour(void **state) {
         assert_int_equal(group_do(group, command), error);                                         \
     } while (0)
 
-static void test_apply_checks_the_entry(void **state) {
+TEST(test_apply_checks_the_entry, setup, teardown_group) {
     struct group *group = *state;
     REFUSED(CORE_NO_SERVICE, service = 1);
     REFUSED(CORE_CHANGED, spec_index++);
@@ -152,7 +150,7 @@ static void test_apply_checks_the_entry(void **state) {
         (field) = kept;                                                                            \
     } while (0)
 
-static void test_apply_checks_the_state(void **state) {
+TEST(test_apply_checks_the_state, setup, teardown_group) {
     struct group *group = *state;
     struct spec_service *spec = &group->state->spec.services[0];
     struct service *service = group_service(group);
@@ -171,7 +169,7 @@ static void test_apply_checks_the_state(void **state) {
     assert_int_equal(repair(group), CORE_GATE);
 }
 
-static void test_the_key_waits_for_level_3(void **state) {
+TEST(test_the_key_waits_for_level_3, setup, teardown_group) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     group->state->feature_level = 2;
@@ -181,7 +179,7 @@ static void test_the_key_waits_for_level_3(void **state) {
     free(spec);
 }
 
-static void test_overrides_forbid_it(void **state) {
+TEST(test_overrides_forbid_it, setup, teardown_group) {
     static const struct {
         const char *region;
         enum override_kind kind;
@@ -199,7 +197,7 @@ static void test_overrides_forbid_it(void **state) {
     assert_int_equal(repair(group), CORE_OK);
 }
 
-static void test_it_is_withdrawn_until_its_change_is_accepted(void **state) {
+TEST(test_it_is_withdrawn_until_its_change_is_accepted, setup, teardown_group) {
     struct group *group = *state;
     assert_int_equal(repair(group), CORE_OK);
     run_s(group, all_up, 1);
@@ -220,7 +218,7 @@ static void test_it_is_withdrawn_until_its_change_is_accepted(void **state) {
                      CORE_PHASE);
 }
 
-static void test_a_refused_repair_waits_for_nobody(void **state) {
+TEST(test_a_refused_repair_waits_for_nobody, setup, teardown_group) {
     struct group *group = *state;
     assert_int_equal(repair(group), CORE_OK);
     assert_int_equal(
@@ -243,7 +241,7 @@ static void assert_failover_passes_the_debt(struct group *group) {
     assert_int_equal(group_service(group)->debt_count, 0);
 }
 
-static void test_it_gives_way_to_an_automatic_failover(void **state) {
+TEST(test_it_gives_way_to_an_automatic_failover, setup, teardown_group) {
     struct group *group = *state;
     assert_int_equal(repair(group), CORE_OK);
     advance_to(group, 0, STEP_ATTEMPTED);
@@ -251,7 +249,7 @@ static void test_it_gives_way_to_an_automatic_failover(void **state) {
     assert_failover_passes_the_debt(group);
 }
 
-static void test_it_gives_way_to_a_person(void **state) {
+TEST(test_it_gives_way_to_a_person, setup, teardown_group) {
     struct group *group = *state;
     assert_int_equal(repair(group), CORE_OK);
     advance_to(group, 0, STEP_ATTEMPTED);
@@ -269,7 +267,7 @@ static bool switch_waits_for_debts(const struct group *group) {
     return plan.steps[1].needs != 0;
 }
 
-static void test_other_debts_hold_a_failover_below_level_4(void **state) {
+TEST(test_other_debts_hold_a_failover_below_level_4, setup, teardown_group) {
     struct group *group = *state;
     struct service *service = group_service(group);
     service->repairs.epoch = 7;
@@ -282,7 +280,7 @@ static void test_other_debts_hold_a_failover_below_level_4(void **state) {
     assert_false(switch_waits_for_debts(group));
 }
 
-static void test_it_continues_the_raise(void **state) {
+TEST(test_it_continues_the_raise, setup_scaled, teardown_group) {
     struct group *group = *state;
     struct execution *execution = &group_service(group)->execution;
     run_s(group, all_up, 1);
@@ -297,24 +295,4 @@ static void test_it_continues_the_raise(void **state) {
     assert_string_equal(execution->steps[1].name, "scale-app");
     group_carry_out(group);
     assert_int_equal(execution->result, RESULT_DONE);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(test_records_of_a_region_that_is_down_are_repaired),
-        TEST(test_users_may_be_sent_to_a_healthy_region),
-        TEST(test_a_region_must_be_dead),
-        TEST(test_three_an_hour),
-        TEST(test_apply_checks_the_entry),
-        TEST(test_apply_checks_the_state),
-        TEST(test_the_key_waits_for_level_3),
-        TEST(test_overrides_forbid_it),
-        TEST(test_it_is_withdrawn_until_its_change_is_accepted),
-        TEST(test_a_refused_repair_waits_for_nobody),
-        TEST(test_it_gives_way_to_an_automatic_failover),
-        TEST(test_it_gives_way_to_a_person),
-        TEST(test_other_debts_hold_a_failover_below_level_4),
-        cmocka_unit_test_setup_teardown(test_it_continues_the_raise, setup_scaled, teardown_group),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@ static uint32_t read_gates(struct group *group, bool automatic, uint32_t skip) {
     return policy_read_gates(group->state, &group->input, 0, WEST, automatic, skip, NULL, gates);
 }
 
-static void test_no_target_is_ready(void **state) {
+TEST(test_no_target_is_ready, ADOPTED) {
     struct group *group = *state;
     enum gate why_not[REGION_MAX];
     uint32_t bit = GATE_BIT(GATE_TARGET_READY);
@@ -40,7 +40,7 @@ static enum core_error adopt_as(struct group *group, enum execution_kind kind, u
     return group_do(group, command);
 }
 
-static void test_an_adoption_goes_on_above(void **state) {
+TEST(test_an_adoption_goes_on_above, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = 1;
     assert_int_equal(adopt_as(group, EXECUTION_ADOPT, NEWEST + 1), CORE_CHANGED);
@@ -65,7 +65,7 @@ static enum core_error meet(struct group *group, const char *fence) {
     return group_step(group, COMMAND_OUTCOME, &refused);
 }
 
-static void test_only_a_later_incarnation_stops_automation(void **state) {
+TEST(test_only_a_later_incarnation_stops_automation, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = 2;
     assert_int_equal(meet(group, "prod/nocturnal/5.7/1"), CORE_OK);
@@ -74,19 +74,9 @@ static void test_only_a_later_incarnation_stops_automation(void **state) {
     assert_true(group->state->halted);
 }
 
-static void test_the_first_level_stops_for_both(void **state) {
+TEST(test_the_first_level_stops_for_both, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = 1;
     assert_int_equal(meet(group, "prod/nocturnal/5.7/1"), CORE_OK);
     assert_true(group->state->halted);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_no_target_is_ready),
-        ADOPTED(test_an_adoption_goes_on_above),
-        ADOPTED(test_only_a_later_incarnation_stops_automation),
-        ADOPTED(test_the_first_level_stops_for_both),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@ static enum core_error commit(struct group *group, uint32_t service, uint64_t sp
     return group_do(group, command);
 }
 
-static void test_a_roster_needs_its_level_and_its_spec(void **state) {
+TEST(test_a_roster_needs_its_level_and_its_spec, ADOPTED) {
     struct group *group = *state;
     group_add_set(group);
     uint64_t spec_index = group->state->spec_index;
@@ -24,7 +24,7 @@ static void test_a_roster_needs_its_level_and_its_spec(void **state) {
     assert_string_equal(group_service(group)->roster.hosts[1], "west:27017");
 }
 
-static void test_horizons_and_regions_need_level_4(void **state) {
+TEST(test_horizons_and_regions_need_level_4, ADOPTED) {
     struct group *group = *state;
     group_add_set(group);
     for (uint32_t level = 3; level <= 4; level++) {
@@ -37,7 +37,7 @@ static void test_horizons_and_regions_need_level_4(void **state) {
     assert_string_equal(group_service(group)->roster.members[0].tag, "east");
 }
 
-static void test_only_another_uri_clears_a_roster(void **state) {
+TEST(test_only_another_uri_clears_a_roster, ADOPTED) {
     struct group *group = *state;
     group_add_set(group);
     assert_int_equal(commit(group, 0, group->state->spec_index), CORE_OK);
@@ -50,13 +50,4 @@ static void test_only_another_uri_clears_a_roster(void **state) {
     assert_int_equal(group_spec(group, spec), CORE_OK);
     assert_string_equal(group_service(group)->roster.hosts[0], "");
     free(spec);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_a_roster_needs_its_level_and_its_spec),
-        ADOPTED(test_horizons_and_regions_need_level_4),
-        ADOPTED(test_only_another_uri_clears_a_roster),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,7 @@ static int setup_restore(void **state) {
     return 0;
 }
 
-#define RESTORE_TEST(test) cmocka_unit_test_setup_teardown(test, setup_restore, teardown_group)
+#define RESTORE_TEST setup_restore, teardown_group
 
 static struct spec_runbook *runbook_of(const struct group *group) {
     return &group->state->spec.services[0].runbooks[0];
@@ -105,7 +105,7 @@ static void fill(struct group *group, uint32_t count, bool wait) {
     group->state->run_count = count;
 }
 
-static void test_waiting_runs_leave_room(void **state) {
+TEST(test_waiting_runs_leave_room, RESTORE_TEST) {
     struct group *group = *state;
     fill(group, RUN_KEPT_MAX, true);
     assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_OK);
@@ -117,14 +117,14 @@ static void test_waiting_runs_leave_room(void **state) {
     assert_ptr_equal(start(group), &group->state->runs[RUN_KEPT_MAX]);
 }
 
-static void test_schedules_leave_room_for_people(void **state) {
+TEST(test_schedules_leave_room_for_people, RESTORE_TEST) {
     struct group *group = *state;
     fill(group, RUN_KEPT_MAX, false);
     assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_LIMIT);
     assert_int_equal(run_refusal(group->state, 0, 0, false), CORE_OK);
 }
 
-static void test_a_waiting_run_gives_way(void **state) {
+TEST(test_a_waiting_run_gives_way, RESTORE_TEST) {
     struct group *group = *state;
     struct spec_runbook *runbook = runbook_of(group);
     struct run *runs = group->state->runs;
@@ -151,7 +151,7 @@ static uint32_t chosen(const struct group *group, const struct run *run) {
     return run_choose_node(group->state, run, (const struct report *const *)group->reports);
 }
 
-static void test_which_node_is_chosen(void **state) {
+TEST(test_which_node_is_chosen, RESTORE_TEST) {
     struct group *group = *state;
     struct run *run = start(group);
     struct spec_run_step *fetch = &run->steps[FETCH].what;
@@ -175,7 +175,7 @@ static void test_which_node_is_chosen(void **state) {
     assert_int_equal(chosen(group, run), N1);
 }
 
-static void test_reports_speak_of_the_current_spec(void **state) {
+TEST(test_reports_speak_of_the_current_spec, RESTORE_TEST) {
     struct group *group = *state;
     struct run *run = start(group);
     struct report *report = group->reports[N1];
@@ -191,7 +191,7 @@ static void test_reports_speak_of_the_current_spec(void **state) {
     assert_false(run_program_is_lacking(group->state, report, run, RESTORE));
 }
 
-static void test_apply_keeps_to_on(void **state) {
+TEST(test_apply_keeps_to_on, RESTORE_TEST) {
     struct group *group = *state;
     (void)TEXT_COPY(runbook_of(group)->steps[FETCH].on, "eu-west-1");
     const struct run *run = start(group);
@@ -206,7 +206,7 @@ static void test_apply_keeps_to_on(void **state) {
     assert_null(run_step_node(group->state, &run->steps[ASK]));
 }
 
-static void test_only_what_never_began_starts_again(void **state) {
+TEST(test_only_what_never_began_starts_again, RESTORE_TEST) {
     struct group *group = *state;
     const struct run *run = start(group);
     const struct command_run_step begun = {
@@ -226,7 +226,7 @@ static void test_only_what_never_began_starts_again(void **state) {
     assert_int_equal(give(group, run, 1, 7), CORE_PHASE);
 }
 
-static void test_level_2_keeps_its_rules(void **state) {
+TEST(test_level_2_keeps_its_rules, RESTORE_TEST) {
     struct group *group = *state;
     group->state->feature_level = 2;
     const struct run *run = start(group);
@@ -251,7 +251,7 @@ static void test_level_2_keeps_its_rules(void **state) {
     assert_null(spec_beyond_level(spec, 4));
 }
 
-static void test_a_silent_node_is_declared_dead(void **state) {
+TEST(test_a_silent_node_is_declared_dead, RESTORE_TEST) {
     struct group *group = *state;
     const struct run *run = start(group);
     assert_int_equal(give(group, run, 1, 1), CORE_OK);
@@ -286,7 +286,7 @@ static void add_input(struct group *group, const char *standard) {
     (void)TEXT_COPY(input->standard, standard);
 }
 
-static void test_an_input_is_one_argument(void **state) {
+TEST(test_an_input_is_one_argument) {
     static const char *const values[] = {"20261123_040000", "a b", "it's", "\"", "\\",
                                          "\\\" '$backup"};
     static const struct {
@@ -300,7 +300,6 @@ static void test_an_input_is_one_argument(void **state) {
         {"x $backup$backups$botany$", "", "$backups$botany$"},
     };
     static struct run run = {.input_count = 1, .inputs = {{.name = "backup"}}};
-    (void)state;
     run.steps[0].what.kind = RUN_PROGRAM;
     for (size_t i = 0; i < ARRAY_LENGTH(rows) * ARRAY_LENGTH(values); i++) {
         const char *value = values[i / ARRAY_LENGTH(rows)];
@@ -322,7 +321,7 @@ static void test_an_input_is_one_argument(void **state) {
     assert_string_equal(text, "x \\");
 }
 
-static void test_inputs_are_whole(void **state) {
+TEST(test_inputs_are_whole, RESTORE_TEST) {
     struct group *group = *state;
     char long_value[RUN_INPUT_SIZE] = "";
     memset(long_value, 'x', RUN_INPUT_SIZE - 1);
@@ -337,7 +336,7 @@ static void test_inputs_are_whole(void **state) {
     assert_string_equal(last_begun(group)->inputs[0].value, "1");
 }
 
-static void test_a_schedule_needs_defaults(void **state) {
+TEST(test_a_schedule_needs_defaults, RESTORE_TEST) {
     struct group *group = *state;
     struct spec_runbook *runbook = runbook_of(group);
     runbook->schedule = (struct spec_schedule){.kind = SCHEDULE_EVERY, .every_ms = 60000};
@@ -351,7 +350,7 @@ static void test_a_schedule_needs_defaults(void **state) {
     assert_non_null(spec_broken_rule(&group->state->spec));
 }
 
-static void test_a_question_shows_its_inputs(void **state) {
+TEST(test_a_question_shows_its_inputs, RESTORE_TEST) {
     struct group *group = *state;
     char value[RUN_INPUT_SIZE] = "it's ";
     memset(value + strlen(value), 'x', 100);
@@ -364,7 +363,7 @@ static void test_a_question_shows_its_inputs(void **state) {
     assert_int_equal(strlen(asked->detail), REASON_SIZE - 1);
 }
 
-static void test_another_person_approves(void **state) {
+TEST(test_another_person_approves, RESTORE_TEST) {
     struct group *group = *state;
     runbook_of(group)->steps[0] =
         (struct spec_run_step){.kind = RUN_APPROVE, .text = "Now?", .by = APPROVER_ANOTHER};
@@ -379,24 +378,4 @@ static void test_another_person_approves(void **state) {
     run->scheduled = false;
     (void)TEXT_COPY(run->actor, "bob");
     assert_int_equal(choose(group, run, CHOICE_APPROVE, 0), CORE_OK);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        RESTORE_TEST(test_waiting_runs_leave_room),
-        RESTORE_TEST(test_schedules_leave_room_for_people),
-        RESTORE_TEST(test_a_waiting_run_gives_way),
-        RESTORE_TEST(test_which_node_is_chosen),
-        RESTORE_TEST(test_reports_speak_of_the_current_spec),
-        RESTORE_TEST(test_apply_keeps_to_on),
-        RESTORE_TEST(test_only_what_never_began_starts_again),
-        RESTORE_TEST(test_level_2_keeps_its_rules),
-        RESTORE_TEST(test_a_silent_node_is_declared_dead),
-        cmocka_unit_test(test_an_input_is_one_argument),
-        RESTORE_TEST(test_inputs_are_whole),
-        RESTORE_TEST(test_a_schedule_needs_defaults),
-        RESTORE_TEST(test_a_question_shows_its_inputs),
-        RESTORE_TEST(test_another_person_approves),
-    };
-    return cmocka_run_group_tests_name("core run programs", tests, NULL, NULL);
 }

@@ -23,7 +23,7 @@ static int setup_runs(void **state) {
     return 0;
 }
 
-#define RUNS(test) cmocka_unit_test_setup_teardown(test, setup_runs, teardown_group)
+#define RUNS setup_runs, teardown_group
 
 static enum core_error start(struct group *group) {
     struct command *command = group_new(COMMAND_RUN);
@@ -70,7 +70,7 @@ static struct run *start_scaling(struct group *group) {
     return run;
 }
 
-static void test_a_run_goes_through(void **state) {
+TEST(test_a_run_goes_through, RUNS) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
     const struct run *run = find_last(group);
@@ -94,7 +94,7 @@ static void test_a_run_goes_through(void **state) {
                 group_saw(group, EVENT_RUN_ENDED));
 }
 
-static void test_one_run_of_a_runbook_at_a_time(void **state) {
+TEST(test_one_run_of_a_runbook_at_a_time, RUNS) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
     assert_int_equal(start(group), CORE_IN_PROGRESS);
@@ -103,7 +103,7 @@ static void test_one_run_of_a_runbook_at_a_time(void **state) {
 }
 
 /* The run that ended first makes room, but not the last one of another runbook. */
-static void test_ended_runs_make_room(void **state) {
+TEST(test_ended_runs_make_room, RUNS) {
     struct group *group = *state;
     uint64_t first = 0;
     for (uint32_t i = 0; i <= RUN_KEPT_MAX; i++) {
@@ -114,7 +114,7 @@ static void test_ended_runs_make_room(void **state) {
     }
 }
 
-static void test_a_person_decides_about_a_failure(void **state) {
+TEST(test_a_person_decides_about_a_failure, RUNS) {
     struct group *group = *state;
     const struct run *run = start_scaling(group);
     assert_int_equal(tell(group, RUN_STEP_FAILED), CORE_OK);
@@ -129,7 +129,7 @@ static void test_a_person_decides_about_a_failure(void **state) {
     assert_int_equal(run->phase, RUN_OPEN);
 }
 
-static void test_a_failure_may_stop_or_go_on(void **state) {
+TEST(test_a_failure_may_stop_or_go_on, RUNS) {
     struct group *group = *state;
     struct spec_run_step *scale = &group->state->spec.services[0].runbooks[0].steps[SCALE];
     scale->on_failure = FAILURE_CONTINUE;
@@ -143,7 +143,7 @@ static void test_a_failure_may_stop_or_go_on(void **state) {
     assert_int_equal(run->phase, RUN_STOPPED);
 }
 
-static void test_a_question_lapses(void **state) {
+TEST(test_a_question_lapses, RUNS) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
     assert_int_equal(tell(group, RUN_STEP_LAPSED), CORE_PHASE);
@@ -153,7 +153,7 @@ static void test_a_question_lapses(void **state) {
 }
 
 /* It holds back no move, starts nothing while the service moves, and asks afterwards. */
-static void test_a_move_comes_first(void **state) {
+TEST(test_a_move_comes_first, RUNS) {
     struct group *group = *state;
     const struct run *run = start_scaling(group);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -189,7 +189,7 @@ static void drop_runbooks(struct spec_service *service) {
     service->runbook_count = 0;
 }
 
-static void test_a_run_keeps_its_steps_and_targets(void **state) {
+TEST(test_a_run_keeps_its_steps_and_targets, RUNS) {
     struct group *group = *state;
     const struct run *run = start_scaling(group);
     assert_int_equal(change(group, change_worker), CORE_OK);
@@ -200,7 +200,7 @@ static void test_a_run_keeps_its_steps_and_targets(void **state) {
     assert_string_equal(run->steps[SCALE].detail, "the spec changed");
 }
 
-static void test_a_choice_about_an_earlier_step_is_refused(void **state) {
+TEST(test_a_choice_about_an_earlier_step_is_refused, RUNS) {
     struct group *group = *state;
     const struct run *run = start_scaling(group);
     struct command *command = group_new(COMMAND_RUN_CHOICE);
@@ -218,7 +218,7 @@ static void add_reports(struct group *group) {
     free(spec);
 }
 
-static void test_a_move_leaves_the_runs_of_other_services_alone(void **state) {
+TEST(test_a_move_leaves_the_runs_of_other_services_alone, RUNS) {
     struct group *group = *state;
     add_reports(group);
     struct run *run = start_scaling(group);
@@ -231,7 +231,7 @@ static void test_a_move_leaves_the_runs_of_other_services_alone(void **state) {
 }
 
 /* Two services may each have a runbook of that name. */
-static void test_the_last_run_of_another_service_is_kept(void **state) {
+TEST(test_the_last_run_of_another_service_is_kept, RUNS) {
     struct group *group = *state;
     uint64_t numbers[RUN_KEPT_MAX + 1];
     add_reports(group);
@@ -247,7 +247,7 @@ static void test_the_last_run_of_another_service_is_kept(void **state) {
     assert_null(state_find_run(group->state, numbers[1]));
 }
 
-static void test_what_is_refused(void **state) {
+TEST(test_what_is_refused, RUNS) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_RUN);
     (void)TEXT_COPY(command->run.service, "nocturnal");
@@ -264,7 +264,7 @@ static void test_what_is_refused(void **state) {
     assert_non_null(spec_beyond_level(&group->state->spec, 1));
 }
 
-static void test_a_released_service_is_left_alone(void **state) {
+TEST(test_a_released_service_is_left_alone, RUNS) {
     struct group *group = *state;
     const struct run *run = start_scaling(group);
     assert_int_equal(tell(group, RUN_STEP_FAILED), CORE_OK);
@@ -284,7 +284,7 @@ static void test_a_released_service_is_left_alone(void **state) {
 }
 
 /* Its node may be cut off: a person must know that before it starts again. */
-static void test_a_move_leaves_a_program_unknown(void **state) {
+TEST(test_a_move_leaves_a_program_unknown, RUNS) {
     struct group *group = *state;
     const struct spec_run_step program = {.kind = RUN_PROGRAM, .text = "restore.sh"};
     group->state->spec.services[0].runbooks[0].steps[ASK] = program;
@@ -297,7 +297,7 @@ static void test_a_move_leaves_a_program_unknown(void **state) {
 }
 
 /* The group was down for long: nobody started it. */
-static void test_a_step_that_is_too_late_asks(void **state) {
+TEST(test_a_step_that_is_too_late_asks, RUNS) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
     assert_int_equal(tell(group, RUN_STEP_UNKNOWN), CORE_OK);
@@ -307,7 +307,7 @@ static void test_a_step_that_is_too_late_asks(void **state) {
     assert_int_equal(tell(group, RUN_STEP_UNKNOWN), CORE_PHASE); /* a question is never unknown */
 }
 
-static void test_why_a_step_failed_stays(void **state) {
+TEST(test_why_a_step_failed_stays, RUNS) {
     struct group *group = *state;
     struct run *run = start_scaling(group);
     (void)TEXT_COPY(run->steps[SCALE].detail, "no room");
@@ -318,7 +318,7 @@ static void test_why_a_step_failed_stays(void **state) {
 }
 
 /* Whatever `on_failure` says: nobody knows whether it may be done again. */
-static void test_an_unknown_end_asks(void **state) {
+TEST(test_an_unknown_end_asks, RUNS) {
     struct group *group = *state;
     group->state->spec.services[0].runbooks[0].steps[SCALE].on_failure = FAILURE_CONTINUE;
     const struct run *run = start_scaling(group);
@@ -326,7 +326,7 @@ static void test_an_unknown_end_asks(void **state) {
     assert_int_equal(run->phase, RUN_ASKS);
 }
 
-static void test_invariants_of_runs(void **state) {
+TEST(test_invariants_of_runs, RUNS) {
     struct group *group = *state;
     struct run *run = start_scaling(group);
     const struct run good = *run;
@@ -345,7 +345,7 @@ static void test_invariants_of_runs(void **state) {
     *run = good;
 }
 
-static void test_all_places_are_open(void **state) {
+TEST(test_all_places_are_open, RUNS) {
     struct group *group = *state;
     const struct run *run = start_scaling(group);
     for (uint32_t i = 1; i < RUN_MAX; i++) {
@@ -372,7 +372,7 @@ static int setup_drill(void **state) {
     return 0;
 }
 
-#define DRILL(test) cmocka_unit_test_setup_teardown(test, setup_drill, teardown_group)
+#define DRILL setup_drill, teardown_group
 
 static enum core_error begin_move(struct group *group, const char *to, enum execution_kind kind) {
     const struct run *run = find_last(group);
@@ -385,7 +385,7 @@ static enum core_error begin_move(struct group *group, const char *to, enum exec
 }
 
 /* The plan is: scale twice, capacity, switch, dns, dns-latch. Route 53's API is dead. */
-static void test_a_move_by_the_latch_ends_its_step(void **state) {
+TEST(test_a_move_by_the_latch_ends_its_step, DRILL) {
     struct group *group = *state;
     struct service *service = group_service(group);
     spec_add_latch(&group->state->spec);
@@ -419,7 +419,7 @@ static void test_a_move_by_the_latch_ends_its_step(void **state) {
     assert_false(run_move_is_latched(group->state, run));
 }
 
-static void test_a_drill_goes_there_and_back(void **state) {
+TEST(test_a_drill_goes_there_and_back, DRILL) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
     const struct run *run = find_last(group);
@@ -440,7 +440,7 @@ static void test_a_drill_goes_there_and_back(void **state) {
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_a_move_that_ends_otherwise_asks(void **state) {
+TEST(test_a_move_that_ends_otherwise_asks, DRILL) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
     const struct run *run = find_last(group);
@@ -457,7 +457,7 @@ static void test_a_move_that_ends_otherwise_asks(void **state) {
 }
 
 /* A run's move is of whoever started the run: their services only. */
-static void test_a_move_needs_the_starters_right(void **state) {
+TEST(test_a_move_needs_the_starters_right, DRILL) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_RUN);
     (void)TEXT_COPY(command->run.service, "nocturnal");
@@ -475,7 +475,7 @@ static void drop_target(struct spec_service *service) {
     service->target_count = 0;
 }
 
-static void test_a_spec_may_take_its_region_away(void **state) {
+TEST(test_a_spec_may_take_its_region_away, DRILL) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
     group->state->spec.services[0].runbook_count = 0; /* else the new spec breaks a rule */
@@ -483,14 +483,13 @@ static void test_a_spec_may_take_its_region_away(void **state) {
     assert_int_equal(find_last(group)->phase, RUN_STOPPED);
 }
 
-static void test_words(void **state) {
-    (void)state;
+TEST(test_words) {
     assert_string_equal(run_step_kind_text(RUN_PROGRAM), "run");
     assert_string_equal(run_step_phase_text(RUN_STEP_UNKNOWN), "unknown");
     assert_string_equal(run_phase_text(RUN_ABORTED), "aborted");
 }
 
-static void test_a_run_that_gave_way_has_not_failed(void **state) {
+TEST(test_a_run_that_gave_way_has_not_failed) {
     static const struct {
         const char *why;
         bool scheduled, gave_way;
@@ -502,42 +501,9 @@ static void test_a_run_that_gave_way_has_not_failed(void **state) {
         {"exit status 1", true, false},
     };
     static struct run run = {.step_count = 2};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         run.scheduled = rows[i].scheduled;
         (void)TEXT_COPY(run.steps[0].detail, rows[i].why);
         assert_int_equal(run_gave_way(&run), rows[i].gave_way);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_run_that_gave_way_has_not_failed),
-        RUNS(test_a_run_goes_through),
-        RUNS(test_one_run_of_a_runbook_at_a_time),
-        RUNS(test_ended_runs_make_room),
-        RUNS(test_a_person_decides_about_a_failure),
-        RUNS(test_a_failure_may_stop_or_go_on),
-        RUNS(test_a_question_lapses),
-        RUNS(test_a_move_comes_first),
-        RUNS(test_a_run_keeps_its_steps_and_targets),
-        RUNS(test_a_choice_about_an_earlier_step_is_refused),
-        RUNS(test_a_move_leaves_the_runs_of_other_services_alone),
-        RUNS(test_the_last_run_of_another_service_is_kept),
-        RUNS(test_what_is_refused),
-        RUNS(test_a_released_service_is_left_alone),
-        RUNS(test_a_move_leaves_a_program_unknown),
-        RUNS(test_a_step_that_is_too_late_asks),
-        RUNS(test_why_a_step_failed_stays),
-        RUNS(test_an_unknown_end_asks),
-        RUNS(test_invariants_of_runs),
-        RUNS(test_all_places_are_open),
-        DRILL(test_a_drill_goes_there_and_back),
-        DRILL(test_a_move_by_the_latch_ends_its_step),
-        DRILL(test_a_move_that_ends_otherwise_asks),
-        DRILL(test_a_move_needs_the_starters_right),
-        DRILL(test_a_spec_may_take_its_region_away),
-        cmocka_unit_test(test_words),
-    };
-    return cmocka_run_group_tests_name("core runs", tests, NULL, NULL);
 }

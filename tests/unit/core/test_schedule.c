@@ -10,8 +10,7 @@
 /* 2026-12-21 00:00 UTC, a Monday */
 #define MONDAY_MS (UINT64_C(20808) * DAY_MS)
 
-static void test_slots(void **state) {
-    (void)state;
+TEST(test_slots) {
     static const struct {
         struct spec_schedule schedule;
         uint64_t now_ms, last_ms, next_ms; /* since that Monday */
@@ -68,7 +67,7 @@ static int setup_schedules(void **state) {
     return 0;
 }
 
-#define SCHEDULES(test) cmocka_unit_test_setup_teardown(test, setup_schedules, teardown_group)
+#define SCHEDULES setup_schedules, teardown_group
 
 static const struct runbook_record *record_of(const struct group *group, uint32_t runbook) {
     return &group->state->services[0].records[runbook];
@@ -114,7 +113,7 @@ static void end(struct group *group, const struct run *run, enum run_step_phase 
     assert_false(run_is_open(run));
 }
 
-static void test_each_time_begins_one_run(void **state) {
+TEST(test_each_time_begins_one_run, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     assert_int_equal(group->state->run_count, 0); /* it counts from now */
@@ -136,7 +135,7 @@ static void test_each_time_begins_one_run(void **state) {
     assert_int_equal(record_of(group, 0)->bad, 1);
 }
 
-static void test_late_times_are_missed_but_for_backups(void **state) {
+TEST(test_late_times_are_missed_but_for_backups, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     pass(group, 5 * HOUR_MS); /* five hours without a leader; it is 20 past */
@@ -149,7 +148,7 @@ static void test_late_times_are_missed_but_for_backups(void **state) {
     assert_null(open_run(group, "backup")); /* one for all that were missed */
 }
 
-static void test_a_pause_holds_all_but_backups(void **state) {
+TEST(test_a_pause_holds_all_but_backups, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
@@ -161,7 +160,7 @@ static void test_a_pause_holds_all_but_backups(void **state) {
     assert_int_equal(count_missed(group, "cleanup"), 1);
 }
 
-static void test_maintenance_and_a_halt_hold_too(void **state) {
+TEST(test_maintenance_and_a_halt_hold_too, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "us-east-1", 2 * HOUR_MS),
@@ -178,7 +177,7 @@ static void test_maintenance_and_a_halt_hold_too(void **state) {
 }
 
 /* What begins by itself gives way to a move, and stops when the service is elsewhere. */
-static void test_a_move_comes_first(void **state) {
+TEST(test_a_move_comes_first, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -198,7 +197,7 @@ static void test_a_move_comes_first(void **state) {
 }
 
 /* Its veto would stop the failover. */
-static void test_a_suspicion_comes_before_what_holds_moves(void **state) {
+TEST(test_a_suspicion_comes_before_what_holds_moves, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     group_service(group)->suspect.open = true;
@@ -209,7 +208,7 @@ static void test_a_suspicion_comes_before_what_holds_moves(void **state) {
     assert_int_equal(run_refusal(group->state, 0, 1, true), CORE_OK);
 }
 
-static void test_clocks_that_differ_begin_nothing(void **state) {
+TEST(test_clocks_that_differ_begin_nothing, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     group->ahead_ms[EAST] = 2 * HOUR_MS;
@@ -231,7 +230,7 @@ static enum core_error tell_slot(struct group *group, uint64_t slot_ms, enum slo
     return group_do(group, command);
 }
 
-static void test_what_is_refused(void **state) {
+TEST(test_what_is_refused, SCHEDULES) {
     struct group *group = *state;
     uint64_t slot_ms = group->wall_ms / HOUR_MS * HOUR_MS;
     group->state->services[0].records[0].slot_ms = 0;
@@ -262,7 +261,7 @@ static enum core_error start_cleanup(struct group *group, uint64_t until_ms) {
 }
 
 /* The veto is the run's, and goes with it. */
-static void test_a_run_may_hold_moves(void **state) {
+TEST(test_a_run_may_hold_moves, SCHEDULES) {
     struct group *group = *state;
     uint64_t until_ms = group->state->time_ms + HOUR_MS;
     assert_int_equal(start_cleanup(group, 0), CORE_MALFORMED);
@@ -278,7 +277,7 @@ static void test_a_run_may_hold_moves(void **state) {
 }
 
 /* `unveto` is about what people said; the run's own goes last. */
-static void test_people_end_their_vetoes_first(void **state) {
+TEST(test_people_end_their_vetoes_first, SCHEDULES) {
     struct group *group = *state;
     assert_int_equal(start_cleanup(group, group->state->time_ms + HOUR_MS), CORE_OK);
     struct command *command = group_new(COMMAND_OVERRIDE);
@@ -297,7 +296,7 @@ static void test_people_end_their_vetoes_first(void **state) {
 }
 
 /* Its node died with it: the next hour's must begin all the same. */
-static void test_an_unknown_backup_holds_up_no_other(void **state) {
+TEST(test_an_unknown_backup_holds_up_no_other, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     pass(group, 45 * MINUTE_MS);
@@ -307,7 +306,7 @@ static void test_an_unknown_backup_holds_up_no_other(void **state) {
 }
 
 /* Clocks that were a month ahead dealt with a month's times. */
-static void test_clocks_that_were_ahead(void **state) {
+TEST(test_clocks_that_were_ahead, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     pass(group, 30 * DAY_MS);
@@ -322,7 +321,7 @@ static void test_clocks_that_were_ahead(void **state) {
 }
 
 /* By less than a day: the schedule doesn't wait until the clocks have caught up. */
-static void test_clocks_that_go_back_stop_nothing(void **state) {
+TEST(test_clocks_that_go_back_stop_nothing, SCHEDULES) {
     struct group *group = *state;
     group->state->feature_level = 3;
     pass(group, 3 * HOUR_MS);
@@ -336,7 +335,7 @@ static void test_clocks_that_go_back_stop_nothing(void **state) {
     assert_non_null(open_run(group, "cleanup"));
 }
 
-static void test_clocks_that_jump_double_nothing(void **state) {
+TEST(test_clocks_that_jump_double_nothing, SCHEDULES) {
     static const uint64_t jumps_ms[] = {MINUTE_MS, 50 * MINUTE_MS, 5 * HOUR_MS, 400 * DAY_MS};
     struct group *group = *state;
     group->state->feature_level = 3;
@@ -358,7 +357,7 @@ static void test_clocks_that_jump_double_nothing(void **state) {
     assert_int_equal(group->state->run_count, 4);
 }
 
-static void test_a_missed_time_is_kept_until_the_next_run(void **state) {
+TEST(test_a_missed_time_is_kept_until_the_next_run, SCHEDULES) {
     struct group *group = *state;
     const struct runbook_record *record = record_of(group, 1);
     group->state->feature_level = 3;
@@ -382,7 +381,7 @@ static enum core_error change_schedule(struct group *group, const char *name, ui
     return error;
 }
 
-static void test_a_new_schedule_counts_from_now(void **state) {
+TEST(test_a_new_schedule_counts_from_now, SCHEDULES) {
     struct group *group = *state;
     pass(group, 0);
     pass(group, 45 * MINUTE_MS);
@@ -395,7 +394,7 @@ static void test_a_new_schedule_counts_from_now(void **state) {
     assert_int_equal(record_of(group, 0)->good, 0);
 }
 
-static void test_two_missing_backups_are_noticed(void **state) {
+TEST(test_two_missing_backups_are_noticed, SCHEDULES) {
     struct group *group = *state;
     const struct spec_runbook *runbooks = group->state->spec.services[0].runbooks;
     struct runbook_record record = {0};
@@ -409,7 +408,7 @@ static void test_two_missing_backups_are_noticed(void **state) {
     assert_true(schedule_lacks_backup(&runbooks[0], &record, MONDAY_MS + 4 * HOUR_MS));
 }
 
-static void test_rules_of_runbooks(void **state) {
+TEST(test_rules_of_runbooks, SCHEDULES) {
     struct group *group = *state;
     struct spec *spec = malloc(sizeof *spec);
     assert_non_null(spec);
@@ -446,7 +445,7 @@ static void test_rules_of_runbooks(void **state) {
 }
 
 /* Route 53's API is dead, so the failover stays open behind its switch. */
-static void test_records_that_wait_hold_no_backup(void **state) {
+TEST(test_records_that_wait_hold_no_backup, SCHEDULES) {
     struct group *group = *state;
     group->state->feature_level = 3;
     pass(group, 0);
@@ -464,30 +463,4 @@ static void test_records_that_wait_hold_no_backup(void **state) {
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
     assert_int_equal(record_of(group, 0)->good, 1);
     assert_true(execution_is_moving(group_execution(group)));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SCHEDULES(test_records_that_wait_hold_no_backup),
-        cmocka_unit_test(test_slots),
-        SCHEDULES(test_each_time_begins_one_run),
-        SCHEDULES(test_late_times_are_missed_but_for_backups),
-        SCHEDULES(test_a_pause_holds_all_but_backups),
-        SCHEDULES(test_maintenance_and_a_halt_hold_too),
-        SCHEDULES(test_a_move_comes_first),
-        SCHEDULES(test_a_suspicion_comes_before_what_holds_moves),
-        SCHEDULES(test_clocks_that_differ_begin_nothing),
-        SCHEDULES(test_what_is_refused),
-        SCHEDULES(test_a_run_may_hold_moves),
-        SCHEDULES(test_people_end_their_vetoes_first),
-        SCHEDULES(test_an_unknown_backup_holds_up_no_other),
-        SCHEDULES(test_clocks_that_were_ahead),
-        SCHEDULES(test_clocks_that_go_back_stop_nothing),
-        SCHEDULES(test_clocks_that_jump_double_nothing),
-        SCHEDULES(test_a_missed_time_is_kept_until_the_next_run),
-        SCHEDULES(test_a_new_schedule_counts_from_now),
-        SCHEDULES(test_two_missing_backups_are_noticed),
-        SCHEDULES(test_rules_of_runbooks),
-    };
-    return cmocka_run_group_tests_name("core schedule", tests, NULL, NULL);
 }

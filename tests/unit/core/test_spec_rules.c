@@ -227,10 +227,9 @@ static void long_window(struct spec *s) {
     s->services[0].policy.max_moves_window_ms = TIME_MAX_MS + 1;
 }
 
-static void test_rules_of_runbooks(void **state) {
+TEST(test_rules_of_runbooks) {
     struct spec *spec = spec_example();
     struct spec_service *service = &spec->services[0];
-    (void)state;
     (void)spec_add_capacity(spec, "app");
     service->runbook_count = 1;
     struct spec_runbook *runbook = &service->runbooks[0];
@@ -268,10 +267,9 @@ static void test_rules_of_runbooks(void **state) {
     free(spec);
 }
 
-static void test_places_of_targets(void **state) {
+TEST(test_places_of_targets) {
     struct spec *spec = spec_example();
     const struct spec_service *service = &spec->services[0];
-    (void)state;
     assert_int_equal(spec_target_kind(service, 0), KIND_ROUTE53);
     assert_int_equal(spec_target_kind(service, 1), TARGET_KIND_COUNT);
     assert_int_equal(spec_target_kind(service, PLACE_OF_SET), TARGET_KIND_COUNT);
@@ -286,7 +284,7 @@ static void test_places_of_targets(void **state) {
     free(spec);
 }
 
-static void test_each_rule(void **state) {
+TEST(test_each_rule) {
     static void (*const breaks[])(struct spec *) = {bad_region_name,
                                                     bad_role,
                                                     twin_regions,
@@ -380,14 +378,12 @@ static void test_each_rule(void **state) {
     (void)add_set(spec);
     assert_null(spec_broken_rule(spec));
     free(spec);
-    (void)state;
 }
 
 /* At the limit and one over it; simple records count once, the others once a region. */
-static void test_one_batch_holds_a_zone(void **state) {
+TEST(test_one_batch_holds_a_zone) {
     struct spec *spec = spec_example();
     struct spec_service *service = &spec->services[0];
-    (void)state;
     for (uint32_t i = 0; i < RECORD_MAX; i++) {
         service->records[i] = service->records[0];
         service->records[i].routing = ROUTING_WEIGHTED;
@@ -417,7 +413,7 @@ static void shut_active(struct spec *s) {
     (void)TEXT_COPY(s->regions[WEST].name, "us-west-9");
 }
 
-static void test_live_services_keep_their_place(void **state) {
+TEST(test_live_services_keep_their_place, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group_carry_out(group);
@@ -435,7 +431,7 @@ static void test_live_services_keep_their_place(void **state) {
     free(spec);
 }
 
-static void test_headers_need_their_level(void **state) {
+TEST(test_headers_need_their_level, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     (void)TEXT_COPY(spec->services[0].checks[0].headers, "X-Probe: noctua\n");
@@ -455,7 +451,7 @@ static void test_headers_need_their_level(void **state) {
     free(spec);
 }
 
-static void test_sources_need_their_level_and_another_check(void **state) {
+TEST(test_sources_need_their_level_and_another_check, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     struct spec_service *service = &spec->services[0];
@@ -481,7 +477,7 @@ static void test_sources_need_their_level_and_another_check(void **state) {
 
 /* An epoch that a failed adoption used must not come again under the same name, also after the
  * service was away. */
-static void test_used_epochs_are_not_forgotten(void **state) {
+TEST(test_used_epochs_are_not_forgotten, OPENED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_ADOPT, 0), CORE_OK);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -499,7 +495,7 @@ static void test_used_epochs_are_not_forgotten(void **state) {
     assert_int_equal(group_execution(group)->epoch, 2);
 }
 
-static void test_unused_services_may_go(void **state) {
+TEST(test_unused_services_may_go, OPENED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     rename_service(spec);
@@ -514,7 +510,7 @@ static void test_unused_services_may_go(void **state) {
 }
 
 /* Places of services and regions change; everything goes with the names. */
-static void test_reordering(void **state) {
+TEST(test_reordering) {
     struct spec *spec = spec_example();
     (void)spec_add_service(spec, "reports");
     struct group group;
@@ -551,10 +547,9 @@ static void test_reordering(void **state) {
     assert_int_equal(s->services[0].opinions[EAST][0].value, OPINION_UP);
     free(spec);
     group_close(&group);
-    (void)state;
 }
 
-static void test_overrides_outlive_their_service(void **state) {
+TEST(test_overrides_outlive_their_service, OPENED) {
     struct group *group = *state;
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
     struct spec *spec = spec_example();
@@ -627,7 +622,7 @@ static size_t count_felt(const struct spec *a, struct spec *b, void *at, size_t 
 
 #define SIZE(type, field) sizeof(((struct type *)0)->field)
 
-static void test_each_field_is_compared(void **state) {
+TEST(test_each_field_is_compared) {
     struct spec *a = malloc(sizeof *a);
     struct spec *b = malloc(sizeof *b);
     assert_non_null(a);
@@ -685,16 +680,14 @@ static void test_each_field_is_compared(void **state) {
     assert_int_equal(count_felt(a, b, &b->regions[2], sizeof b->regions[2]), 0);
     free(a);
     free(b);
-    (void)state;
 }
 
 /* Every byte of a full one comes; and when a smaller one follows, nothing of it is left. */
-static void test_a_spec_is_taken_whole(void **state) {
+TEST(test_a_spec_is_taken_whole) {
     struct state *taken = calloc(1, sizeof *taken);
     struct spec *spec = calloc(1, sizeof *spec);
     assert_non_null(taken);
     assert_non_null(spec);
-    (void)state;
     state_init(taken);
     struct spec_service *service = &spec->services[0];
     memset(service, 0xa5, sizeof *service);
@@ -714,23 +707,4 @@ static void test_a_spec_is_taken_whole(void **state) {
     assert_memory_equal(&taken->spec, spec, sizeof *spec);
     free(spec);
     free(taken);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_rule),
-        cmocka_unit_test(test_rules_of_runbooks),
-        cmocka_unit_test(test_places_of_targets),
-        cmocka_unit_test(test_one_batch_holds_a_zone),
-        ADOPTED(test_live_services_keep_their_place),
-        ADOPTED(test_headers_need_their_level),
-        ADOPTED(test_sources_need_their_level_and_another_check),
-        OPENED(test_used_epochs_are_not_forgotten),
-        OPENED(test_unused_services_may_go),
-        cmocka_unit_test(test_reordering),
-        OPENED(test_overrides_outlive_their_service),
-        cmocka_unit_test(test_each_field_is_compared),
-        cmocka_unit_test(test_a_spec_is_taken_whole),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,9 +16,8 @@ static enum move_hold hold(const struct group *group, enum step_kind kind) {
 
 /* --- standings --- */
 
-static void test_a_region_dies_and_recovers_after_confirm_each(void **state) {
+TEST(test_a_region_dies_and_recovers_after_confirm_each, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     assert_int_equal(standing(group, WEST), STANDING_WELL);
     play_vote(group, WEST, OPINION_DOWN);
     assert_int_equal(standing(group, WEST), STANDING_FAILING);
@@ -37,9 +36,8 @@ static void test_a_region_dies_and_recovers_after_confirm_each(void **state) {
     assert_int_equal(standing(group, WEST), STANDING_SICK);
 }
 
-static void test_two_short_outages_do_not_add_up(void **state) {
+TEST(test_two_short_outages_do_not_add_up, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     for (uint32_t i = 0; i < 2; i++) {
         play_vote(group, WEST, OPINION_DOWN);
         play_wait(group, CONFIRM_S - 1);
@@ -49,18 +47,16 @@ static void test_two_short_outages_do_not_add_up(void **state) {
     }
 }
 
-static void test_it_takes_a_majority_and_the_own_vote_counts(void **state) {
+TEST(test_it_takes_a_majority_and_the_own_vote_counts, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     assert_int_equal(group_opinion(group, EU, WEST, OPINION_DOWN), CORE_OK);
     assert_int_equal(standing(group, WEST), STANDING_WELL);
     assert_int_equal(group_opinion(group, WEST, WEST, OPINION_DOWN), CORE_OK);
     assert_int_equal(standing(group, WEST), STANDING_FAILING);
 }
 
-static void test_missing_votes_change_no_standing(void **state) {
+TEST(test_missing_votes_change_no_standing, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_vote(group, WEST, OPINION_UNKNOWN);
     play_wait(group, 2 * CONFIRM_S);
     assert_int_equal(standing(group, WEST), STANDING_WELL);
@@ -73,9 +69,8 @@ static void test_missing_votes_change_no_standing(void **state) {
     assert_int_equal(standing(group, WEST), STANDING_DEAD);
 }
 
-static void test_the_leader_ticks_when_a_standing_is_due(void **state) {
+TEST(test_the_leader_ticks_when_a_standing_is_due, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_vote(group, WEST, OPINION_DOWN);
     assert_false(play_lead(group, CONFIRM_S - 1));
     assert_int_equal(standing(group, WEST), STANDING_FAILING);
@@ -83,9 +78,8 @@ static void test_the_leader_ticks_when_a_standing_is_due(void **state) {
     assert_int_equal(standing(group, WEST), STANDING_DEAD);
 }
 
-static void test_clocks_that_go_back_delay_death_by_confirm_at_most(void **state) {
+TEST(test_clocks_that_go_back_delay_death_by_confirm_at_most, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     group->wall_ms += DAY_MS;
     play_vote(group, WEST, OPINION_DOWN);
     play_wait(group, 1);
@@ -96,8 +90,7 @@ static void test_clocks_that_go_back_delay_death_by_confirm_at_most(void **state
     assert_int_equal(standing(group, WEST), STANDING_DEAD);
 }
 
-static void test_a_cold_standby_fails_until_it_answers_or_its_time_is_over(void **state) {
-    (void)state;
+TEST(test_a_cold_standby_fails_until_it_answers_or_its_time_is_over, PLAY) {
     for (uint32_t answers = 0; answers < 2; answers++) {
         struct group *group = play_open(WITH_COLD);
         play_failover(group);
@@ -186,9 +179,8 @@ static void check_records(struct group *group) {
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_the_table_of_a_move_by_a_person(void **state) {
+TEST(test_the_table_of_a_move_by_a_person, PLAY) {
     static const enum execution_kind kinds[] = {EXECUTION_SWITCHOVER, EXECUTION_FAILOVER};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
         struct group *group = play_open(WITH_COPIES | WITH_SET | WITH_RUNBOOK);
         play_order(group, kinds[i], WEST);
@@ -204,9 +196,8 @@ static void test_the_table_of_a_move_by_a_person(void **state) {
     }
 }
 
-static void test_the_table_of_an_automatic_move(void **state) {
+TEST(test_the_table_of_an_automatic_move, PLAY) {
     static void (*const decide[])(struct group *) = {play_failover, play_failover_for_errors};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(decide); i++) {
         struct group *group = play_open(WITH_COPIES | WITH_SET | WITH_RUNBOOK);
         decide[i](group);
@@ -222,9 +213,8 @@ static void test_the_table_of_an_automatic_move(void **state) {
     }
 }
 
-static void test_the_table_of_an_automatic_move_that_has_promoted_nothing(void **state) {
+TEST(test_the_table_of_an_automatic_move_that_has_promoted_nothing, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     play_failover(group);
     check_table(group, STEP_BEFORE_SWITCH, &runbook_first);
     group = play_open(0);
@@ -233,11 +223,10 @@ static void test_the_table_of_an_automatic_move_that_has_promoted_nothing(void *
     check_records(group);
 }
 
-static void test_a_person_who_skips_target_healthy_is_never_held(void **state) {
+TEST(test_a_person_who_skips_target_healthy_is_never_held, PLAY) {
     static const enum step_kind kinds[] = {
         STEP_LEASE, STEP_PREFER, STEP_PROMOTE, STEP_BEFORE_SWITCH, STEP_SWITCH, STEP_DNS, STEP_DNS};
     struct group *group = play_open(WITH_SET | WITH_RUNBOOK);
-    (void)state;
     assert_int_equal(
         group_move(group, "us-west-2", EXECUTION_SWITCHOVER, GATE_BIT(GATE_TARGET_HEALTHY)),
         CORE_OK);
@@ -246,11 +235,10 @@ static void test_a_person_who_skips_target_healthy_is_never_held(void **state) {
     }
 }
 
-static void test_operations_that_move_nothing_are_never_held(void **state) {
+TEST(test_operations_that_move_nothing_are_never_held, PLAY) {
     static const enum execution_kind kinds[] = {EXECUTION_REPAIR, EXECUTION_ADOPT,
                                                 EXECUTION_RELEASE};
     struct group *group = play_open(0);
-    (void)state;
     play_kill(group, EAST);
     for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
         play_order(group, kinds[i], EAST);
@@ -259,9 +247,8 @@ static void test_operations_that_move_nothing_are_never_held(void **state) {
     }
 }
 
-static void test_a_sick_destination_is_taken_if_the_origin_is_clearly_sicker(void **state) {
+TEST(test_a_sick_destination_is_taken_if_the_origin_is_clearly_sicker, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_failover_for_errors(group);
     play_errors(group, WEST, ERRORS_MANY, false);
     assert_int_equal(hold(group, STEP_SWITCH), HOLD_SICK);
@@ -270,9 +257,8 @@ static void test_a_sick_destination_is_taken_if_the_origin_is_clearly_sicker(voi
 }
 
 /* A step-down without its step-up would leave the set without a primary. */
-static void test_a_promotion_that_has_started_goes_on(void **state) {
+TEST(test_a_promotion_that_has_started_goes_on, PLAY) {
     struct group *group = play_open(WITH_SET);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_PROMOTE);
     play_next(group);
@@ -282,9 +268,8 @@ static void test_a_promotion_that_has_started_goes_on(void **state) {
     assert_int_equal(play_step(group, STEP_SWITCH)->phase, STEP_WAITING);
 }
 
-static void test_a_forced_config_waits_for_a_destination_that_is_down(void **state) {
+TEST(test_a_forced_config_waits_for_a_destination_that_is_down, PLAY) {
     struct group *group = play_open(WITH_SET);
-    (void)state;
     mongo_lose_majority(play_facts());
     play_facts()->config_committed = true;
     group->dead = LOST;
@@ -292,9 +277,8 @@ static void test_a_forced_config_waits_for_a_destination_that_is_down(void **sta
     check_table(group, STEP_FORCE, &data);
 }
 
-static void test_the_latch_waits_as_the_records_do(void **state) {
+TEST(test_the_latch_waits_as_the_records_do, PLAY) {
     struct group *group = play_open(WITH_LATCH);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_DNS);
     play_vote(group, WEST, OPINION_DOWN);
@@ -304,10 +288,9 @@ static void test_the_latch_waits_as_the_records_do(void **state) {
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_a_request_for_records_is_not_repeated_towards_a_down_region(void **state) {
+TEST(test_a_request_for_records_is_not_repeated_towards_a_down_region, PLAY) {
     struct group *group = play_open(0);
     const char *why;
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until_sent(group, STEP_DNS);
     uint32_t dns = (uint32_t)(play_step(group, STEP_DNS) - group_execution(group)->steps);
@@ -324,9 +307,8 @@ static void test_a_request_for_records_is_not_repeated_towards_a_down_region(voi
 
 /* --- cold standbys --- */
 
-static void test_a_silent_cold_standby_gets_users_only_from_a_dead_origin(void **state) {
+TEST(test_a_silent_cold_standby_gets_users_only_from_a_dead_origin, PLAY) {
     struct group *group = play_open(WITH_COLD);
-    (void)state;
     play_failover(group);
     assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
     play_until(group, STEP_SWITCH);
@@ -338,9 +320,8 @@ static void test_a_silent_cold_standby_gets_users_only_from_a_dead_origin(void *
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_a_cold_standby_that_has_answered_is_held_while_it_is_failing(void **state) {
+TEST(test_a_cold_standby_that_has_answered_is_held_while_it_is_failing, PLAY) {
     struct group *group = play_open(WITH_COLD);
-    (void)state;
     play_failover(group);
     play_vote(group, WEST, OPINION_UP);
     play_until(group, STEP_SWITCH);
@@ -350,9 +331,8 @@ static void test_a_cold_standby_that_has_answered_is_held_while_it_is_failing(vo
     assert_int_equal(hold(group, STEP_SWITCH), HOLD_NONE);
 }
 
-static void test_a_switchover_never_switches_to_a_dead_cold_standby(void **state) {
+TEST(test_a_switchover_never_switches_to_a_dead_cold_standby, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_vote(group, WEST, OPINION_UP);
     play_until(group, STEP_SWITCH);
@@ -361,9 +341,8 @@ static void test_a_switchover_never_switches_to_a_dead_cold_standby(void **state
     assert_int_equal(play_start(group, STEP_SWITCH), CORE_GATE);
 }
 
-static void test_a_failover_by_a_person_cuts_over_while_the_cold_standby_starts(void **state) {
+TEST(test_a_failover_by_a_person_cuts_over_while_the_cold_standby_starts, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
-    (void)state;
     play_order(group, EXECUTION_FAILOVER, WEST);
     assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
     assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
@@ -391,9 +370,8 @@ static void assert_lease_ends_with_the_cut_over(struct group *group) {
     assert_int_equal(lease_epoch(group_service(group)), epoch);
 }
 
-static void test_a_living_origin_keeps_its_lease_while_the_move_prepares(void **state) {
+TEST(test_a_living_origin_keeps_its_lease_while_the_move_prepares, PLAY) {
     struct group *group = play_open(WITH_COPIES);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     assert_lease_ends_with_the_cut_over(group);
     group = play_open(WITH_COPIES);
@@ -402,17 +380,15 @@ static void test_a_living_origin_keeps_its_lease_while_the_move_prepares(void **
     assert_lease_ends_with_the_cut_over(group);
 }
 
-static void test_a_dead_origin_loses_its_lease_with_the_decision(void **state) {
+TEST(test_a_dead_origin_loses_its_lease_with_the_decision, PLAY) {
     struct group *group = play_open(WITH_COPIES);
-    (void)state;
     play_failover(group);
     assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
     assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
 }
 
-static void test_the_stages_run_side_by_side_once_a_sick_origin_is_dead(void **state) {
+TEST(test_the_stages_run_side_by_side_once_a_sick_origin_is_dead, PLAY) {
     struct group *group = play_open(WITH_COPIES | WITH_RUNBOOK);
-    (void)state;
     play_failover_for_errors(group);
     play_vote(group, EAST, OPINION_DOWN);
     assert_int_equal(play_start(group, STEP_LEASE), CORE_GATE);
@@ -437,9 +413,8 @@ static struct group *open_at_level_3(uint32_t features) {
     return group;
 }
 
-static void test_below_level_4_no_region_is_dead(void **state) {
+TEST(test_below_level_4_no_region_is_dead, PLAY) {
     struct group *group = open_at_level_3(0);
-    (void)state;
     play_kill(group, WEST);
     assert_int_equal(group_service(group)->down_ms[WEST], 0);
     assert_int_equal(standing(group, WEST), STANDING_FAILING);
@@ -448,9 +423,8 @@ static void test_below_level_4_no_region_is_dead(void **state) {
     assert_int_equal(standing(group, WEST), STANDING_DEAD);
 }
 
-static void test_an_old_switchover_goes_on_to_a_dead_region(void **state) {
+TEST(test_an_old_switchover_goes_on_to_a_dead_region, PLAY) {
     struct group *group = open_at_level_3(WITH_RUNBOOK);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     const struct run *run = play_begin_run(group);
     reach_level_4(group);
@@ -464,9 +438,8 @@ static void test_an_old_switchover_goes_on_to_a_dead_region(void **state) {
     assert_int_equal(group_service(group)->writable, 0);
 }
 
-static void test_an_old_failover_holds_only_its_switch_and_is_withdrawn(void **state) {
+TEST(test_an_old_failover_holds_only_its_switch_and_is_withdrawn, PLAY) {
     struct group *group = open_at_level_3(WITH_COPIES);
-    (void)state;
     play_failover(group);
     reach_level_4(group);
     play_vote(group, WEST, OPINION_DOWN);
@@ -481,9 +454,8 @@ static void test_an_old_failover_holds_only_its_switch_and_is_withdrawn(void **s
     assert_int_equal(service_recent_moves(group->state, 0), 0);
 }
 
-static void test_an_old_failover_for_errors_takes_the_lease_at_once(void **state) {
+TEST(test_an_old_failover_for_errors_takes_the_lease_at_once, PLAY) {
     struct group *group = open_at_level_3(WITH_COPIES);
-    (void)state;
     play_failover_for_errors(group);
     reach_level_4(group);
     assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
@@ -500,9 +472,8 @@ static void test_an_old_failover_for_errors_takes_the_lease_at_once(void **state
     assert_int_equal(service_last_move_ms(group->state, 0), group->state->time_ms);
 }
 
-static void test_an_old_failover_that_has_promoted_goes_on_to_a_sick_region(void **state) {
+TEST(test_an_old_failover_that_has_promoted_goes_on_to_a_sick_region, PLAY) {
     struct group *group = open_at_level_3(WITH_RUNBOOK);
-    (void)state;
     play_failover_for_errors(group);
     play_until(group, STEP_SWITCH);
     play_errors(group, WEST, ERRORS_MANY, false);
@@ -511,9 +482,8 @@ static void test_an_old_failover_that_has_promoted_goes_on_to_a_sick_region(void
     assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
-static void test_an_old_failover_leaves_no_living_region_for_a_silent_cold_standby(void **state) {
+TEST(test_an_old_failover_leaves_no_living_region_for_a_silent_cold_standby, PLAY) {
     struct group *group = open_at_level_3(WITH_COLD);
-    (void)state;
     play_failover(group);
     play_vote(group, WEST, OPINION_DOWN);
     play_until(group, STEP_SWITCH);
@@ -522,11 +492,10 @@ static void test_an_old_failover_leaves_no_living_region_for_a_silent_cold_stand
 }
 
 /* One vote for up is a majority only once the nodes without an opinion have left. */
-static void test_a_change_of_the_nodes_counts_the_votes_again(void **state) {
+TEST(test_a_change_of_the_nodes_counts_the_votes_again, PLAY) {
     struct group *group = play_open(0);
     struct command *command = group_new(COMMAND_NODES);
     struct command_nodes *c = &command->nodes;
-    (void)state;
     play_kill(group, WEST);
     assert_int_equal(group_opinion(group, 0, WEST, OPINION_UNKNOWN), CORE_OK);
     assert_int_equal(group_opinion(group, 2, WEST, OPINION_UNKNOWN), CORE_OK);
@@ -543,41 +512,4 @@ static void test_a_change_of_the_nodes_counts_the_votes_again(void **state) {
     memcpy(c->nodes[0].storage, kept->storage, sizeof kept->storage);
     assert_int_equal(group_do(group, command), CORE_OK);
     assert_int_equal(standing(group, WEST), STANDING_RETURNED);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAY(test_a_change_of_the_nodes_counts_the_votes_again),
-        PLAY(test_a_region_dies_and_recovers_after_confirm_each),
-        PLAY(test_two_short_outages_do_not_add_up),
-        PLAY(test_it_takes_a_majority_and_the_own_vote_counts),
-        PLAY(test_missing_votes_change_no_standing),
-        PLAY(test_the_leader_ticks_when_a_standing_is_due),
-        PLAY(test_clocks_that_go_back_delay_death_by_confirm_at_most),
-        PLAY(test_a_cold_standby_fails_until_it_answers_or_its_time_is_over),
-        PLAY(test_the_table_of_a_move_by_a_person),
-        PLAY(test_the_table_of_an_automatic_move),
-        PLAY(test_the_table_of_an_automatic_move_that_has_promoted_nothing),
-        PLAY(test_a_person_who_skips_target_healthy_is_never_held),
-        PLAY(test_operations_that_move_nothing_are_never_held),
-        PLAY(test_a_sick_destination_is_taken_if_the_origin_is_clearly_sicker),
-        PLAY(test_a_promotion_that_has_started_goes_on),
-        PLAY(test_a_forced_config_waits_for_a_destination_that_is_down),
-        PLAY(test_the_latch_waits_as_the_records_do),
-        PLAY(test_a_request_for_records_is_not_repeated_towards_a_down_region),
-        PLAY(test_a_silent_cold_standby_gets_users_only_from_a_dead_origin),
-        PLAY(test_a_cold_standby_that_has_answered_is_held_while_it_is_failing),
-        PLAY(test_a_switchover_never_switches_to_a_dead_cold_standby),
-        PLAY(test_a_failover_by_a_person_cuts_over_while_the_cold_standby_starts),
-        PLAY(test_a_living_origin_keeps_its_lease_while_the_move_prepares),
-        PLAY(test_a_dead_origin_loses_its_lease_with_the_decision),
-        PLAY(test_the_stages_run_side_by_side_once_a_sick_origin_is_dead),
-        PLAY(test_below_level_4_no_region_is_dead),
-        PLAY(test_an_old_switchover_goes_on_to_a_dead_region),
-        PLAY(test_an_old_failover_holds_only_its_switch_and_is_withdrawn),
-        PLAY(test_an_old_failover_for_errors_takes_the_lease_at_once),
-        PLAY(test_an_old_failover_that_has_promoted_goes_on_to_a_sick_region),
-        PLAY(test_an_old_failover_leaves_no_living_region_for_a_silent_cold_standby),
-    };
-    return cmocka_run_group_tests_name("stages", tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static int setup_scaled(void **state) {
     return 0;
 }
 
-#define SCALED(test) cmocka_unit_test_setup_teardown(test, setup_scaled, teardown_group)
+#define SCALED setup_scaled, teardown_group
 
 /* A failover that has begun to raise copies. */
 static void begin_failover(struct group *group) {
@@ -62,7 +62,7 @@ static void assert_switch_waits(struct group *group) {
 }
 
 /* Also without the node of the active region: the standby's own vote counts. */
-static void test_a_standby_that_blinks_gets_no_users(void **state) {
+TEST(test_a_standby_that_blinks_gets_no_users, ADOPTED) {
     struct group *group = *state;
     run_s(group, WITHOUT_EAST, none_up, 2 * CONFIRM_S);
     assert_false(group_run(group, WITHOUT_EAST, east_down, CONFIRM_S - 1, 1000, has_decided));
@@ -71,7 +71,7 @@ static void test_a_standby_that_blinks_gets_no_users(void **state) {
     assert_true(group_run(group, WITHOUT_EAST, east_down, 12, 1000, has_decided));
 }
 
-static void test_clocks_that_were_ahead_keep_no_region_waiting(void **state) {
+TEST(test_clocks_that_were_ahead_keep_no_region_waiting, ADOPTED) {
     struct group *group = *state;
     run_s(group, EVERYBODY, only_home, 5);
     group->wall_ms += 3600000;
@@ -81,7 +81,7 @@ static void test_clocks_that_were_ahead_keep_no_region_waiting(void **state) {
     assert_true(steady_region_is(group->state, 0, WEST));
 }
 
-static void test_apply_refuses_a_target_that_was_down(void **state) {
+TEST(test_apply_refuses_a_target_that_was_down, ADOPTED) {
     struct group *group = *state;
     struct command *decide = group_await_decide(group, WITHOUT_EAST, east_down);
     group_service(group)->back_ms[WEST] = group->state->time_ms;
@@ -89,7 +89,7 @@ static void test_apply_refuses_a_target_that_was_down(void **state) {
     free(decide);
 }
 
-static void test_a_person_may_move_to_a_region_that_was_down(void **state) {
+TEST(test_a_person_may_move_to_a_region_that_was_down, ADOPTED) {
     struct group *group = *state;
     run_s(group, EVERYBODY, only_home, 5);
     run_s(group, EVERYBODY, all_up, 2);
@@ -99,7 +99,7 @@ static void test_a_person_may_move_to_a_region_that_was_down(void **state) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-static void test_the_switch_waits_for_the_new_region(void **state) {
+TEST(test_the_switch_waits_for_the_new_region, SCALED) {
     struct group *group = *state;
     begin_failover(group);
     run_s(group, EVERYBODY, none_up, 3 * CONFIRM_S);
@@ -112,7 +112,7 @@ static void test_the_switch_waits_for_the_new_region(void **state) {
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_a_move_that_home_has_outlived_counts_for_nothing(void **state) {
+TEST(test_a_move_that_home_has_outlived_counts_for_nothing, SCALED) {
     struct group *group = *state;
     begin_failover(group);
     assert_false(group_run(group, EVERYBODY, only_home, CONFIRM_S - 1, 1000, has_ended));
@@ -125,7 +125,7 @@ static void test_a_move_that_home_has_outlived_counts_for_nothing(void **state) 
     assert_true(group_run(group, EVERYBODY, east_down, 2 * CONFIRM_S, 1000, has_decided));
 }
 
-static void test_a_move_that_has_promoted_is_not_withdrawn(void **state) {
+TEST(test_a_move_that_has_promoted_is_not_withdrawn, SCALED) {
     struct group *group = *state;
     begin_failover(group);
     struct execution *execution = &group_service(group)->execution;
@@ -139,7 +139,7 @@ static void test_a_move_that_has_promoted_is_not_withdrawn(void **state) {
     assert_switch_waits(group);
 }
 
-static void test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region(void **state) {
+TEST(test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region, SCALED) {
     struct group *group = *state;
     struct spec_service *spec = &group->state->spec.services[0];
     begin_failover(group);
@@ -156,7 +156,7 @@ static void test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region(v
     assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_NONE);
 }
 
-static void test_false_alarms_lengthen_the_window(void **state) {
+TEST(test_false_alarms_lengthen_the_window, ADOPTED) {
     struct group *group = *state;
     for (uint32_t i = 0; i < FLAP_MAX; i++) {
         assert_int_equal(steady_confirm_ms(group->state, 0), CONFIRM_S * 1000);
@@ -168,25 +168,9 @@ static void test_false_alarms_lengthen_the_window(void **state) {
     assert_false(group_saw(group, EVENT_BLOCKED));
 }
 
-static void test_older_levels_keep_no_memory_of_regions(void **state) {
+TEST(test_older_levels_keep_no_memory_of_regions, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = group->supports = 2;
     run_s(group, EVERYBODY, only_home, 5);
     assert_int_equal(group_service(group)->back_ms[WEST], 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_a_standby_that_blinks_gets_no_users),
-        ADOPTED(test_clocks_that_were_ahead_keep_no_region_waiting),
-        ADOPTED(test_apply_refuses_a_target_that_was_down),
-        ADOPTED(test_a_person_may_move_to_a_region_that_was_down),
-        SCALED(test_the_switch_waits_for_the_new_region),
-        SCALED(test_a_move_that_home_has_outlived_counts_for_nothing),
-        SCALED(test_a_move_that_has_promoted_is_not_withdrawn),
-        SCALED(test_a_cold_standby_that_has_died_gets_no_users_of_a_living_region),
-        ADOPTED(test_false_alarms_lengthen_the_window),
-        ADOPTED(test_older_levels_keep_no_memory_of_regions),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

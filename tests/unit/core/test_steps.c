@@ -203,7 +203,7 @@ static void try_cells_of_before_switch(struct bench *bench, bool *reached) {
     }
 }
 
-static void test_every_cell(void **state) {
+TEST(test_every_cell) {
     bool reached[64] = {false};
     assert_true(step_transition_count <= ARRAY_LENGTH(reached));
     static const struct {
@@ -246,11 +246,10 @@ static void test_every_cell(void **state) {
                      step_event_text(step_transitions[row].on));
         }
     }
-    (void)state;
 }
 
 /* From every unfinished phase that a kind can be in, some row leads nearer to an end. */
-static void test_each_phase_has_a_way_out(void **state) {
+TEST(test_each_phase_has_a_way_out) {
     for (unsigned kind = 0; kind < STEP_KIND_COUNT; kind++) {
         for (unsigned phase = 0; phase < STEP_DONE; phase++) {
             struct step step = {.kind = kind, .phase = phase};
@@ -269,7 +268,6 @@ static void test_each_phase_has_a_way_out(void **state) {
             }
         }
     }
-    (void)state;
 }
 
 static bool is_running(const struct group *group) {
@@ -277,7 +275,7 @@ static bool is_running(const struct group *group) {
 }
 
 /* Each row of the execution's table, by commands; told apart by (from, on). */
-static void test_every_row_of_executions(void **state) {
+TEST(test_every_row_of_executions, OPENED) {
     struct group *group = *state;
     bool reached[EXECUTION_PHASE_COUNT][EXECUTION_EVENT_COUNT] = {{false}};
 #define REACH(from_phase, event, action, to_phase)                                                 \
@@ -347,7 +345,7 @@ static enum core_error outcome(struct group *group, uint32_t step, enum step_pha
     return group_step(group, COMMAND_OUTCOME, &fields);
 }
 
-static void test_outcomes_need_their_proof(void **state) {
+TEST(test_outcomes_need_their_proof, ADOPTED) {
     struct group *group = *state;
     uint32_t dns = attempt_dns(group);
     static const char *const fences[] = {"", OLD_FENCE, "void(prod/nocturnal/5.1/0)", "x",
@@ -369,7 +367,7 @@ static void test_outcomes_need_their_proof(void **state) {
     assert_int_equal(blobs_used(group), 0);
 }
 
-static void test_intents_need_an_older_fence_of_the_service(void **state) {
+TEST(test_intents_need_an_older_fence_of_the_service, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
@@ -400,7 +398,7 @@ static void test_intents_need_an_older_fence_of_the_service(void **state) {
     }
 }
 
-static void test_adoption_takes_over_what_is_not_later(void **state) {
+TEST(test_adoption_takes_over_what_is_not_later, ADOPTED) {
     struct group *group = *state;
     static const struct {
         const char *fence;
@@ -421,7 +419,7 @@ static void test_adoption_takes_over_what_is_not_later(void **state) {
     }
 }
 
-static void test_release_keeps_no_blobs(void **state) {
+TEST(test_release_keeps_no_blobs, ADOPTED) {
     struct group *group = *state;
     (void)attempt_dns(group);
     assert_int_equal(blobs_used(group), 2);
@@ -433,13 +431,13 @@ static void test_release_keeps_no_blobs(void **state) {
     assert_int_equal(blobs_used(group), 0);
 }
 
-static void test_release_before_the_beginning(void **state) {
+TEST(test_release_before_the_beginning, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_PHASE);
 }
 
-static void test_release_of_what_was_not_sent_is_no_debt(void **state) {
+TEST(test_release_of_what_was_not_sent_is_no_debt, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
@@ -449,7 +447,7 @@ static void test_release_of_what_was_not_sent_is_no_debt(void **state) {
 }
 
 /* A debt that was waived and then overtaken: its fence must not be put over the newer one. */
-static void test_overtaken_debt_is_settled_by_reading(void **state) {
+TEST(test_overtaken_debt_is_settled_by_reading, ADOPTED) {
     struct group *group = *state;
     (void)attempt_dns(group);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_OK);
@@ -485,7 +483,7 @@ static void test_overtaken_debt_is_settled_by_reading(void **state) {
 }
 
 /* What had landed below it nobody can tell any more; that isn't said of what stood there before. */
-static void test_somebodys_fence_makes_it_unknown(void **state) {
+TEST(test_somebodys_fence_makes_it_unknown, ADOPTED) {
     struct group *group = *state;
     uint32_t dns = attempt_dns(group);
     assert_int_equal(outcome(group, dns, STEP_UNKNOWN, OLD_FENCE), CORE_EVIDENCE);
@@ -496,7 +494,7 @@ static void test_somebodys_fence_makes_it_unknown(void **state) {
     assert_false(group->state->halted);
 }
 
-static void test_later_incarnation_stops_automation(void **state) {
+TEST(test_later_incarnation_stops_automation, ADOPTED) {
     struct group *group = *state;
     uint32_t dns = attempt_dns(group);
     assert_int_equal(outcome(group, dns, STEP_UNKNOWN, "prod/nocturnal/6.1/0"), CORE_OK);
@@ -504,7 +502,7 @@ static void test_later_incarnation_stops_automation(void **state) {
     assert_true(group_saw(group, EVENT_HALT));
 }
 
-static void test_refused_settle_is_no_end(void **state) {
+TEST(test_refused_settle_is_no_end, ADOPTED) {
     struct group *group = *state;
     (void)attempt_dns(group);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_OK);
@@ -515,7 +513,7 @@ static void test_refused_settle_is_no_end(void **state) {
     assert_int_equal(outcome(group, 0, STEP_DONE, "void(prod/nocturnal/5.2/1)"), CORE_OK);
 }
 
-static void test_unknown_settle_keeps_the_debt(void **state) {
+TEST(test_unknown_settle_keeps_the_debt, ADOPTED) {
     struct group *group = *state;
     (void)attempt_dns(group);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_OK);
@@ -528,7 +526,7 @@ static void test_unknown_settle_keeps_the_debt(void **state) {
 }
 
 /* Its fence was deleted by somebody: adoption is the cure, so it must get past the debt. */
-static void test_adoption_pays_a_debt_without_a_fence(void **state) {
+TEST(test_adoption_pays_a_debt_without_a_fence, ADOPTED) {
     struct group *group = *state;
     (void)attempt_dns(group);
     assert_int_equal(group_choice(group, COMMAND_RELEASE, "dns"), CORE_OK);
@@ -547,7 +545,7 @@ static void test_adoption_pays_a_debt_without_a_fence(void **state) {
 }
 
 /* And a person may pass over it by name. */
-static void test_a_waived_debt_is_not_in_the_plan(void **state) {
+TEST(test_a_waived_debt_is_not_in_the_plan, ADOPTED) {
     struct group *group = *state;
     struct plan plan;
     uint32_t waives = GATE_BIT(GATE_DEBTS);
@@ -563,7 +561,7 @@ static void test_a_waived_debt_is_not_in_the_plan(void **state) {
     assert_false(plan_is_sound(group->state, 0, EXECUTION_SWITCHOVER, EAST, 0, NULL, &plan));
 }
 
-static void test_attempts_count_up(void **state) {
+TEST(test_attempts_count_up, ADOPTED) {
     struct group *group = *state;
     uint32_t dns = attempt_dns(group);
     struct command_step fields = {.step = dns, .attempt = 1};
@@ -580,7 +578,7 @@ static void test_attempts_count_up(void **state) {
     assert_int_equal(group_step(group, COMMAND_ACCEPTED, &fields), CORE_PHASE);
 }
 
-static void test_cancel_with_an_attempt_in_flight(void **state) {
+TEST(test_cancel_with_an_attempt_in_flight, ADOPTED) {
     struct group *group = *state;
     uint32_t dns = attempt_dns(group);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -595,7 +593,7 @@ static void test_cancel_with_an_attempt_in_flight(void **state) {
 }
 
 /* Nobody tried those records: that they may fail doesn't make it done. */
-static void test_cancel_before_a_step_that_may_fail(void **state) {
+TEST(test_cancel_before_a_step_that_may_fail, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     struct execution *execution = &group->state->services[0].execution;
@@ -607,7 +605,7 @@ static void test_cancel_before_a_step_that_may_fail(void **state) {
     assert_int_equal(execution->result, RESULT_HALF_MOVED);
 }
 
-static void test_half_moved_continues_or_reverses(void **state) {
+TEST(test_half_moved_continues_or_reverses, ADOPTED) {
     struct group *group = *state;
     uint32_t dns = attempt_dns(group);
     assert_int_equal(outcome(group, dns, STEP_UNKNOWN, ""), CORE_OK);
@@ -624,7 +622,7 @@ static void test_half_moved_continues_or_reverses(void **state) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_NO_REGION);
 }
 
-static void test_adoption_ends_half_moved(void **state) {
+TEST(test_adoption_ends_half_moved, ADOPTED) {
     struct group *group = *state;
     uint32_t dns = attempt_dns(group);
     assert_int_equal(outcome(group, dns, STEP_UNKNOWN, ""), CORE_OK);
@@ -634,7 +632,7 @@ static void test_adoption_ends_half_moved(void **state) {
     assert_false(group_service(group)->half_moved);
 }
 
-static void test_steps_of_nothing(void **state) {
+TEST(test_steps_of_nothing, ADOPTED) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_INTENT);
     static const enum command_kind kinds[] = {COMMAND_LAPSE,    COMMAND_INTENT,  COMMAND_ATTEMPT,
@@ -661,32 +659,4 @@ static void test_steps_of_nothing(void **state) {
     }
     free(command);
     assert_false(is_running(group));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_cell),
-        cmocka_unit_test(test_each_phase_has_a_way_out),
-        OPENED(test_every_row_of_executions),
-        ADOPTED(test_outcomes_need_their_proof),
-        ADOPTED(test_intents_need_an_older_fence_of_the_service),
-        ADOPTED(test_adoption_takes_over_what_is_not_later),
-        ADOPTED(test_release_keeps_no_blobs),
-        ADOPTED(test_release_before_the_beginning),
-        ADOPTED(test_release_of_what_was_not_sent_is_no_debt),
-        ADOPTED(test_overtaken_debt_is_settled_by_reading),
-        ADOPTED(test_somebodys_fence_makes_it_unknown),
-        ADOPTED(test_later_incarnation_stops_automation),
-        ADOPTED(test_refused_settle_is_no_end),
-        ADOPTED(test_unknown_settle_keeps_the_debt),
-        ADOPTED(test_adoption_pays_a_debt_without_a_fence),
-        ADOPTED(test_a_waived_debt_is_not_in_the_plan),
-        ADOPTED(test_attempts_count_up),
-        ADOPTED(test_cancel_with_an_attempt_in_flight),
-        ADOPTED(test_cancel_before_a_step_that_may_fail),
-        ADOPTED(test_half_moved_continues_or_reverses),
-        ADOPTED(test_adoption_ends_half_moved),
-        ADOPTED(test_steps_of_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

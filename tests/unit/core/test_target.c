@@ -26,7 +26,7 @@ static uint32_t choose(struct group *group, enum gate why_not[REGION_MAX]) {
     return policy_choose_target(group->state, &group->input, 0, why_not);
 }
 
-static void test_order_and_health(void **state) {
+TEST(test_order_and_health) {
     struct group group;
     enum gate why_not[REGION_MAX];
     open_targets(&group);
@@ -44,10 +44,9 @@ static void test_order_and_health(void **state) {
     group_service(&group)->active = WEST;
     assert_int_equal(choose(&group, why_not), EAST); /* home is the first choice again */
     group_close(&group);
-    (void)state;
 }
 
-static void test_maintenance(void **state) {
+TEST(test_maintenance) {
     struct group group;
     enum gate why_not[REGION_MAX];
     open_targets(&group);
@@ -55,10 +54,9 @@ static void test_maintenance(void **state) {
     assert_int_equal(choose(&group, why_not), SOUTH);
     assert_int_equal(why_not[WEST], GATE_TARGET_MAINTENANCE);
     group_close(&group);
-    (void)state;
 }
 
-static void test_risk_group_comes_last(void **state) {
+TEST(test_risk_group_comes_last) {
     struct group group;
     enum gate why_not[REGION_MAX];
     open_targets(&group);
@@ -70,10 +68,9 @@ static void test_risk_group_comes_last(void **state) {
     set_region(&group, NORTH, OPINION_DOWN);
     assert_int_equal(choose(&group, why_not), WEST); /* better than none; the first of equals */
     group_close(&group);
-    (void)state;
 }
 
-static void test_headroom(void **state) {
+TEST(test_headroom) {
     struct group group;
     enum gate why_not[REGION_MAX];
     open_targets(&group);
@@ -93,10 +90,9 @@ static void test_headroom(void **state) {
     s->spec.regions[WEST].max_active = 2;
     assert_int_equal(choose(&group, why_not), WEST);
     group_close(&group);
-    (void)state;
 }
 
-static void test_approved_target_comes_first(void **state) {
+TEST(test_approved_target_comes_first) {
     struct group group;
     enum gate why_not[REGION_MAX];
     open_targets(&group);
@@ -107,7 +103,6 @@ static void test_approved_target_comes_first(void **state) {
     set_region(&group, NORTH, OPINION_DOWN);
     assert_int_equal(choose(&group, why_not), WEST);
     group_close(&group);
-    (void)state;
 }
 
 static bool was_blocked(const struct group *group) {
@@ -131,29 +126,15 @@ static void stays(struct group *group, const enum opinion_value seen[REGION_MAX]
     assert_int_equal(group_service(group)->active, EAST);
 }
 
-static void test_two_regions_dying_together(void **state) {
+TEST(test_two_regions_dying_together, ADOPTED) {
     stays(*state, both_down);
 }
 
-static void test_a_service_down_everywhere(void **state) {
+TEST(test_a_service_down_everywhere) {
     static const enum opinion_value down[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN, OPINION_UNKNOWN,
                                                         OPINION_DOWN, OPINION_DOWN};
     struct group group;
     open_targets(&group);
     stays(&group, down);
     group_close(&group);
-    (void)state;
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_order_and_health),
-        cmocka_unit_test(test_maintenance),
-        cmocka_unit_test(test_risk_group_comes_last),
-        cmocka_unit_test(test_headroom),
-        cmocka_unit_test(test_approved_target_comes_first),
-        ADOPTED(test_two_regions_dying_together),
-        cmocka_unit_test(test_a_service_down_everywhere),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

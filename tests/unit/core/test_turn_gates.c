@@ -9,7 +9,7 @@ static void assert_gate_holds(struct group *group, uint32_t to, enum gate gate) 
     play_assert_waits(group);
 }
 
-static void test_veto_pause_and_maintenance_hold_a_turn(void **state) {
+TEST(test_veto_pause_and_maintenance_hold_a_turn, PLAY) {
     static const struct {
         const char *region;
         enum override_kind kind;
@@ -17,7 +17,6 @@ static void test_veto_pause_and_maintenance_hold_a_turn(void **state) {
     } overrides[] = {{"", OVERRIDE_VETO, GATE_VETOED},
                      {"", OVERRIDE_PAUSE, GATE_PAUSED},
                      {"us-east-1", OVERRIDE_MAINTENANCE, GATE_TARGET_MAINTENANCE}};
-    (void)state;
     for (size_t i = 0; i < 2 * ARRAY_LENGTH(overrides); i++) {
         bool undoes = i % 2 == 0;
         struct group *group = undoes ? play_open_due_undo(0) : play_open_due_redirection(0);
@@ -29,9 +28,8 @@ static void test_veto_pause_and_maintenance_hold_a_turn(void **state) {
     }
 }
 
-static void test_halted_automation_and_missing_votes_hold_a_turn(void **state) {
+TEST(test_halted_automation_and_missing_votes_hold_a_turn, PLAY) {
     struct group *group = play_open_due_undo(0);
-    (void)state;
     group->state->halted = true;
     assert_gate_holds(group, EAST, GATE_AUTOMATION);
     group->state->halted = false;
@@ -39,10 +37,9 @@ static void test_halted_automation_and_missing_votes_hold_a_turn(void **state) {
     assert_gate_holds(group, EAST, GATE_TARGET_HEALTHY);
 }
 
-static void test_a_full_region_and_too_many_debts_hold_a_turn(void **state) {
+TEST(test_a_full_region_and_too_many_debts_hold_a_turn, PLAY) {
     struct group *group = play_open_due_redirection(0);
     struct state *s = group->state;
-    (void)state;
     group_service(group)->debt_count = DEBT_MAX;
     assert_int_equal(move_turn_gate(s, 0, NORTH), GATE_DEBTS);
     group_service(group)->debt_count = 0;
@@ -54,11 +51,10 @@ static void test_a_full_region_and_too_many_debts_hold_a_turn(void **state) {
     assert_int_equal(move_turn_gate(s, 0, NORTH), GATE_TARGET_READY);
 }
 
-static void test_the_leader_names_a_region_that_lacks_only_an_approval(void **state) {
+TEST(test_the_leader_names_a_region_that_lacks_only_an_approval, PLAY) {
     struct group *group = play_open_due_redirection(0);
     struct gate_reading gates[GATE_COUNT];
     uint32_t to;
-    (void)state;
     group->state->spec.services[0].mode = MODE_ADVISE;
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "north", DAY_MS), CORE_OK);
     play_assert_waits(group);
@@ -66,9 +62,8 @@ static void test_the_leader_names_a_region_that_lacks_only_an_approval(void **st
     assert_int_equal(to, SOUTH);
 }
 
-static void test_cooldown_and_max_moves_hold_no_undo(void **state) {
+TEST(test_cooldown_and_max_moves_hold_no_undo, PLAY) {
     struct group *group = play_open_due_undo(0);
-    (void)state;
     group_service(group)->last_move_end_ms = group->state->time_ms;
     service_note_move(group->state, 0);
     service_note_move(group->state, 0);
@@ -82,8 +77,7 @@ static enum core_error approve(struct group *group, const char *to, uint64_t epo
     return group_do(group, command);
 }
 
-static void test_without_mode_auto_a_turn_needs_an_approval(void **state) {
-    (void)state;
+TEST(test_without_mode_auto_a_turn_needs_an_approval, PLAY) {
     for (uint32_t mode = 0; mode < SERVICE_MODE_COUNT; mode++) {
         struct group *group = play_open_due_undo(0);
         uint64_t next = group_service(group)->epoch + 1;
@@ -101,9 +95,8 @@ static void test_without_mode_auto_a_turn_needs_an_approval(void **state) {
     }
 }
 
-static void test_an_approval_is_for_one_region_and_one_turn(void **state) {
+TEST(test_an_approval_is_for_one_region_and_one_turn, PLAY) {
     struct group *group = play_open_due_redirection(0);
-    (void)state;
     group->state->spec.services[0].mode = MODE_ADVISE;
     assert_int_equal(approve(group, "nowhere", group_service(group)->epoch + 1), CORE_NO_REGION);
     assert_int_equal(approve(group, "south", group_service(group)->epoch + 1), CORE_OK);
@@ -113,9 +106,8 @@ static void test_an_approval_is_for_one_region_and_one_turn(void **state) {
     assert_gate_holds(group, NORTH, GATE_MODE);
 }
 
-static void test_an_approval_ends_when_the_destination_recovers(void **state) {
+TEST(test_an_approval_ends_when_the_destination_recovers, PLAY) {
     struct group *group = play_open_due_undo(0);
-    (void)state;
     group->state->spec.services[0].mode = MODE_ADVISE;
     assert_int_equal(approve(group, "us-east-1", group_service(group)->epoch + 1), CORE_OK);
     play_wait(group, 1);
@@ -133,9 +125,8 @@ static void test_an_approval_ends_when_the_destination_recovers(void **state) {
         assert_int_equal(group_do(group, turn), error);                                            \
     } while (0)
 
-static void test_apply_checks_every_part_of_a_turn(void **state) {
+TEST(test_apply_checks_every_part_of_a_turn, PLAY) {
     struct group *group = play_open_due_redirection(0);
-    (void)state;
     ASSERT_REFUSED(service = 1, CORE_NO_SERVICE);
     ASSERT_REFUSED(spec_index--, CORE_CHANGED);
     ASSERT_REFUSED(epoch--, CORE_CHANGED);
@@ -152,19 +143,4 @@ static void test_apply_checks_every_part_of_a_turn(void **state) {
     assert_int_equal(play_turn(group, NORTH), CORE_NOT_SUPPORTED);
     group->state->feature_level = 4;
     assert_int_equal(play_turn(group, NORTH), CORE_OK);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAY(test_veto_pause_and_maintenance_hold_a_turn),
-        PLAY(test_halted_automation_and_missing_votes_hold_a_turn),
-        PLAY(test_a_full_region_and_too_many_debts_hold_a_turn),
-        PLAY(test_the_leader_names_a_region_that_lacks_only_an_approval),
-        PLAY(test_cooldown_and_max_moves_hold_no_undo),
-        PLAY(test_without_mode_auto_a_turn_needs_an_approval),
-        PLAY(test_an_approval_is_for_one_region_and_one_turn),
-        PLAY(test_an_approval_ends_when_the_destination_recovers),
-        PLAY(test_apply_checks_every_part_of_a_turn),
-    };
-    return cmocka_run_group_tests_name("gates of a turn", tests, NULL, NULL);
 }

@@ -16,9 +16,8 @@ static void assert_ended_with_the_lease_at_home(struct group *group) {
 
 /* --- ending --- */
 
-static void test_a_switchover_ends_when_its_destination_is_dead(void **state) {
+TEST(test_a_switchover_ends_when_its_destination_is_dead, PLAY) {
     struct group *group = play_open(WITH_COPIES);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_SWITCH);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK); /* no gate holds it */
@@ -30,9 +29,8 @@ static void test_a_switchover_ends_when_its_destination_is_dead(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 0);
 }
 
-static void test_a_switchover_ends_between_dead_regions_so_that_a_failover_follows(void **state) {
+TEST(test_a_switchover_ends_between_dead_regions_so_that_a_failover_follows, PLAY) {
     struct group *group = play_open(WITH_MORE_REGIONS);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST); /* no step has started */
     play_vote(group, EAST, OPINION_DOWN);
     play_kill(group, WEST);
@@ -41,9 +39,8 @@ static void test_a_switchover_ends_between_dead_regions_so_that_a_failover_follo
     play_assert_arrives(group, NORTH);
 }
 
-static void test_an_automatic_move_ends_once_its_origin_can_serve(void **state) {
+TEST(test_an_automatic_move_ends_once_its_origin_can_serve, PLAY) {
     static const enum opinion_errors errors[] = {ERRORS_FEW, ERRORS_MANY};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(errors); i++) {
         struct group *group = play_open(0);
         play_failover(group);
@@ -58,9 +55,8 @@ static void test_an_automatic_move_ends_once_its_origin_can_serve(void **state) 
     }
 }
 
-static void test_an_automatic_move_ends_when_its_switch_would_wait(void **state) {
+TEST(test_an_automatic_move_ends_when_its_switch_would_wait, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_failover(group);
     play_revive(group, EAST);
     assert_int_equal(way_out(group), WAY_NONE); /* it goes on to a region that is well */
@@ -69,8 +65,7 @@ static void test_an_automatic_move_ends_when_its_switch_would_wait(void **state)
     assert_ended_with_the_lease_at_home(group);
 }
 
-static void test_a_held_move_ends_only_if_its_origin_can_serve_as_before(void **state) {
-    (void)state;
+TEST(test_a_held_move_ends_only_if_its_origin_can_serve_as_before, PLAY) {
     for (uint32_t has_promoted = 0; has_promoted < 2; has_promoted++) {
         struct group *group = play_open(has_promoted ? WITH_RUNBOOK : 0);
         play_failover(group);
@@ -84,18 +79,16 @@ static void test_a_held_move_ends_only_if_its_origin_can_serve_as_before(void **
     }
 }
 
-static void test_a_decision_that_has_not_begun_is_left_to_lapse(void **state) {
+TEST(test_a_decision_that_has_not_begun_is_left_to_lapse, PLAY) {
     struct group *group = play_open(WITH_MORE_REGIONS);
-    (void)state;
     play_kill(group, EAST);
     assert_true(play_lead(group, 2 * CONFIRM_S));
     play_kill(group, WEST);
     assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
 }
 
-static void test_a_move_that_prepares_outlasts_a_short_outage(void **state) {
+TEST(test_a_move_that_prepares_outlasts_a_short_outage, PLAY) {
     struct group *group = play_open(WITH_COPIES);
-    (void)state;
     play_failover_for_errors(group);
     play_vote(group, WEST, OPINION_DOWN);
     play_wait(group, CONFIRM_S - 1);
@@ -105,9 +98,8 @@ static void test_a_move_that_prepares_outlasts_a_short_outage(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 0); /* it cost users nothing */
 }
 
-static void test_errors_raise_a_failed_cold_standby_again_only_after_cooldown(void **state) {
+TEST(test_errors_raise_a_failed_cold_standby_again_only_after_cooldown, PLAY) {
     struct group *group = play_open(WITH_COLD);
-    (void)state;
     play_failover_for_errors(group);
     play_on(group);
     assert_int_equal(lease_region(group->state, 0), EAST);
@@ -118,9 +110,8 @@ static void test_errors_raise_a_failed_cold_standby_again_only_after_cooldown(vo
     assert_true(play_lead(group, 2 * CONFIRM_S));
 }
 
-static void test_a_dead_region_is_left_for_a_cold_standby_that_has_failed_before(void **state) {
+TEST(test_a_dead_region_is_left_for_a_cold_standby_that_has_failed_before, PLAY) {
     struct group *group = play_open(WITH_COLD);
-    (void)state;
     play_failover_for_errors(group);
     play_on(group);
     play_wait(group, 0);
@@ -131,8 +122,7 @@ static void test_a_dead_region_is_left_for_a_cold_standby_that_has_failed_before
 
 /* --- what is never given up --- */
 
-static void test_a_failover_by_a_person_waits(void **state) {
-    (void)state;
+TEST(test_a_failover_by_a_person_waits, PLAY) {
     for (uint32_t i = 0; i < 4; i++) {
         struct group *group = play_open(WITH_RUNBOOK | WITH_MORE_REGIONS);
         play_order(group, EXECUTION_FAILOVER, WEST);
@@ -144,9 +134,8 @@ static void test_a_failover_by_a_person_waits(void **state) {
     }
 }
 
-static void test_a_move_that_skipped_target_healthy_is_not_ended(void **state) {
+TEST(test_a_move_that_skipped_target_healthy_is_not_ended, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     assert_int_equal(
         group_move(group, "us-west-2", EXECUTION_SWITCHOVER, GATE_BIT(GATE_TARGET_HEALTHY)),
         CORE_OK);
@@ -155,9 +144,8 @@ static void test_a_move_that_skipped_target_healthy_is_not_ended(void **state) {
     play_assert_arrives(group, WEST);
 }
 
-static void test_a_move_with_a_forced_config_is_not_undone(void **state) {
+TEST(test_a_move_with_a_forced_config_is_not_undone, PLAY) {
     struct group *group = play_open(WITH_SET);
-    (void)state;
     mongo_lose_majority(play_facts());
     play_facts()->config_committed = true;
     group->dead = LOST;
@@ -167,17 +155,15 @@ static void test_a_move_with_a_forced_config_is_not_undone(void **state) {
     assert_int_equal(way_out(group), WAY_NONE);
 }
 
-static void test_a_switchover_is_never_redirected(void **state) {
+TEST(test_a_switchover_is_never_redirected, PLAY) {
     struct group *group = play_open_due_undo(WITH_MORE_REGIONS);
-    (void)state;
     play_kill(group, EAST);
     play_assert_waits(group);
     assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
 }
 
-static void test_a_move_that_is_being_cancelled_is_left_alone(void **state) {
+TEST(test_a_move_that_is_being_cancelled_is_left_alone, PLAY) {
     struct group *group = play_open(WITH_SET);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until_sent(group, STEP_PREFER);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -187,9 +173,8 @@ static void test_a_move_that_is_being_cancelled_is_left_alone(void **state) {
 
 /* --- undoing --- */
 
-static void test_a_move_that_may_have_promoted_is_undone(void **state) {
+TEST(test_a_move_that_may_have_promoted_is_undone, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     const struct run *run = play_begin_run(group);
     play_vote(group, WEST, OPINION_DOWN);
@@ -208,9 +193,8 @@ static void test_a_move_that_may_have_promoted_is_undone(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 0);
 }
 
-static void test_an_undo_waits_until_the_origin_has_been_alive_for_confirm(void **state) {
+TEST(test_an_undo_waits_until_the_origin_has_been_alive_for_confirm, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
-    (void)state;
     play_failover(group);
     (void)play_begin_run(group);
     play_kill(group, WEST);
@@ -225,9 +209,8 @@ static void test_an_undo_waits_until_the_origin_has_been_alive_for_confirm(void 
     assert_int_equal(service_last_move_ms(group->state, 0), 0);
 }
 
-static void test_an_undo_asks_a_person_when_its_runbook_fails(void **state) {
+TEST(test_an_undo_asks_a_person_when_its_runbook_fails, PLAY) {
     static const enum run_step_phase ends[] = {RUN_STEP_FAILED, RUN_STEP_UNKNOWN, RUN_STEP_LAPSED};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(ends); i++) {
         struct group *group = play_open_due_undo(0);
         play_assert_turns(group, TURN_UNDO, EAST);
@@ -238,9 +221,8 @@ static void test_an_undo_asks_a_person_when_its_runbook_fails(void **state) {
     }
 }
 
-static void test_a_switchover_of_a_half_moved_service_is_not_undone(void **state) {
+TEST(test_a_switchover_of_a_half_moved_service_is_not_undone, PLAY) {
     struct group *group = play_open(WITH_COPIES | WITH_RUNBOOK);
-    (void)state;
     play_order(group, EXECUTION_FAILOVER, WEST);
     (void)play_begin_run(group);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -249,9 +231,8 @@ static void test_a_switchover_of_a_half_moved_service_is_not_undone(void **state
     play_assert_waits(group);
 }
 
-static void test_an_undo_whose_runbook_is_aborted_gives_no_lease(void **state) {
+TEST(test_an_undo_whose_runbook_is_aborted_gives_no_lease, PLAY) {
     struct group *group = play_open_due_undo(0);
-    (void)state;
     play_assert_turns(group, TURN_UNDO, EAST);
     const struct run *run = play_begin_run(group);
     play_program(group, run, RUN_STEP_FAILED);
@@ -264,9 +245,8 @@ static void test_an_undo_whose_runbook_is_aborted_gives_no_lease(void **state) {
     assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
 }
 
-static void test_a_switchover_ends_when_the_votes_on_its_destination_go_missing(void **state) {
+TEST(test_a_switchover_ends_when_the_votes_on_its_destination_go_missing, PLAY) {
     struct group *group = play_open(0);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_SWITCH);
     play_vote(group, WEST, OPINION_DOWN);
@@ -275,9 +255,8 @@ static void test_a_switchover_ends_when_the_votes_on_its_destination_go_missing(
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-static void test_a_vetoed_redirection_keeps_users_from_a_dead_cold_standby(void **state) {
+TEST(test_a_vetoed_redirection_keeps_users_from_a_dead_cold_standby, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
-    (void)state;
     play_failover(group);
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
     play_wait(group, CONFIRM_S);
@@ -287,9 +266,8 @@ static void test_a_vetoed_redirection_keeps_users_from_a_dead_cold_standby(void 
     play_assert_turns(group, TURN_REDIRECT, NORTH);
 }
 
-static void test_an_undo_is_never_turned(void **state) {
+TEST(test_an_undo_is_never_turned, PLAY) {
     struct group *group = play_open_due_undo(WITH_MORE_REGIONS);
-    (void)state;
     play_assert_turns(group, TURN_UNDO, EAST);
     play_revive(group, WEST);
     play_kill(group, EAST);
@@ -297,9 +275,8 @@ static void test_an_undo_is_never_turned(void **state) {
     assert_int_equal(play_turn(group, WEST), CORE_NO_REGION);
 }
 
-static void test_an_undo_first_settles_the_config_that_was_sent(void **state) {
+TEST(test_an_undo_first_settles_the_config_that_was_sent, PLAY) {
     struct group *group = play_open(WITH_SET);
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until_sent(group, STEP_PREFER);
     mongo_lose(play_facts(), W1, 40000);
@@ -314,10 +291,9 @@ static void test_an_undo_first_settles_the_config_that_was_sent(void **state) {
     assert_int_equal(group_service(group)->debt_count, 0);
 }
 
-static void test_an_undo_obeys_the_gates_of_the_replica_set(void **state) {
+TEST(test_an_undo_obeys_the_gates_of_the_replica_set, PLAY) {
     struct group *group = play_open(WITH_SET);
     struct scene scene = {.facts = mongo_example()};
-    (void)state;
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_SWITCH);
     member(&scene, E1)->state = MONGO_SECONDARY;
@@ -339,9 +315,8 @@ static void test_an_undo_obeys_the_gates_of_the_replica_set(void **state) {
 
 /* --- redirecting --- */
 
-static void test_a_failover_between_dead_regions_is_redirected(void **state) {
+TEST(test_a_failover_between_dead_regions_is_redirected, PLAY) {
     struct group *group = play_open_due_redirection(WITH_RUNBOOK);
-    (void)state;
     play_assert_turns(group, TURN_REDIRECT, NORTH);
     assert_int_equal(group_execution(group)->from, EAST);
     assert_string_equal(play_begin_run(group)->from, "us-west-2"); /* the east is read-only */
@@ -351,9 +326,8 @@ static void test_a_failover_between_dead_regions_is_redirected(void **state) {
     assert_int_equal(service_last_move_ms(group->state, 0), group->state->time_ms);
 }
 
-static void test_a_redirection_needs_a_dead_origin(void **state) {
+TEST(test_a_redirection_needs_a_dead_origin, PLAY) {
     struct group *group = play_open_due_redirection(0);
-    (void)state;
     play_vote(group, EAST, OPINION_UP);
     assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
     play_vote(group, EAST, OPINION_DOWN);
@@ -362,9 +336,8 @@ static void test_a_redirection_needs_a_dead_origin(void **state) {
     assert_int_equal(play_turn(group, NORTH), CORE_OK);
 }
 
-static void test_a_redirection_prefers_a_well_region_to_a_sick_one(void **state) {
+TEST(test_a_redirection_prefers_a_well_region_to_a_sick_one, PLAY) {
     struct group *group = play_open_due_redirection(0);
-    (void)state;
     play_errors(group, NORTH, ERRORS_MANY, false);
     assert_int_equal(move_turn_target(group->state, 0), SOUTH);
     play_vote(group, SOUTH, OPINION_UNKNOWN);
@@ -375,16 +348,14 @@ static void test_a_redirection_prefers_a_well_region_to_a_sick_one(void **state)
     play_assert_arrives(group, NORTH);
 }
 
-static void test_a_redirection_passes_over_a_region_that_a_gate_holds(void **state) {
+TEST(test_a_redirection_passes_over_a_region_that_a_gate_holds, PLAY) {
     struct group *group = play_open_due_redirection(0);
-    (void)state;
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "north", DAY_MS), CORE_OK);
     assert_int_equal(move_turn_target(group->state, 0), SOUTH);
     play_assert_turns(group, TURN_REDIRECT, SOUTH);
 }
 
-static void test_a_redirection_may_be_ended_or_undone(void **state) {
-    (void)state;
+TEST(test_a_redirection_may_be_ended_or_undone, PLAY) {
     for (uint32_t has_promoted = 0; has_promoted < 2; has_promoted++) {
         struct group *group = play_open_due_redirection(has_promoted ? WITH_RUNBOOK : 0);
         play_assert_turns(group, TURN_REDIRECT, NORTH);
@@ -400,10 +371,9 @@ static void test_a_redirection_may_be_ended_or_undone(void **state) {
     }
 }
 
-static void test_a_second_redirection_counts_as_a_move(void **state) {
+TEST(test_a_second_redirection_counts_as_a_move, PLAY) {
     struct group *group = play_open_due_redirection(0);
     struct spec_policy *policy = &group->state->spec.services[0].policy;
-    (void)state;
     policy->max_moves = 1;
     play_assert_turns(group, TURN_REDIRECT, NORTH);
     play_kill(group, NORTH);
@@ -415,9 +385,8 @@ static void test_a_second_redirection_counts_as_a_move(void **state) {
     assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
-static void test_a_redirection_counts_if_the_first_move_never_cut_over(void **state) {
+TEST(test_a_redirection_counts_if_the_first_move_never_cut_over, PLAY) {
     struct group *group = play_open(WITH_COPIES | WITH_MORE_REGIONS);
-    (void)state;
     play_failover(group);
     play_kill(group, WEST);
     play_assert_turns(group, TURN_REDIRECT, NORTH);
@@ -426,51 +395,12 @@ static void test_a_redirection_counts_if_the_first_move_never_cut_over(void **st
     assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
-static void test_one_more_cold_standby_is_tried_before_users_go_to_a_silent_one(void **state) {
+TEST(test_one_more_cold_standby_is_tried_before_users_go_to_a_silent_one, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
-    (void)state;
     play_failover(group);
     play_on(group);
     assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_DOWN);
     play_assert_turns(group, TURN_REDIRECT, NORTH);
     assert_int_equal(standing_of(group->state, 0, NORTH), STANDING_FAILING);
     play_assert_arrives(group, NORTH);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAY(test_a_switchover_ends_when_its_destination_is_dead),
-        PLAY(test_a_switchover_ends_between_dead_regions_so_that_a_failover_follows),
-        PLAY(test_an_automatic_move_ends_once_its_origin_can_serve),
-        PLAY(test_an_automatic_move_ends_when_its_switch_would_wait),
-        PLAY(test_a_held_move_ends_only_if_its_origin_can_serve_as_before),
-        PLAY(test_a_decision_that_has_not_begun_is_left_to_lapse),
-        PLAY(test_a_move_that_prepares_outlasts_a_short_outage),
-        PLAY(test_errors_raise_a_failed_cold_standby_again_only_after_cooldown),
-        PLAY(test_a_dead_region_is_left_for_a_cold_standby_that_has_failed_before),
-        PLAY(test_a_failover_by_a_person_waits),
-        PLAY(test_a_move_that_skipped_target_healthy_is_not_ended),
-        PLAY(test_a_move_with_a_forced_config_is_not_undone),
-        PLAY(test_a_switchover_is_never_redirected),
-        PLAY(test_a_move_that_is_being_cancelled_is_left_alone),
-        PLAY(test_a_move_that_may_have_promoted_is_undone),
-        PLAY(test_an_undo_waits_until_the_origin_has_been_alive_for_confirm),
-        PLAY(test_an_undo_asks_a_person_when_its_runbook_fails),
-        PLAY(test_a_switchover_of_a_half_moved_service_is_not_undone),
-        PLAY(test_an_undo_whose_runbook_is_aborted_gives_no_lease),
-        PLAY(test_a_switchover_ends_when_the_votes_on_its_destination_go_missing),
-        PLAY(test_a_vetoed_redirection_keeps_users_from_a_dead_cold_standby),
-        PLAY(test_an_undo_is_never_turned),
-        PLAY(test_an_undo_first_settles_the_config_that_was_sent),
-        PLAY(test_an_undo_obeys_the_gates_of_the_replica_set),
-        PLAY(test_a_failover_between_dead_regions_is_redirected),
-        PLAY(test_a_redirection_needs_a_dead_origin),
-        PLAY(test_a_redirection_prefers_a_well_region_to_a_sick_one),
-        PLAY(test_a_redirection_passes_over_a_region_that_a_gate_holds),
-        PLAY(test_a_redirection_may_be_ended_or_undone),
-        PLAY(test_a_second_redirection_counts_as_a_move),
-        PLAY(test_a_redirection_counts_if_the_first_move_never_cut_over),
-        PLAY(test_one_more_cold_standby_is_tried_before_users_go_to_a_silent_one),
-    };
-    return cmocka_run_group_tests_name("turns", tests, NULL, NULL);
 }

@@ -30,7 +30,7 @@ static enum opinion_value only_vote(const struct state *state) {
                                 : OPINION_UNKNOWN;
 }
 
-static void test_region_with_two_nodes(void **state) {
+TEST(test_region_with_two_nodes) {
     struct group group;
     open_regions(&group,
                  (const char *const[]){"us-east-1", "us-west-2", "us-west-2", "eu-west-1", NULL});
@@ -66,10 +66,9 @@ static void test_region_with_two_nodes(void **state) {
     set(&group, 2, OPINION_DOWN);
     assert_int_equal(verdict(&group), OPINION_DOWN);
     group_close(&group);
-    (void)state;
 }
 
-static void test_own_vote_never_counts_for_down(void **state) {
+TEST(test_own_vote_never_counts_for_down, ADOPTED) {
     struct group *group = *state;
     set(group, EAST, OPINION_DOWN);
     set(group, WEST, OPINION_DOWN);
@@ -80,7 +79,7 @@ static void test_own_vote_never_counts_for_down(void **state) {
     assert_int_equal(verdict(group), OPINION_DOWN); /* nor against it */
 }
 
-static void test_own_vote_counts_for_alive(void **state) {
+TEST(test_own_vote_counts_for_alive, ADOPTED) {
     struct group *group = *state;
     set(group, EAST, OPINION_UP);
     set(group, WEST, OPINION_UP);
@@ -92,7 +91,7 @@ static void test_own_vote_counts_for_alive(void **state) {
     assert_int_equal(verdict(group), OPINION_UNKNOWN);
 }
 
-static void test_four_regions_tie(void **state) {
+TEST(test_four_regions_tie) {
     struct group group;
     open_regions(&group, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "x-1", NULL});
     for (uint32_t n = 1; n < 4; n++) {
@@ -102,21 +101,19 @@ static void test_four_regions_tie(void **state) {
     set(&group, 3, OPINION_DOWN);
     assert_int_equal(verdict(&group), OPINION_DOWN);
     group_close(&group);
-    (void)state;
 }
 
-static void test_two_regions_have_no_verdict(void **state) {
+TEST(test_two_regions_have_no_verdict) {
     struct group group;
     open_regions(&group, (const char *const[]){"us-east-1", "us-west-2", "us-west-2", NULL});
     set(&group, 1, OPINION_DOWN);
     set(&group, 2, OPINION_DOWN);
     assert_int_equal(verdict(&group), OPINION_UNKNOWN);
     group_close(&group);
-    (void)state;
 }
 
 /* eu-west-1 only observes: its vote is needed, it is no target and nothing is active there. */
-static void test_witness_region(void **state) {
+TEST(test_witness_region, ADOPTED) {
     struct group *group = *state;
     enum gate why_not[REGION_MAX];
     group->state->services[0].opinions[EU][WEST].value = OPINION_UP;
@@ -127,16 +124,4 @@ static void test_witness_region(void **state) {
     assert_int_equal(group_move(group, "eu-west-1", EXECUTION_ADOPT, UINT32_MAX), CORE_NO_REGION);
     assert_false(group_run(group, 2u, east_down, 60, 1000, has_suspect));
     assert_true(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_decided));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_region_with_two_nodes),
-        ADOPTED(test_own_vote_never_counts_for_down),
-        ADOPTED(test_own_vote_counts_for_alive),
-        cmocka_unit_test(test_four_regions_tie),
-        cmocka_unit_test(test_two_regions_have_no_verdict),
-        ADOPTED(test_witness_region),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

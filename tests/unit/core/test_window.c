@@ -12,7 +12,7 @@ static bool decided_until(struct group *group) {
     return group_run(group, WITHOUT_EAST, east_down, 90, 1000, has_decided);
 }
 
-static void test_expired_voter_pauses_and_returns(void **state) {
+TEST(test_expired_voter_pauses_and_returns, ADOPTED) {
     struct group *group = *state;
     assert_true(suspect_until(group));
     uint64_t window = group_service(group)->suspect.index;
@@ -24,7 +24,7 @@ static void test_expired_voter_pauses_and_returns(void **state) {
     assert_int_equal(group_execution(group)->suspect_index, window);
 }
 
-static void test_newer_boot_drops_opinions(void **state) {
+TEST(test_newer_boot_drops_opinions, ADOPTED) {
     struct group *group = *state;
     assert_true(suspect_until(group));
     struct command *command = group_new(COMMAND_OPINION);
@@ -49,7 +49,7 @@ static void test_newer_boot_drops_opinions(void **state) {
     assert_int_equal(group_do(group, old), CORE_STALE_REPORT);
 }
 
-static void test_expire_is_refused_when_older(void **state) {
+TEST(test_expire_is_refused_when_older, ADOPTED) {
     struct group *group = *state;
     const struct node *node = &group->state->nodes[EU];
     struct command *command = group_new(COMMAND_EXPIRE);
@@ -84,7 +84,7 @@ static void test_expire_is_refused_when_older(void **state) {
     assert_false(node->expired);
 }
 
-static void test_spec_change_ends_the_window(void **state) {
+TEST(test_spec_change_ends_the_window, ADOPTED) {
     struct group *group = *state;
     assert_true(suspect_until(group));
     struct spec *spec = spec_example();
@@ -96,7 +96,7 @@ static void test_spec_change_ends_the_window(void **state) {
     free(spec);
 }
 
-static void test_spec_change_lapses_what_has_not_begun(void **state) {
+TEST(test_spec_change_lapses_what_has_not_begun, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     struct spec *spec = spec_example();
@@ -106,7 +106,7 @@ static void test_spec_change_lapses_what_has_not_begun(void **state) {
     free(spec);
 }
 
-static void test_spec_keeps_what_has_begun(void **state) {
+TEST(test_spec_keeps_what_has_begun, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     struct spec *spec = spec_example();
@@ -135,7 +135,7 @@ static enum core_error nodes_again(struct group *group, uint32_t count) {
     return group_do(group, command);
 }
 
-static void test_nodes_change_ends_the_window(void **state) {
+TEST(test_nodes_change_ends_the_window, ADOPTED) {
     struct group *group = *state;
     assert_true(suspect_until(group));
     assert_int_equal(nodes_again(group, 3), CORE_OK);
@@ -145,7 +145,7 @@ static void test_nodes_change_ends_the_window(void **state) {
     assert_int_equal(group_service(group)->opinions[EAST][0].value, OPINION_DOWN);
 }
 
-static void test_nodes_change_in_mid_move(void **state) {
+TEST(test_nodes_change_in_mid_move, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
@@ -155,7 +155,7 @@ static void test_nodes_change_in_mid_move(void **state) {
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_nodes_change_before_an_operators_move_begins(void **state) {
+TEST(test_nodes_change_before_an_operators_move_begins, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(nodes_again(group, 3), CORE_OK);
@@ -164,7 +164,7 @@ static void test_nodes_change_before_an_operators_move_begins(void **state) {
     assert_int_equal(group_execution(group)->result, RESULT_DONE);
 }
 
-static void test_nodes_keep_region_and_storage(void **state) {
+TEST(test_nodes_keep_region_and_storage, ADOPTED) {
     struct group *group = *state;
     struct state *s = group->state;
     (void)TEXT_COPY(s->nodes[1].region, "elsewhere");
@@ -191,7 +191,7 @@ static void test_nodes_keep_region_and_storage(void **state) {
     assert_int_equal(group_do(group, good), CORE_OK);
 }
 
-static void test_maintenance_ends_and_holds_the_window(void **state) {
+TEST(test_maintenance_ends_and_holds_the_window, ADOPTED) {
     struct group *group = *state;
     assert_true(suspect_until(group));
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "us-east-1", 60000), CORE_OK);
@@ -202,7 +202,7 @@ static void test_maintenance_ends_and_holds_the_window(void **state) {
     assert_true(group_run(group, WITHOUT_EAST, east_down, 40, 1000, has_suspect));
 }
 
-static void test_overrides_end_exactly(void **state) {
+TEST(test_overrides_end_exactly, ADOPTED) {
     struct group *group = *state;
     uint64_t start_ms = group->wall_ms;
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 60000), CORE_OK);
@@ -215,7 +215,7 @@ static void test_overrides_end_exactly(void **state) {
     assert_int_equal(group->state->override_count, 0);
 }
 
-static void test_each_override_lapses_what_has_not_begun(void **state) {
+TEST(test_each_override_lapses_what_has_not_begun, ADOPTED) {
     struct group *group = *state;
     static const struct {
         enum override_kind kind;
@@ -231,7 +231,7 @@ static void test_each_override_lapses_what_has_not_begun(void **state) {
     }
 }
 
-static void test_halt_lapses_what_has_not_begun(void **state) {
+TEST(test_halt_lapses_what_has_not_begun, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     struct command *command = group_new(COMMAND_HALT);
@@ -244,7 +244,7 @@ static void test_halt_lapses_what_has_not_begun(void **state) {
     assert_true(decided_until(group));
 }
 
-static void test_alive_vote_lapses_what_has_not_begun(void **state) {
+TEST(test_alive_vote_lapses_what_has_not_begun, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     assert_int_equal(group_opinion(group, WEST, EAST, OPINION_UP), CORE_OK);
@@ -253,7 +253,7 @@ static void test_alive_vote_lapses_what_has_not_begun(void **state) {
 
 /* The stopwatch counts from the last TICK: another one after DECIDE would make old evidence young.
  */
-static void test_tick_after_decide_forbids_the_beginning(void **state) {
+TEST(test_tick_after_decide_forbids_the_beginning, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     assert_int_equal(group_tick(group), CORE_OK);
@@ -261,7 +261,7 @@ static void test_tick_after_decide_forbids_the_beginning(void **state) {
     assert_int_equal(group_step(group, COMMAND_SWITCH, &fields), CORE_BEGIN_EXPIRED);
 }
 
-static void test_policy_lapses_what_nobody_begins(void **state) {
+TEST(test_policy_lapses_what_nobody_begins, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     uint64_t tick = group->state->tick_index;
@@ -274,7 +274,7 @@ static void test_policy_lapses_what_nobody_begins(void **state) {
     assert_int_equal(group_execution(group)->result, RESULT_LAPSED);
 }
 
-static void test_next_term_can_not_begin(void **state) {
+TEST(test_next_term_can_not_begin, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     group->state->leader_term++; /* as if its LEADER hadn't lapsed the move */
@@ -285,7 +285,7 @@ static void test_next_term_can_not_begin(void **state) {
 
 /* Five regions. A vote that comes after SUSPECT doesn't count as "down ever since"; when the window
  * would rest on it, the window starts anew instead of standing for ever. */
-static void test_late_vote_restarts_the_window(void **state) {
+TEST(test_late_vote_restarts_the_window) {
     struct spec *spec = spec_example();
     (void)spec_add_region(spec, "ap-south-1");
     (void)spec_add_region(spec, "sa-east-1");
@@ -311,7 +311,6 @@ static void test_late_vote_restarts_the_window(void **state) {
     assert_int_equal(group_opinion(&group, 2, EAST, OPINION_UNKNOWN), CORE_OK);
     assert_true(has_suspect(&group)); /* a missing one pauses */
     group_close(&group);
-    (void)state;
 }
 
 static bool all_moved(const struct group *group) {
@@ -326,7 +325,7 @@ static bool all_moved(const struct group *group) {
 
 /* The first service's open execution asks for a TICK each second; the others decide all the same.
  */
-static void test_services_of_one_region_move_together(void **state) {
+TEST(test_services_of_one_region_move_together) {
     struct spec *spec = spec_example();
     (void)spec_add_service(spec, "reports");
     (void)spec_add_service(spec, "search");
@@ -355,10 +354,9 @@ static void test_services_of_one_region_move_together(void **state) {
     assert_true(all_moved(&group));
     assert_true(group.now_ms - start_ms <= 50000);
     group_close(&group);
-    (void)state;
 }
 
-static void test_room_for_one_takes_one(void **state) {
+TEST(test_room_for_one_takes_one) {
     struct spec *spec = spec_example();
     spec->regions[WEST].max_active = 1;
     (void)spec_add_service(spec, "reports");
@@ -376,11 +374,10 @@ static void test_room_for_one_takes_one(void **state) {
     assert_int_equal((services[0].active == WEST) + (services[1].active == WEST), 1);
     assert_true(group_saw(&group, EVENT_BLOCKED));
     group_close(&group);
-    (void)state;
 }
 
 /* Blocked by max_moves alone: committed time must go on, or that would never end. */
-static void test_flapping_ends_by_time(void **state) {
+TEST(test_flapping_ends_by_time, ADOPTED) {
     struct group *group = *state;
     struct service *service = group_service(group);
     assert_int_equal(group_tick(group), CORE_OK);
@@ -392,7 +389,7 @@ static void test_flapping_ends_by_time(void **state) {
 }
 
 /* What a person moves is no failover: the next real one isn't held up. */
-static void test_no_cooldown_after_a_switchover(void **state) {
+TEST(test_no_cooldown_after_a_switchover, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group_carry_out(group);
@@ -400,7 +397,7 @@ static void test_no_cooldown_after_a_switchover(void **state) {
 }
 
 /* What moved by itself holds the next automatic move up, also when a person has moved it since. */
-static void test_cooldown_after_an_automatic_move(void **state) {
+TEST(test_cooldown_after_an_automatic_move, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
     group_carry_out(group);
@@ -415,7 +412,7 @@ static void test_cooldown_after_an_automatic_move(void **state) {
 }
 
 /* A group of the first release counts every move, until it is at level 2. */
-static void test_cooldown_when_the_level_rises(void **state) {
+TEST(test_cooldown_when_the_level_rises, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = 1;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
@@ -433,7 +430,7 @@ static void test_cooldown_when_the_level_rises(void **state) {
 
 /* Level 1. No TICK came while an operator's move ran: its end is dated by the next one, not by the
  * last. */
-static void test_cooldown_of_a_move_between_ticks(void **state) {
+TEST(test_cooldown_of_a_move_between_ticks, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = group->supports = 1;
     uint64_t day_ms = 86400000;
@@ -455,7 +452,7 @@ static bool has_no_override(const struct group *group) {
 /* Not at the next TICK that comes anyway, up to ten seconds later; also while a window waits for
  * it.
  */
-static void test_an_end_is_noticed_when_it_comes(void **state) {
+TEST(test_an_end_is_noticed_when_it_comes, ADOPTED) {
     struct group *group = *state;
     static const enum opinion_value *const seen[] = {all_up, east_down};
     for (size_t i = 0; i < ARRAY_LENGTH(seen); i++) {
@@ -469,7 +466,7 @@ static void test_an_end_is_noticed_when_it_comes(void **state) {
     }
 }
 
-static void test_cancelled_before_begin_is_no_move(void **state) {
+TEST(test_cancelled_before_begin_is_no_move, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
@@ -477,7 +474,7 @@ static void test_cancelled_before_begin_is_no_move(void **state) {
     assert_true(decided_until(group));
 }
 
-static void test_no_minority_moves_time(void **state) {
+TEST(test_no_minority_moves_time, ADOPTED) {
     struct group *group = *state;
     uint64_t time_ms = group->state->time_ms;
     struct command *command = group_new(COMMAND_TICK);
@@ -503,7 +500,7 @@ static void test_no_minority_moves_time(void **state) {
     assert_int_equal(group_do(group, command), CORE_MALFORMED);
 }
 
-static void test_note_is_kept_once_a_window(void **state) {
+TEST(test_note_is_kept_once_a_window, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     spec->services[0].mode = MODE_OBSERVE;
@@ -522,7 +519,7 @@ static void test_note_is_kept_once_a_window(void **state) {
 }
 
 /* Places are of a spec: a report that was made under the last one may mean another service. */
-static void test_opinion_of_another_spec_is_refused(void **state) {
+TEST(test_opinion_of_another_spec_is_refused, ADOPTED) {
     struct group *group = *state;
     struct command *command = calloc(1, sizeof *command);
     const struct node *node = &group->state->nodes[EU];
@@ -537,41 +534,4 @@ static void test_opinion_of_another_spec_is_refused(void **state) {
     assert_int_equal(group_apply(group, command), CORE_CHANGED);
     assert_int_equal(group_service(group)->opinions[EAST][EU].value, OPINION_UP);
     free(command);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_expired_voter_pauses_and_returns),
-        ADOPTED(test_opinion_of_another_spec_is_refused),
-        ADOPTED(test_newer_boot_drops_opinions),
-        ADOPTED(test_expire_is_refused_when_older),
-        ADOPTED(test_spec_change_ends_the_window),
-        ADOPTED(test_spec_change_lapses_what_has_not_begun),
-        ADOPTED(test_spec_keeps_what_has_begun),
-        ADOPTED(test_nodes_change_ends_the_window),
-        ADOPTED(test_nodes_change_in_mid_move),
-        ADOPTED(test_nodes_change_before_an_operators_move_begins),
-        ADOPTED(test_nodes_keep_region_and_storage),
-        ADOPTED(test_maintenance_ends_and_holds_the_window),
-        ADOPTED(test_overrides_end_exactly),
-        ADOPTED(test_each_override_lapses_what_has_not_begun),
-        ADOPTED(test_halt_lapses_what_has_not_begun),
-        ADOPTED(test_alive_vote_lapses_what_has_not_begun),
-        ADOPTED(test_tick_after_decide_forbids_the_beginning),
-        ADOPTED(test_policy_lapses_what_nobody_begins),
-        ADOPTED(test_next_term_can_not_begin),
-        cmocka_unit_test(test_late_vote_restarts_the_window),
-        cmocka_unit_test(test_services_of_one_region_move_together),
-        cmocka_unit_test(test_room_for_one_takes_one),
-        ADOPTED(test_flapping_ends_by_time),
-        ADOPTED(test_no_cooldown_after_a_switchover),
-        ADOPTED(test_cooldown_after_an_automatic_move),
-        ADOPTED(test_cooldown_when_the_level_rises),
-        ADOPTED(test_cooldown_of_a_move_between_ticks),
-        ADOPTED(test_an_end_is_noticed_when_it_comes),
-        ADOPTED(test_cancelled_before_begin_is_no_move),
-        ADOPTED(test_no_minority_moves_time),
-        ADOPTED(test_note_is_kept_once_a_window),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

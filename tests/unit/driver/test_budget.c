@@ -1,11 +1,6 @@
 /* What an AWS account may still get from Route 53, on a clock of the test's own. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "route53_budget.h"
 
 #define ROLE "arn:aws:iam::111122223333:role/dns"
@@ -23,9 +18,8 @@ static unsigned take_all(struct route53_budget *budget, const char *role, enum r
     return count;
 }
 
-static void test_burst_and_rate(void **state) {
+TEST(test_burst_and_rate) {
     struct route53_budget budget = {0};
-    (void)state;
     assert_int_equal(route53_budget_wait_ms(&budget, "", ROUTE53_CHANGE, begin_ms), 0);
     assert_int_equal(take_all(&budget, "", ROUTE53_CHANGE, begin_ms), 40);
     assert_int_equal(route53_budget_wait_ms(&budget, "", ROUTE53_CHANGE, begin_ms), 125);
@@ -36,17 +30,15 @@ static void test_burst_and_rate(void **state) {
     assert_int_equal(take_all(&budget, "", ROUTE53_CHANGE, begin_ms + 60000), 40);
 }
 
-static void test_questions_leave_some(void **state) {
+TEST(test_questions_leave_some) {
     struct route53_budget budget = {0};
-    (void)state;
     assert_int_equal(take_all(&budget, "", ROUTE53_QUESTION, begin_ms), 24);
     assert_int_equal(take_all(&budget, "", ROUTE53_READING, begin_ms), 16);
     assert_int_equal(route53_budget_wait_ms(&budget, "", ROUTE53_QUESTION, begin_ms), 2125);
 }
 
-static void test_each_account_has_its_own(void **state) {
+TEST(test_each_account_has_its_own) {
     struct route53_budget budget = {0};
-    (void)state;
     assert_int_equal(take_all(&budget, ROLE, ROUTE53_CHANGE, begin_ms), 40);
     assert_int_equal(take_all(&budget, OTHER_ROLE, ROUTE53_CHANGE, begin_ms), 0);
     assert_int_equal(take_all(&budget, OTHER_ACCOUNT, ROUTE53_CHANGE, begin_ms), 40);
@@ -55,10 +47,9 @@ static void test_each_account_has_its_own(void **state) {
 }
 
 /* With more accounts than places the one that rested longest is forgotten. */
-static void test_many_accounts(void **state) {
+TEST(test_many_accounts) {
     struct route53_budget budget = {0};
     char role[] = "arn:aws:iam::1111222233xx:role/dns";
-    (void)state;
     for (unsigned i = 0; i <= ROUTE53_ACCOUNT_MAX; i++) {
         role[23] = (char)('0' + i / 10);
         role[24] = (char)('0' + i % 10);
@@ -69,9 +60,8 @@ static void test_many_accounts(void **state) {
 
 /* Refusals that come together count once, and take what was saved up. If more follow, it goes on
  * more slowly, and at last as before. */
-static void test_refusals_slow_all_down(void **state) {
+TEST(test_refusals_slow_all_down) {
     struct route53_budget budget = {0};
-    (void)state;
     for (unsigned i = 0; i < 5; i++) {
         route53_budget_refused(&budget, ROLE, begin_ms + i);
     }
@@ -86,15 +76,4 @@ static void test_refusals_slow_all_down(void **state) {
     assert_int_equal(take_all(&budget, ROLE, ROUTE53_CHANGE, begin_ms + 18999), 10); /* saved up */
     (void)take_all(&budget, ROLE, ROUTE53_CHANGE, begin_ms + 19000);
     assert_int_equal(take_all(&budget, ROLE, ROUTE53_CHANGE, begin_ms + 20000), 8);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_burst_and_rate),
-        cmocka_unit_test(test_questions_leave_some),
-        cmocka_unit_test(test_each_account_has_its_own),
-        cmocka_unit_test(test_many_accounts),
-        cmocka_unit_test(test_refusals_slow_all_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* The wanted state: everything verbatim but what the move changes, and every refusal. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "records.h"
 #include "aws/xml_document.h"
@@ -55,8 +51,7 @@ static void assert_refused(const char *sets, enum error_code code, const char *w
     assert_int_equal(after.size_bytes, 0);
 }
 
-static void test_plain_values(void **state) {
-    (void)state;
+TEST(test_plain_values, set_up) {
     add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.9\n192.0.2.2\n");
     assert_becomes(SET_A, SET(NAME_TYPE("nocturnal.com.", "A") "<TTL>60</TTL>" VALUES(
                               VALUE("192.0.2.2") VALUE("192.0.2.9"))));
@@ -64,8 +59,7 @@ static void test_plain_values(void **state) {
 }
 
 /* Messages are cut: what differs must stand at their beginning. */
-static void test_long_values_are_told_from_where_they_differ(void **state) {
-    (void)state;
+TEST(test_long_values_are_told_from_where_they_differ, set_up) {
     add("nocturnal.com", "A", "", ROUTE53_VALUES,
         "192.0.2.1\n192.0.2.2\n192.0.2.3\n192.0.2.4\n192.0.2.5\n192.0.2.7");
     assert_int_equal(run(SET(NAME_TYPE("nocturnal.com.", "A") "<TTL>60</TTL>" VALUES(
@@ -75,15 +69,13 @@ static void test_long_values_are_told_from_where_they_differ(void **state) {
     assert_string_equal(diff, "nocturnal.com A: ...2.5 192.0.2.6 -> ...2.5 192.0.2.7\n");
 }
 
-static void test_nothing_to_change(void **state) {
-    (void)state;
+TEST(test_nothing_to_change, set_up) {
     add("NOCTURNAL.com.", "A", "", ROUTE53_VALUES, "192.0.2.1");
     assert_becomes(SET_A, SET_A);
     assert_string_equal(diff, "");
 }
 
-static void test_keeps_what_it_does_not_know_about(void **state) {
-    (void)state;
+TEST(test_keeps_what_it_does_not_know_about, set_up) {
     static const char health[] = "<HealthCheckId>abc</HealthCheckId>";
     char sets[1024], wanted[1024];
     (void)snprintf(sets, sizeof sets, SET(NAME_TYPE("x.", "AAAA") "<TTL>5</TTL>%s%s"),
@@ -142,7 +134,7 @@ static void write_values(const char *type, const char *text, char *set, size_t s
     buffer_finish(&xml);
 }
 
-static void test_the_same_in_other_words_stays_as_it_is(void **state) {
+TEST(test_the_same_in_other_words_stays_as_it_is) {
     for (size_t i = 0; i < ARRAY_LENGTH(meanings); i++) {
         char set[1024];
         bool is_cname = strcmp(meanings[i].type, "CNAME") == 0;
@@ -161,16 +153,14 @@ static void test_the_same_in_other_words_stays_as_it_is(void **state) {
     }
 }
 
-static void test_a_value_is_written_once(void **state) {
-    (void)state;
+TEST(test_a_value_is_written_once, set_up) {
     add("nocturnal.com", "AAAA", "", ROUTE53_VALUES, "2001:db8::2\n2001:db8:0:0::2");
     assert_becomes(
         SET(NAME_TYPE("nocturnal.com.", "AAAA") "<TTL>60</TTL>" VALUES(VALUE("2001:db8::1"))),
         SET(NAME_TYPE("nocturnal.com.", "AAAA") "<TTL>60</TTL>" VALUES(VALUE("2001:db8::2"))));
 }
 
-static void test_time_to_live(void **state) {
-    (void)state;
+TEST(test_time_to_live, set_up) {
     add("www.nocturnal.com", "CNAME", "", ROUTE53_CNAME, "west.example.com")->ttl_s = 60;
     assert_becomes(SET_CNAME, SET(NAME_TYPE("www.nocturnal.com.", "CNAME") "<TTL>60</TTL>" VALUES(
                                   VALUE("west.example.com"))));
@@ -182,8 +172,7 @@ static void test_time_to_live(void **state) {
 }
 
 /* Each set of a name, and never an alias. */
-static void test_time_to_live_of_sets(void **state) {
-    (void)state;
+TEST(test_time_to_live_of_sets, set_up) {
     uint32_t record = 0, ttl_s = 0;
     add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "web-1.us-east-1.elb.amazonaws.com")->ttl_s =
         30;
@@ -205,8 +194,7 @@ static void test_time_to_live_of_sets(void **state) {
     assert_int_equal(record, 3);
 }
 
-static void test_text_values_get_quotes(void **state) {
-    (void)state;
+TEST(test_text_values_get_quotes, set_up) {
     add("txt.nocturnal.com", "TXT", "", ROUTE53_VALUES, "a b\n\"c\" \"d\"");
     assert_becomes(SET_TXT, SET(NAME_TYPE("txt.nocturnal.com.", "TXT") "<TTL>60</TTL>" VALUES(
                                 VALUE("&quot;a b&quot;") VALUE("&quot;c&quot; &quot;d&quot;"))));
@@ -215,8 +203,7 @@ static void test_text_values_get_quotes(void **state) {
                                 VALUE("&quot;a\\042b\\134c\\303\\274&quot;"))));
 }
 
-static void test_long_text_is_several_strings(void **state) {
-    (void)state;
+TEST(test_long_text_is_several_strings, set_up) {
     char x[256], set[1024];
     struct route53_value *value = add("txt.nocturnal.com", "TXT", "", ROUTE53_VALUES, "");
     memset(x, 'x', 255);
@@ -242,15 +229,13 @@ static void test_long_text_is_several_strings(void **state) {
                                              "</DNSName><EvaluateTargetHealth>true"                \
                                              "</EvaluateTargetHealth></AliasTarget>")
 
-static void test_alias_with_a_known_zone(void **state) {
-    (void)state;
+TEST(test_alias_with_a_known_zone, set_up) {
     add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "Web-2.us-west-2.elb.amazonaws.com");
     assert_becomes(SET_ALIAS, ALIAS_AFTER("Z1H1FL5HABSF5", "web-2.us-west-2.elb.amazonaws.com."));
 }
 
 /* `dualstack.` is another name: it has IPv6 addresses, too. */
-static void test_an_alias_in_other_words(void **state) {
-    (void)state;
+TEST(test_an_alias_in_other_words, set_up) {
     add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "web-2.us-west-2.elb.amazonaws.com");
     assert_becomes(ALIAS_AFTER("Z1H1FL5HABSF5", "Web-2.us-west-2.elb.amazonaws.com"),
                    ALIAS_AFTER("Z1H1FL5HABSF5", "Web-2.us-west-2.elb.amazonaws.com"));
@@ -259,8 +244,7 @@ static void test_an_alias_in_other_words(void **state) {
                    ALIAS_AFTER("Z1H1FL5HABSF5", "web-2.us-west-2.elb.amazonaws.com."));
 }
 
-static void test_alias_with_a_given_zone(void **state) {
-    (void)state;
+TEST(test_alias_with_a_given_zone, set_up) {
     struct route53_value *value =
         add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "gateway.example.com");
     assert_refused(SET_ALIAS, ERROR_INVALID, "zone_id");
@@ -271,8 +255,7 @@ static void test_alias_with_a_given_zone(void **state) {
     assert_refused(SET_ALIAS, ERROR_INVALID, "zone_id");
 }
 
-static void test_alias_zones(void **state) {
-    (void)state;
+TEST(test_alias_zones, set_up) {
     assert_string_equal(alias_zone_find("a.us-east-1.elb.amazonaws.com."), "Z35SXDOTRQ7X7K");
     assert_string_equal(alias_zone_find("a.elb.us-east-1.amazonaws.com."), "Z26RNL4JYFTOTI");
     assert_string_equal(alias_zone_find("a.ap-east-2.elb.amazonaws.com."), "Z02789141MW7T1WBU19PO");
@@ -304,8 +287,7 @@ static void add_weighted(int chosen) {
     }
 }
 
-static void test_weighted(void **state) {
-    (void)state;
+TEST(test_weighted, set_up) {
     add_weighted(1);
     assert_becomes(WEIGHTED("120", "0", "30"), WEIGHTED("0", "120", "0"));
     assert_becomes(WEIGHTED("0", "255", "0"), WEIGHTED("0", "255", "0"));
@@ -313,8 +295,7 @@ static void test_weighted(void **state) {
     assert_becomes(WEIGHTED("0", "0", "0"), WEIGHTED("0", "100", "0"));
 }
 
-static void test_weighted_refusals(void **state) {
-    (void)state;
+TEST(test_weighted_refusals, set_up) {
     add_weighted(3);
     assert_refused(WEIGHTED("1", "0", "0"), ERROR_INVALID, "exactly one");
     values[0].chosen = values[1].chosen = true;
@@ -333,8 +314,7 @@ static void test_weighted_refusals(void **state) {
     SET_FAILOVER("us-east-1", a, "<HealthCheckId>h</HealthCheckId>")                               \
     SET_FAILOVER("us-west-2", b, "<HealthCheckId>i</HealthCheckId>")
 
-static void test_failover(void **state) {
-    (void)state;
+TEST(test_failover, set_up) {
     add("f.nocturnal.com", "A", "us-east-1", ROUTE53_FAILOVER, "");
     add("f.nocturnal.com", "A", "us-west-2", ROUTE53_FAILOVER, "")->chosen = true;
     assert_becomes(PAIR("PRIMARY", "SECONDARY"), PAIR("SECONDARY", "PRIMARY"));
@@ -347,8 +327,7 @@ static void test_failover(void **state) {
     assert_refused(PAIR("PRIMARY", "SECONDARY"), ERROR_INVALID, "not a failover set");
 }
 
-static void test_a_primary_needs_a_health_check(void **state) {
-    (void)state;
+TEST(test_a_primary_needs_a_health_check, set_up) {
     struct route53_value *east = add("f.nocturnal.com", "A", "us-east-1", ROUTE53_FAILOVER, "");
     struct route53_value *west = add("f.nocturnal.com", "A", "us-west-2", ROUTE53_FAILOVER, "");
     static const char one[] =
@@ -369,8 +348,7 @@ static void test_a_primary_needs_a_health_check(void **state) {
                        ".example.com.</DNSName><EvaluateTargetHealth>true</EvaluateTargetHealth>"  \
                        "</AliasTarget>")
 
-static void test_an_alias_is_a_primary_without_one(void **state) {
-    (void)state;
+TEST(test_an_alias_is_a_primary_without_one, set_up) {
     add("f.nocturnal.com", "A", "us-east-1", ROUTE53_FAILOVER, "");
     add("f.nocturnal.com", "A", "us-west-2", ROUTE53_FAILOVER, "")->chosen = true;
     assert_becomes(FAILOVER_ALIAS("us-east-1", "PRIMARY") FAILOVER_ALIAS("us-west-2", "SECONDARY"),
@@ -378,8 +356,7 @@ static void test_an_alias_is_a_primary_without_one(void **state) {
 }
 
 /* Of each record for itself: one set of a weighted pair that somebody has changed, say. */
-static void test_which_records_differ(void **state) {
-    (void)state;
+TEST(test_which_records_differ, set_up) {
     uint32_t records = 0;
     add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.1");
     add("w.nocturnal.com", "A", "us-east-1", ROUTE53_WEIGHTED, "");
@@ -395,8 +372,7 @@ static void test_which_records_differ(void **state) {
                      ERROR_INVALID);
 }
 
-static void test_actions_that_do_not_fit(void **state) {
-    (void)state;
+TEST(test_actions_that_do_not_fit, set_up) {
     struct route53_value *value =
         add("nocturnal.com", "A", "", ROUTE53_ALIAS, "a.us-east-1.elb.amazonaws.com");
     assert_refused(SET_A, ERROR_INVALID, "no alias");
@@ -414,8 +390,7 @@ static void test_actions_that_do_not_fit(void **state) {
     assert_refused(SET_CNAME, ERROR_INVALID, "one target");
 }
 
-static void test_nothing_is_ever_emptied(void **state) {
-    (void)state;
+TEST(test_nothing_is_ever_emptied, set_up) {
     add("nocturnal.com", "A", "", ROUTE53_VALUES, "");
     assert_refused(SET_A, ERROR_INVALID, "empty");
     assert_true(TEXT_COPY(values[0].text, "\n\n"));
@@ -424,8 +399,7 @@ static void test_nothing_is_ever_emptied(void **state) {
     assert_refused("", ERROR_INVALID, "empty");
 }
 
-static void test_records_that_do_not_match_the_state(void **state) {
-    (void)state;
+TEST(test_records_that_do_not_match_the_state, set_up) {
     add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.2");
     add("www.nocturnal.com", "CNAME", "", ROUTE53_CNAME, "x.com");
     assert_refused(SET_A, ERROR_NOT_FOUND, "www.nocturnal.com. CNAME");
@@ -441,8 +415,7 @@ static void test_records_that_do_not_match_the_state(void **state) {
 #define HALVES(first, second) HALF("PRIMARY", first, CHECKED) HALF("SECONDARY", second, "")
 
 /* For the latch a simple record is made a pair: a move writes both halves. */
-static void test_a_pair_in_place_of_a_simple_record(void **state) {
-    (void)state;
+TEST(test_a_pair_in_place_of_a_simple_record, set_up) {
     static const struct spec_record_value standby = {.text = "192.0.2.2"};
     struct route53_value *value = add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.1");
     assert_becomes(HALVES("192.0.2.1", "192.0.2.2"), HALVES("192.0.2.1", "192.0.2.1"));
@@ -464,34 +437,4 @@ static void test_a_pair_in_place_of_a_simple_record(void **state) {
     assert_refused(HALF("PRIMARY", "192.0.2.1", CHECKED), ERROR_NOT_FOUND, "is not in the zone");
     assert_refused(HALF("SECONDARY", "192.0.2.1", ""), ERROR_NOT_FOUND, "is not in the zone");
     assert_refused(HALVES("192.0.2.1", "192.0.2.2") SET_CNAME, ERROR_INVALID, "holds 3 records");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_plain_values, set_up),
-        cmocka_unit_test_setup(test_long_values_are_told_from_where_they_differ, set_up),
-        cmocka_unit_test_setup(test_nothing_to_change, set_up),
-        cmocka_unit_test_setup(test_keeps_what_it_does_not_know_about, set_up),
-        cmocka_unit_test(test_the_same_in_other_words_stays_as_it_is),
-        cmocka_unit_test_setup(test_a_value_is_written_once, set_up),
-        cmocka_unit_test_setup(test_time_to_live, set_up),
-        cmocka_unit_test_setup(test_time_to_live_of_sets, set_up),
-        cmocka_unit_test_setup(test_text_values_get_quotes, set_up),
-        cmocka_unit_test_setup(test_long_text_is_several_strings, set_up),
-        cmocka_unit_test_setup(test_alias_with_a_known_zone, set_up),
-        cmocka_unit_test_setup(test_an_alias_in_other_words, set_up),
-        cmocka_unit_test_setup(test_alias_with_a_given_zone, set_up),
-        cmocka_unit_test_setup(test_alias_zones, set_up),
-        cmocka_unit_test_setup(test_weighted, set_up),
-        cmocka_unit_test_setup(test_weighted_refusals, set_up),
-        cmocka_unit_test_setup(test_failover, set_up),
-        cmocka_unit_test_setup(test_a_primary_needs_a_health_check, set_up),
-        cmocka_unit_test_setup(test_an_alias_is_a_primary_without_one, set_up),
-        cmocka_unit_test_setup(test_which_records_differ, set_up),
-        cmocka_unit_test_setup(test_actions_that_do_not_fit, set_up),
-        cmocka_unit_test_setup(test_nothing_is_ever_emptied, set_up),
-        cmocka_unit_test_setup(test_a_pair_in_place_of_a_simple_record, set_up),
-        cmocka_unit_test_setup(test_records_that_do_not_match_the_state, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* What name servers answer, and what health checks say. The only name server is the test world's,
  * on a loopback socket of this process. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "driver/route53_in_force.h"
 #include "records.h"
@@ -164,8 +160,9 @@ static void expect_answers(uint32_t active, enum answers_result result, const ch
     assert_int_equal(test.answers.result, result);
 }
 
-static void test_another_endpoint_means_no_name_server(void **state) {
-    (void)state;
+#define IN_FORCE set_up, tear_down
+
+TEST(test_another_endpoint_means_no_name_server, IN_FORCE) {
     create("zone");
     assert_false(route53_asks_names(test.driver));
     assert_null(route53_servers_learn((struct route53 *)test.driver, &test.zone));
@@ -177,8 +174,7 @@ static void test_another_endpoint_means_no_name_server(void **state) {
     assert_true(!servers.of_zones && servers.address[0] == '\0');
 }
 
-static void test_values(void **state) {
-    (void)state;
+TEST(test_values, IN_FORCE) {
     create(test.address);
     world_names_publish("nocturnal.com=192.0.2.1");
     world_names_publish("nocturnal.com=192.0.2.3");
@@ -193,8 +189,7 @@ static void test_values(void **state) {
     assert_int_equal(test.api.requests, 0);
 }
 
-static void test_aliases(void **state) {
-    (void)state;
+TEST(test_aliases, IN_FORCE) {
     create(test.address);
     world_names_publish("nocturnal.com=192.0.2.1");
     world_names_publish("east.test=192.0.2.1");
@@ -207,8 +202,7 @@ static void test_aliases(void **state) {
     expect_answers(WEST, ANSWERS_UNVERIFIED, "can't be looked up");
 }
 
-static void test_no_answer_is_not_verified(void **state) {
-    (void)state;
+TEST(test_no_answer_is_not_verified, IN_FORCE) {
     create(test.address);
     describe(RECORD_VALUES, "192.0.2.1", "192.0.2.2");
     expect_answers(EAST, ANSWERS_UNVERIFIED, "gets no answer"); /* refused */
@@ -231,8 +225,7 @@ static void create_for_zones(void) {
     world_names_publish("ns.test=127.0.0.1");
 }
 
-static void test_the_zone_names_its_servers(void **state) {
-    (void)state;
+TEST(test_the_zone_names_its_servers, IN_FORCE) {
     create_for_zones();
     driver_prepare(test.driver, &test.zone);
     expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
@@ -241,15 +234,13 @@ static void test_the_zone_names_its_servers(void **state) {
     assert_int_equal(test.api.requests, 1);
 }
 
-static void test_a_zone_that_cannot_be_listed(void **state) {
-    (void)state;
+TEST(test_a_zone_that_cannot_be_listed, IN_FORCE) {
     create_for_zones();
     test.status = 403;
     expect_answers(EAST, ANSWERS_UNVERIFIED, "AccessDenied");
 }
 
-static void test_a_private_zone_is_not_asked(void **state) {
-    (void)state;
+TEST(test_a_private_zone_is_not_asked, IN_FORCE) {
     create_for_zones();
     test.name_server = "ns-0.awsdns-00.com.";
     expect_answers(EAST, ANSWERS_PRIVATE, "is private");
@@ -267,7 +258,7 @@ static void on_check(void *context, const struct error *error, const struct set_
 #define INVERTED "<Inverted>true</Inverted>"
 #define DISABLED "<Disabled>true</Disabled>"
 
-static void test_health_checks(void **state) {
+TEST(test_health_checks, IN_FORCE) {
     static const struct {
         const char *settings, *words;
         int status;
@@ -285,7 +276,6 @@ static void test_health_checks(void **state) {
         {HTTPS, "allow route53:GetHealthCheck", 403, 0, SET_CHECK_UNREAD},
         {HTTPS, "", 400, 0, SET_CHECK_NONE},
     };
-    (void)state;
     create(NULL);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         test.settings = rows[i].settings;
@@ -298,20 +288,4 @@ static void test_health_checks(void **state) {
         assert_int_equal(test.check.result, rows[i].result);
         assert_int_equal(test.failed, rows[i].status == 400);
     }
-}
-
-#define IN_FORCE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        IN_FORCE(test_another_endpoint_means_no_name_server),
-        IN_FORCE(test_values),
-        IN_FORCE(test_aliases),
-        IN_FORCE(test_no_answer_is_not_verified),
-        IN_FORCE(test_the_zone_names_its_servers),
-        IN_FORCE(test_a_zone_that_cannot_be_listed),
-        IN_FORCE(test_a_private_zone_is_not_asked),
-        IN_FORCE(test_health_checks),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

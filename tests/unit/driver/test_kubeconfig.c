@@ -1,13 +1,9 @@
 /* Kubeconfigs as tools write them and people change them: what is taken, and what is said of the
  * rest. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "kubeconfig.h"
 
@@ -70,8 +66,7 @@ static const char eks[] = HEAD "clusters:\n"
                                "      interactiveMode: IfAvailable\n"
                                "      provideClusterInfo: false\n";
 
-static void test_exec(void **state) {
-    (void)state;
+TEST(test_exec) {
     assert_reads(eks, "");
     assert_string_equal(config.server, "https://ABC.gr7.eu-west-1.eks.amazonaws.com");
     assert_string_equal(config.ca_data, "LS0t");
@@ -85,8 +80,7 @@ static void test_exec(void **state) {
     assert_false(config.exec.wants_cluster);
 }
 
-static void test_json_and_every_key(void **state) {
-    (void)state;
+TEST(test_json_and_every_key) {
     assert_reads(
         "{\"current-context\": \"a\", \"clusters\": [{\"name\": \"c\", \"cluster\": {\n"
         "\t\"server\": \"https://[::1]:6443/k8s/\", \"certificate-authority\": \"ca.crt\",\n"
@@ -106,8 +100,7 @@ static void test_json_and_every_key(void **state) {
     assert_true(config.token == NULL && config.exec.command == NULL && !config.insecure);
 }
 
-static void test_contexts(void **state) {
-    (void)state;
+TEST(test_contexts) {
     static const char text[] =
         HEAD CLUSTERS USERS "- name: v\n  user: {username: me, tokenFile: ''}\n"
                             "contexts:\n- name: prod\n  context: {cluster: c, user: u}\n"
@@ -123,8 +116,7 @@ static void test_contexts(void **state) {
     assert_string_equal(error.message, "kube: no context othr: did you mean other?");
 }
 
-static void test_servers(void **state) {
-    (void)state;
+TEST(test_servers) {
     static const struct {
         const char *server, *read;
     } table[] = {
@@ -147,8 +139,7 @@ static void test_servers(void **state) {
                  "");
 }
 
-static void test_as_people_save_it(void **state) {
-    (void)state;
+TEST(test_as_people_save_it) {
     char windows[1024] = "\xef\xbb\xbf", *to = windows + 3;
     for (const char *from = HEAD CONTEXTS CLUSTERS USERS; *from != '\0'; from++) {
         if (*from == '\n') {
@@ -163,8 +154,7 @@ static void test_as_people_save_it(void **state) {
 
 #define AFTER_HEAD(text) HEAD CONTEXTS CLUSTERS "users:\n- name: u\n  user:\n" text
 
-static void test_mistakes(void **state) {
-    (void)state;
+TEST(test_mistakes) {
     static const struct {
         const char *text;
         enum error_code code;
@@ -220,13 +210,5 @@ static void test_mistakes(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_exec),
-        cmocka_unit_test(test_json_and_every_key),
-        cmocka_unit_test(test_contexts),
-        cmocka_unit_test(test_servers),
-        cmocka_unit_test(test_as_people_save_it),
-        cmocka_unit_test(test_mistakes),
-    };
-    return cmocka_run_group_tests(tests, NULL, forget);
+    return test_run_all(NULL, forget);
 }

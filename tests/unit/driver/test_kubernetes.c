@@ -1,13 +1,9 @@
 /* The driver against a played API server; its refusals are those of a real one (kubernetes.jsonl:
  * Kubernetes 1.20). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <jansson.h>
 
 #include "access_double.h"
@@ -159,8 +155,7 @@ static void act(void) {
     run_until(&scene.loop, &scene.done);
 }
 
-static void a_look_reads_the_object_and_its_autoscaler(void **state) {
-    (void)state;
+TEST(a_look_reads_the_object_and_its_autoscaler, begin, end) {
     look();
     assert_true(scene.has_seen);
     assert_false(scene.seen.holds);
@@ -174,8 +169,7 @@ static void a_look_reads_the_object_and_its_autoscaler(void **state) {
     assert_int_equal(scene.seen.copies.floor, 12);
 }
 
-static void an_act_patches_what_is_below(void **state) {
-    (void)state;
+TEST(an_act_patches_what_is_below, begin, end) {
     act();
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_ACCEPTED);
     assert_string_equal(scene.log,
@@ -185,8 +179,7 @@ static void an_act_patches_what_is_below(void **state) {
     assert_int_not_equal(scene.patch_connection, scene.read_connection);
 }
 
-static void an_act_only_marks_what_is_enough(void **state) {
-    (void)state;
+TEST(an_act_only_marks_what_is_enough, begin, end) {
     scene.object = OBJECT("12");
     act();
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_ACCEPTED);
@@ -194,8 +187,7 @@ static void an_act_only_marks_what_is_enough(void **state) {
     assert_null(strstr(scene.patch, "/spec/"));
 }
 
-static void a_sleeping_autoscaler_gets_its_floor_first(void **state) {
-    (void)state;
+TEST(a_sleeping_autoscaler_gets_its_floor_first, begin, end) {
     scene.object = OBJECT("0");
     scene.scalers = SCALERS("2");
     act();
@@ -203,8 +195,7 @@ static void a_sleeping_autoscaler_gets_its_floor_first(void **state) {
     assert_non_null(strstr(scene.log, "PATCH " SCALERS_PATH "/app\nPATCH " OBJECT_PATH "\n"));
 }
 
-static void an_old_server_is_asked_through_v1(void **state) {
-    (void)state;
+TEST(an_old_server_is_asked_through_v1, begin, end) {
     scene.lacks_v2 = true;
     scene.scalers = SCALERS("2");
     act();
@@ -214,8 +205,7 @@ static void an_old_server_is_asked_through_v1(void **state) {
                         "\nPATCH " OLD_SCALERS_PATH "/app\nPATCH " OBJECT_PATH "\n");
 }
 
-static void a_rehearsal_sends_dry_runs(void **state) {
-    (void)state;
+TEST(a_rehearsal_sends_dry_runs, begin, end) {
     scene.target.rehearses = true;
     scene.scalers = SCALERS("2");
     look();
@@ -245,8 +235,7 @@ static void a_rehearsal_sends_dry_runs(void **state) {
     assert_string_equal(scene.seen.warning, "");
 }
 
-static void a_rehearsal_cautions(void **state) {
-    (void)state;
+TEST(a_rehearsal_cautions, begin, end) {
     scene.target.rehearses = true;
     scene.target.number = 60;
     scene.scalers = SCALERS("2");
@@ -261,7 +250,7 @@ static void a_rehearsal_cautions(void **state) {
     assert_false(scene.seen.lacks_rights);
 }
 
-static void another_namespace_in_the_kubeconfig_is_told(void **state) {
+TEST(another_namespace_in_the_kubeconfig_is_told, begin, end) {
 #define IN_DEFAULT "kubeconfig file:kube\nnamespace default\ndeployment nocturnal-app\n"
     static const struct {
         const char *settings, *of_kubeconfig;
@@ -272,7 +261,6 @@ static void another_namespace_in_the_kubeconfig_is_told(void **state) {
         {IN_DEFAULT, NULL, false},
         {"kubeconfig file:kube\nnamespace nocturnal\ndeployment nocturnal-app\n", "shop", false},
     };
-    (void)state;
     scene.status = 404;
     scene.refusal = "{\"message\":\"not found\"}";
     scene.refused_method = "GET";
@@ -310,7 +298,7 @@ static json_t *find_transcript(const char *name) {
     return found;
 }
 
-static void refusals_say_what_to_do(void **state) {
+TEST(refusals_say_what_to_do, begin, end) {
     static const struct {
         const char *name; /* of a transcript; NULL: status and body */
         int status;
@@ -340,7 +328,6 @@ static void refusals_say_what_to_do(void **state) {
          "answers 503: shutting down"},
         {NULL, 500, "", DRIVER_REPLY_UNKNOWN, false, false, "answers 500"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *transcript = rows[i].name == NULL ? NULL : find_transcript(rows[i].name);
         char *body = json_dumps(json_object_get(transcript, "reply"), 0);
@@ -362,8 +349,7 @@ static void refusals_say_what_to_do(void **state) {
 }
 
 /* Whatever was there in between: a raise is made for what is there now. */
-static void a_raise_that_met_another_change_reads_again(void **state) {
-    (void)state;
+TEST(a_raise_that_met_another_change_reads_again, begin, end) {
     scene.status = 409;
     scene.refusal = "{}";
     scene.refusals_left = 1;
@@ -382,8 +368,7 @@ static void a_raise_that_met_another_change_reads_again(void **state) {
     assert_string_equal(scene.log, ROUND);
 }
 
-static void a_refused_reading_sends_nothing(void **state) {
-    (void)state;
+TEST(a_refused_reading_sends_nothing, begin, end) {
     scene.refused_method = "GET";
     scene.status = 429;
     scene.refusal = "{}";
@@ -404,8 +389,7 @@ static void a_refused_reading_sends_nothing(void **state) {
     assert_non_null(strstr(scene.error.message, "the answer is no JSON"));
 }
 
-static void credentials_are_renewed_once(void **state) {
-    (void)state;
+TEST(credentials_are_renewed_once, begin, end) {
     scene.status = 401;
     scene.refusal = "{}";
     scene.refusals_left = 1;
@@ -420,8 +404,7 @@ static void credentials_are_renewed_once(void **state) {
     assert_int_equal(scene.refusals_left, 3);
 }
 
-static void a_reply_has_a_limit(void **state) {
-    (void)state;
+TEST(a_reply_has_a_limit, begin, end) {
     size_t size = (size_t)10 * 1024 * 1024;
     char *large = malloc(size + 1);
     assert_non_null(large);
@@ -434,24 +417,21 @@ static void a_reply_has_a_limit(void **state) {
     free(large);
 }
 
-static void a_broken_connection_leaves_the_outcome_open(void **state) {
-    (void)state;
+TEST(a_broken_connection_leaves_the_outcome_open, begin, end) {
     scene.is_cut = true;
     act();
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_UNKNOWN);
     assert_int_equal(scene.patch_connection != 0, 1);
 }
 
-static void nothing_leaves_after_the_deadline(void **state) {
-    (void)state;
+TEST(nothing_leaves_after_the_deadline, begin, end) {
     start_act(0);
     run_until(&scene.loop, &scene.done);
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_NOT_SENT);
     assert_string_equal(scene.log, "");
 }
 
-static void no_way_to_the_cluster_is_told(void **state) {
-    (void)state;
+TEST(no_way_to_the_cluster_is_told, begin, end) {
     (void)error_set(&access_double.error, ERROR_NOT_FOUND, "there is no such cluster");
     look();
     assert_int_equal(scene.error.code, ERROR_UNAVAILABLE); /* the workload may be there */
@@ -464,8 +444,7 @@ static void no_way_to_the_cluster_is_told(void **state) {
     assert_string_equal(scene.error.message, "'rollout' is no setting of this version");
 }
 
-static void preparing_asks_for_the_way_alone(void **state) {
-    (void)state;
+TEST(preparing_asks_for_the_way_alone, begin, end) {
     driver_prepare(scene.driver, &scene.target);
     assert_int_equal(access_double.asked, 1);
     assert_string_equal(access_double.place.cluster, "eks/nocturnal");
@@ -473,8 +452,7 @@ static void preparing_asks_for_the_way_alone(void **state) {
 }
 
 /* While it waits for the way, and for an answer to what may have changed something. */
-static void closing_ends_what_is_under_way(void **state) {
-    (void)state;
+TEST(closing_ends_what_is_under_way, begin, end) {
     access_double.is_silent = true;
     start_look();
     driver_close(scene.driver, on_closed, NULL);
@@ -483,8 +461,7 @@ static void closing_ends_what_is_under_way(void **state) {
     assert_int_equal(scene.error.code, ERROR_CANCELLED);
 }
 
-static void closing_leaves_an_outcome_open(void **state) {
-    (void)state;
+TEST(closing_leaves_an_outcome_open, begin, end) {
     scene.is_silent = true;
     start_act(5000);
     while (scene.patch_connection == 0) {
@@ -496,31 +473,8 @@ static void closing_leaves_an_outcome_open(void **state) {
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_UNKNOWN);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-
 int main(int count, char **arguments) {
-    const struct CMUnitTest tests[] = {
-        TEST(a_look_reads_the_object_and_its_autoscaler),
-        TEST(an_act_patches_what_is_below),
-        TEST(an_act_only_marks_what_is_enough),
-        TEST(a_sleeping_autoscaler_gets_its_floor_first),
-        TEST(an_old_server_is_asked_through_v1),
-        TEST(a_rehearsal_sends_dry_runs),
-        TEST(a_rehearsal_cautions),
-        TEST(another_namespace_in_the_kubeconfig_is_told),
-        TEST(refusals_say_what_to_do),
-        TEST(a_raise_that_met_another_change_reads_again),
-        TEST(a_refused_reading_sends_nothing),
-        TEST(credentials_are_renewed_once),
-        TEST(a_reply_has_a_limit),
-        TEST(a_broken_connection_leaves_the_outcome_open),
-        TEST(nothing_leaves_after_the_deadline),
-        TEST(no_way_to_the_cluster_is_told),
-        TEST(preparing_asks_for_the_way_alone),
-        TEST(closing_ends_what_is_under_way),
-        TEST(closing_leaves_an_outcome_open),
-    };
     assert_int_equal(count, 2);
     transcripts = arguments[1];
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run_all(NULL, NULL);
 }

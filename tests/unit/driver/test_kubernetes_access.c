@@ -1,16 +1,12 @@
 /* Ways to a cluster's API: kubeconfigs with the files and programs that they name, a pod's own, and
  * EKS, also when EKS is silent. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "access.h"
 #include "base/file.h"
 #include "base/text.h"
@@ -211,8 +207,7 @@ static void write_kubeconfig(const char *cluster, const char *user) {
     write_file("kube", text);
 }
 
-static void test_files_of_a_kubeconfig(void **state) {
-    (void)state;
+TEST(test_files_of_a_kubeconfig, set_up, tear_down) {
     write_kubeconfig(
         ", certificate-authority: ca.crt, tls-server-name: api, proxy-url: 'http://p:1'",
         "{client-certificate-data: " CA_DATA ", client-key: ./key.pem, "
@@ -239,8 +234,7 @@ static void test_files_of_a_kubeconfig(void **state) {
     assert_string_equal(outcome.ca, "");
 }
 
-static void test_wrong_files_of_a_kubeconfig(void **state) {
-    (void)state;
+TEST(test_wrong_files_of_a_kubeconfig, set_up, tear_down) {
     char *large = malloc(KUBECONFIG_SIZE_MAX + 2);
     memset(large, '\n', KUBECONFIG_SIZE_MAX + 1);
     large[KUBECONFIG_SIZE_MAX + 1] = '\0';
@@ -285,8 +279,7 @@ static unsigned count_runs(char last[512]) {
     return count;
 }
 
-static void test_exec(void **state) {
-    (void)state;
+TEST(test_exec, set_up, tear_down) {
     char run[512];
     setenv("A", "outside", 1);
     write_kubeconfig(", certificate-authority-data: " CA_DATA,
@@ -322,8 +315,7 @@ static void test_exec(void **state) {
     assert_int_equal(count_runs(run), 3);
 }
 
-static void test_exec_fails(void **state) {
-    (void)state;
+TEST(test_exec_fails, set_up, tear_down) {
     write_kubeconfig("", "{exec: {command: ./plugin, apiVersion: " EXEC_API "}}");
     assert_fails("", ERROR_UNAVAILABLE, "the kubeconfig's `exec`, ./plugin: it can't be started: ");
     write_plugin("{}");
@@ -342,8 +334,7 @@ static void test_exec_fails(void **state) {
 
 /* --- a pod ---------------------------------------------------------------------------------- */
 
-static void test_in_cluster(void **state) {
-    (void)state;
+TEST(test_in_cluster, set_up, tear_down) {
     unsetenv("KUBERNETES_SERVICE_HOST");
     assert_fails("in-cluster", ERROR_NOT_FOUND, "this node runs in no Kubernetes cluster");
     setenv("KUBERNETES_SERVICE_HOST", "fd00::1", 1);
@@ -364,8 +355,7 @@ static void test_in_cluster(void **state) {
 
 /* --- EKS ------------------------------------------------------------------------------------ */
 
-static void test_eks(void **state) {
-    (void)state;
+TEST(test_eks, set_up, tear_down) {
     char first[sizeof outcome.authorization];
     get("eks/nocturnal", false);
     assert_good();
@@ -401,8 +391,7 @@ static void test_eks(void **state) {
 
 /* This machine's clock is an hour ahead: AWS refuses the first question, and the token is dated as
  * AWS wants it. */
-static void test_eks_token_by_the_clock_of_aws(void **state) {
-    (void)state;
+TEST(test_eks_token_by_the_clock_of_aws, set_up, tear_down) {
     struct buffer url;
     test.wall_ms = STUB_DATE_MS + (uint64_t)60 * MINUTE_MS;
     get("eks/nocturnal", false);
@@ -416,8 +405,7 @@ static void test_eks_token_by_the_clock_of_aws(void **state) {
     buffer_finish(&url);
 }
 
-static void test_eks_is_silent(void **state) {
-    (void)state;
+TEST(test_eks_is_silent, set_up, tear_down) {
     get(ARN, false);
     assert_good();
     close_access();
@@ -432,8 +420,7 @@ static void test_eks_is_silent(void **state) {
     assert_string_equal(outcome.server, "https://a.eks.test");
 }
 
-static void test_eks_refuses(void **state) {
-    (void)state;
+TEST(test_eks_refuses, set_up, tear_down) {
     test.eks_status = 404;
     assert_fails("eks/nocturnal", ERROR_NOT_FOUND,
                  "EKS in eu-west-1: No cluster found for name: x.");
@@ -449,8 +436,7 @@ static void test_eks_refuses(void **state) {
     assert_fails("eks/nocturnal", ERROR_INVALID, "the EKS cluster's address: ");
 }
 
-static void test_close_ends_what_waits(void **state) {
-    (void)state;
+TEST(test_close_ends_what_waits, set_up, tear_down) {
     test.eks_status = 0;
     begin("eks/nocturnal", "eu-west-1", false);
     while (test.server.requests == 0) {
@@ -468,18 +454,5 @@ static void test_close_ends_what_waits(void **state) {
 }
 
 int main(void) {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_files_of_a_kubeconfig),
-        TEST(test_wrong_files_of_a_kubeconfig),
-        TEST(test_exec),
-        TEST(test_exec_fails),
-        TEST(test_in_cluster),
-        TEST(test_eks),
-        TEST(test_eks_token_by_the_clock_of_aws),
-        TEST(test_eks_is_silent),
-        TEST(test_eks_refuses),
-        TEST(test_close_ends_what_waits),
-    };
-    return cmocka_run_group_tests(tests, make_directory, remove_directory);
+    return test_run_all(make_directory, remove_directory);
 }

@@ -1,11 +1,6 @@
 /* How many pods a namespace's quotas have room for. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "quota.h"
 
@@ -23,7 +18,7 @@ static const char object_text[] =
 #define ONE(resource, hard, used) LIST(QUOTA("q", "", resource, hard, used))
 #define ROOM(pods, resource) "the quota q has room for " pods " of 6 pods: raise its " resource
 
-static void the_tightest_quota_is_told(void **state) {
+TEST(the_tightest_quota_is_told) {
     static const struct {
         const char *list, *caution;
     } rows[] = {
@@ -48,7 +43,6 @@ static void the_tightest_quota_is_told(void **state) {
         {LIST(QUOTA("q", "\"scopes\":[\"BestEffort\"]", "pods", "0", "0")), ""},
     };
     json_t *object = json_loads(object_text, 0, NULL);
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct driver_seen seen = {.holds = false};
         json_t *list = json_loads(rows[i].list, 0, NULL);
@@ -58,9 +52,4 @@ static void the_tightest_quota_is_told(void **state) {
         json_decref(list);
     }
     json_decref(object);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_tightest_quota_is_told)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

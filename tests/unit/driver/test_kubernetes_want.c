@@ -1,13 +1,8 @@
 /* What Noctua makes of a Deployment, a StatefulSet and their autoscalers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "want.h"
 
@@ -21,16 +16,16 @@
 #define NOTED ",\"annotations\":{\"x\":\"y\"}"
 #define MARKED ",\"annotations\":{\"noctua.io/capacity\":\"s/1.7/scale\"}"
 
-#define TEST(path, value) "{\"op\":\"test\",\"path\":\"" path "\",\"value\":" value "}"
+#define PATCH_TEST(path, value) "{\"op\":\"test\",\"path\":\"" path "\",\"value\":" value "}"
 #define ADD(path, value) "{\"op\":\"add\",\"path\":\"" path "\",\"value\":" value "}"
-#define SAME TEST("/metadata/resourceVersion", "\"70\"")
+#define SAME PATCH_TEST("/metadata/resourceVersion", "\"70\"")
 #define MARK "/metadata/annotations/noctua.io~1capacity"
-#define TEST_MARK TEST(MARK, "\"s/1.7/scale\"")
+#define TEST_MARK PATCH_TEST(MARK, "\"s/1.7/scale\"")
 #define ADD_MARK ADD(MARK, "\"s/1.8/scale\"")
 #define ADD_FIRST ADD("/metadata/annotations", "{\"noctua.io/capacity\":\"s/1.8/scale\"}")
-#define REPLICAS(from, to) TEST("/spec/replicas", from) "," ADD("/spec/replicas", to)
-#define MINIMUM(from, to) TEST("/spec/minReplicas", from) "," ADD("/spec/minReplicas", to)
-#define MAXIMUM(from, to) TEST("/spec/maxReplicas", from) "," ADD("/spec/maxReplicas", to)
+#define REPLICAS(from, to) PATCH_TEST("/spec/replicas", from) "," ADD("/spec/replicas", to)
+#define MINIMUM(from, to) PATCH_TEST("/spec/minReplicas", from) "," ADD("/spec/minReplicas", to)
+#define MAXIMUM(from, to) PATCH_TEST("/spec/maxReplicas", from) "," ADD("/spec/maxReplicas", to)
 
 static json_t *load(const char *text) {
     json_error_t where;
@@ -46,7 +41,7 @@ static json_t *load(const char *text) {
 #define MARK_FIRST_ONLY "[" ADD_MARK "]"
 #define MARK_NEW_ONLY "[" SAME "," ADD_FIRST "]"
 
-static void each_aim_has_its_patch(void **state) {
+TEST(each_aim_has_its_patch) {
     static const struct {
         const char *object, *scaler;
         enum driver_aim aim;
@@ -158,7 +153,6 @@ static void each_aim_has_its_patch(void **state) {
          12,
          {"", "[" ADD_MARK "," REPLICAS("3", "12") "]"}},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
@@ -196,7 +190,7 @@ static void each_aim_has_its_patch(void **state) {
     ",\"managedFields\":[" WRITTEN("argocd-controller", "f:replicas", "11:00:00") "," WRITTEN(     \
         "noctua", "f:replicas", "10:00:00") "," WRITTEN("kubectl", "f:template", "12:00:00") "]"
 
-static void copies_are_counted(void **state) {
+TEST(copies_are_counted) {
     static const struct {
         const char *object, *scaler;
         struct {
@@ -287,7 +281,6 @@ static void copies_are_counted(void **state) {
          {COPIES_MAX, 0, NONE_INDEX, false, "", ""},
          "100000 asked for"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
@@ -319,7 +312,7 @@ static void copies_are_counted(void **state) {
     "\"observedGeneration\":3,\"replicas\":" all ",\"updatedReplicas\":" updated                   \
     ",\"availableReplicas\":" ready
 
-static void a_restart_is_done_when_all_are_new(void **state) {
+TEST(a_restart_is_done_when_all_are_new) {
     static const struct {
         const char *object, *patch;
         bool holds;
@@ -332,8 +325,8 @@ static void a_restart_is_done_when_all_are_new(void **state) {
          "[" SAME "," ADD(TEMPLATE_NOTES "/noctua.io~1restarted", "\"s/1.8/scale\"") "]", false,
          NULL},
         {DEPLOYMENT("", TEMPLATE(RESTARTED("old")), STATUS("2", "2", "2")),
-         "[" TEST(TEMPLATE_NOTES "/noctua.io~1restarted",
-                  "\"old\"") "," ADD(TEMPLATE_NOTES "/noctua.io~1restarted", "\"s/1.8/scale\"") "]",
+         "[" PATCH_TEST(TEMPLATE_NOTES "/noctua.io~1restarted", "\"old\"") "," ADD(
+             TEMPLATE_NOTES "/noctua.io~1restarted", "\"s/1.8/scale\"") "]",
          false, NULL},
         {DEPLOYMENT("", TEMPLATE(RESTARTED("s/1.8/scale")), STATUS("2", "2", "2")), "", true, NULL},
         {DEPLOYMENT("", TEMPLATE(RESTARTED("s/1.8/scale")), STATUS("3", "2", "2")), "", false,
@@ -350,7 +343,6 @@ static void a_restart_is_done_when_all_are_new(void **state) {
              ""),
          "", false, "delete its pods by hand"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         const struct kubernetes_reading reading = {object, NULL};
@@ -377,7 +369,7 @@ static void a_restart_is_done_when_all_are_new(void **state) {
 #define STRATEGY(key, replicas, content) "\"replicas\":" replicas ",\"" key "\":{" content "}"
 #define ROLLING(content) "\"type\":\"RollingUpdate\",\"rollingUpdate\":{" content "}"
 
-static void a_restart_ends_several_pods_at_once_only_by_consent(void **state) {
+TEST(a_restart_ends_several_pods_at_once_only_by_consent) {
     static const struct {
         const char *object, *words; /* NULL: no objection */
     } rows[] = {
@@ -409,7 +401,6 @@ static void a_restart_ends_several_pods_at_once_only_by_consent(void **state) {
                     ""),
          NULL},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         const struct kubernetes_reading reading = {object, NULL};
@@ -433,7 +424,7 @@ static void a_restart_ends_several_pods_at_once_only_by_consent(void **state) {
     "\",\"readyReplicas\":" ready
 #define PARALLEL "\"replicas\":2,\"podManagementPolicy\":\"Parallel\""
 
-static void a_stuck_rollout_is_foreseen(void **state) {
+TEST(a_stuck_rollout_is_foreseen) {
     static const struct {
         const char *object, *words;
     } rows[] = {
@@ -450,7 +441,6 @@ static void a_stuck_rollout_is_foreseen(void **state) {
         {STATEFULSET("", PARALLEL, REVISIONS("b", "1")),
          "its rollout has 1 of 2 pods ready, so a raise would fall short"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         char words[256];
@@ -461,7 +451,7 @@ static void a_stuck_rollout_is_foreseen(void **state) {
 }
 
 /* The raise has landed, and a quota has refused a pod. */
-static void a_deployment_that_backed_off_is_woken(void **state) {
+TEST(a_deployment_that_backed_off_is_woken) {
     json_t *object = load(DEPLOYMENT(MARKED, "\"replicas\":3",
                                      STATUS("2", "2", "2") ",\"conditions\":[" CONDITION(
                                          "ReplicaFailure", "True", "quota", "12:00:00") "]"));
@@ -469,7 +459,6 @@ static void a_deployment_that_backed_off_is_woken(void **state) {
     const struct kubernetes_want want = {DRIVER_RAISED, 3, "s/1.7/scale", RUN_OUTAGE_REFUSE};
     struct driver_seen seen;
     struct buffer patch;
-    (void)state;
     assert_int_equal(kubernetes_see(&reading, &want, &seen, NULL), ERROR_OK);
     assert_true(seen.holds && seen.needs_waking);
     buffer_init(&patch, 0);
@@ -481,7 +470,7 @@ static void a_deployment_that_backed_off_is_woken(void **state) {
 }
 
 /* It was decided before the raise, and comes after it. */
-static void a_later_raise_is_not_lowered(void **state) {
+TEST(a_later_raise_is_not_lowered) {
 #define RAISED_BY(eid) ",\"annotations\":{\"noctua.io/capacity\":\"" eid "\"}"
     static const struct {
         const char *object_mark, *scaler_mark;
@@ -491,7 +480,6 @@ static void a_later_raise_is_not_lowered(void **state) {
         {RAISED_BY("s/2.1/0"), "", false},    {RAISED_BY("s/1.8/1"), RAISED_BY("s/1.7/0"), true},
         {RAISED_BY("other/1.9/0"), "", true},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char text[512];
         (void)snprintf(text, sizeof text, DEPLOYMENT("%s", "\"replicas\":12", ""),
@@ -510,10 +498,9 @@ static void a_later_raise_is_not_lowered(void **state) {
     }
 }
 
-static void an_autoscaler_is_found_by_its_target(void **state) {
+TEST(an_autoscaler_is_found_by_its_target) {
 #define TARGET(kind, name)                                                                         \
     "{\"spec\":{\"scaleTargetRef\":{\"kind\":\"" kind "\",\"name\":\"" name "\"}}}"
-    (void)state;
     json_t *object = load(DEPLOYMENT("", "\"replicas\":3", ""));
     json_t *none =
         load("{\"items\":[{}," TARGET("StatefulSet", "a") "," TARGET("Deployment", "b") "]}");
@@ -529,7 +516,7 @@ static void an_autoscaler_is_found_by_its_target(void **state) {
     json_decref(empty);
 }
 
-static void other_answers_are_refused(void **state) {
+TEST(other_answers_are_refused) {
     static const struct {
         const char *object, *scaler;
     } rows[] = {
@@ -540,7 +527,6 @@ static void other_answers_are_refused(void **state) {
         {"{\"kind\":\"Deployment\",\"metadata\":{\"name\":\"a\"},\"spec\":{\"replicas\":1}}", NULL},
         {DEPLOYMENT("", "\"replicas\":3", ""), SCALER("", "")},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
@@ -552,19 +538,4 @@ static void other_answers_are_refused(void **state) {
         json_decref(object);
         json_decref(scaler);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_aim_has_its_patch),
-        cmocka_unit_test(copies_are_counted),
-        cmocka_unit_test(a_restart_is_done_when_all_are_new),
-        cmocka_unit_test(a_restart_ends_several_pods_at_once_only_by_consent),
-        cmocka_unit_test(a_stuck_rollout_is_foreseen),
-        cmocka_unit_test(a_deployment_that_backed_off_is_woken),
-        cmocka_unit_test(a_later_raise_is_not_lowered),
-        cmocka_unit_test(an_autoscaler_is_found_by_its_target),
-        cmocka_unit_test(other_answers_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* The latch's object, and its driver against an S3 that judges conditions when it applies them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "checks.h"
 #include "object.h"
@@ -187,10 +183,11 @@ static enum driver_reply send_word(const struct driver_blob *before, const char 
                                               .state_after = &after});
 }
 
+#define SERVED set_up, tear_down
+
 /* Created by an adoption, then changed by a move, by what was read alone. */
-static void test_a_life(void **state) {
+TEST(test_a_life, SERVED) {
     static struct driver_blob old;
-    (void)state;
     assert_int_equal(read_object(), ERROR_OK);
     assert_false(test.reading.fence_present);
     assert_int_equal(test.reading.state.size_bytes, 0);
@@ -212,8 +209,7 @@ static void test_a_life(void **state) {
 }
 
 /* A burn keeps the word, and touches no other fence than the one that was read. */
-static void test_a_fence_alone(void **state) {
-    (void)state;
+TEST(test_a_fence_alone, SERVED) {
     (void)TEXT_COPY(test.text, EVICTS "\nfence: prod/nocturnal/1.2/4\n");
     assert_int_equal(send_fence("prod/nocturnal/1.1/0", "void(prod/nocturnal/1.2/4)"),
                      DRIVER_REPLY_REFUSED);
@@ -228,7 +224,7 @@ static void test_a_fence_alone(void **state) {
     assert_true(latch_state_evicts(&test.reading.state));
 }
 
-static void test_replies(void **state) {
+TEST(test_replies, SERVED) {
     static struct driver_blob before;
     static const struct {
         int status;
@@ -239,7 +235,6 @@ static void test_replies(void **state) {
         {403, DRIVER_REPLY_REFUSED, false}, {409, DRIVER_REPLY_REFUSED, true},
         {503, DRIVER_REPLY_UNKNOWN, true},  {500, DRIVER_REPLY_UNKNOWN, false},
     };
-    (void)state;
     latch_state_write(false, "us-east-1", "\"0\"", &before);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         test.status = rows[i].status;
@@ -249,7 +244,7 @@ static void test_replies(void **state) {
     }
 }
 
-static void test_reads_that_fail(void **state) {
+TEST(test_reads_that_fail, SERVED) {
     static const struct {
         const char *code;
         int status;
@@ -264,7 +259,6 @@ static void test_reads_that_fail(void **state) {
         {"InvalidAccessKeyId", 403, ERROR_UNAVAILABLE},
         {"TemporaryRedirect", 307, ERROR_PROTOCOL},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         test.status = rows[i].status;
         test.code = rows[i].code;
@@ -282,8 +276,7 @@ static bool may_write(void) {
     return test.seen.holds;
 }
 
-static void test_a_look_changes_nothing(void **state) {
-    (void)state;
+TEST(test_a_look_changes_nothing, SERVED) {
     assert_true(may_write()); /* ... where there is no object either */
     (void)TEXT_COPY(test.text, KEEPS "\n");
     assert_true(may_write());
@@ -293,8 +286,7 @@ static void test_a_look_changes_nothing(void **state) {
     assert_non_null(strstr(test.seen.words, "AccessDenied"));
 }
 
-static void test_the_end_cancels(void **state) {
-    (void)state;
+TEST(test_the_end_cancels, SERVED) {
     test.status = 0;
     test.done = false;
     driver_read(test.driver, &test.target, "", on_read, NULL);
@@ -316,10 +308,9 @@ static void write_over(char *to, const char *text) {
 }
 
 /* As the checkers read it: the word anywhere in what they look at. */
-static void test_any_text_is_an_object(void **state) {
+TEST(test_any_text_is_an_object) {
     static char text[LATCH_SEEN_MAX + 64];
     struct latch_object object;
-    (void)state;
     latch_object_read("", 0, "us-east-1", &object);
     assert_false(object.evicts || object.fence[0] != '\0');
     const char *hand = "please " EVICTS ", now\nfence: not a fence\n";
@@ -338,11 +329,10 @@ static void test_any_text_is_an_object(void **state) {
     assert_string_equal(object.fence, "");
 }
 
-static void test_states(void **state) {
+TEST(test_states) {
     static struct driver_blob as_read, wanted;
     char diff[64], etag[64];
     struct driver_target target = {.home = "us-east-1"};
-    (void)state;
     latch_state_write(false, "us-east-1", "\"e\"", &as_read);
     latch_state_etag(&as_read, etag, sizeof etag);
     assert_string_equal(etag, "\"e\"");
@@ -375,10 +365,9 @@ static void read_list(const char *checks, struct latch_checks *ret, char next[LA
     assert_int_equal(latch_take_list(body, strlen(body), &wanted, ret, next, NULL), ERROR_OK);
 }
 
-static void test_health_checks(void **state) {
+TEST(test_health_checks, SERVED) {
     struct latch_checks checks;
     char next[LATCH_MARKER_SIZE], reference[LATCH_REFERENCE_SIZE];
-    (void)state;
     read_list(CHECK("m-2", "HTTPS_STR_MATCH", WORD "<Inverted>true</Inverted>")
                   CHECK("p-", "HTTPS", "") CHECK("else", "TCP", ""),
               &checks, next);
@@ -404,10 +393,9 @@ static void test_health_checks(void **state) {
     assert_int_equal(strlen(reference), strlen("noctua-") + 32 + strlen("-proof"));
 }
 
-static void test_the_script(void **state) {
+TEST(test_the_script, SERVED) {
     static struct driver_blob records;
     struct buffer script;
-    (void)state;
     records_make_state(SET_ALIAS SET_TXT, &records);
     const struct latch_zone zones[] = {{"Z1", &records}, {"Z2", NULL}};
     buffer_init(&script, 0);
@@ -419,22 +407,4 @@ static void test_the_script(void **state) {
     assert_non_null(strstr(script.data, "\\\"b & c\\\""));
     assert_non_null(strstr(script.data, "LocationConstraint=us-west-2"));
     buffer_finish(&script);
-}
-
-#define SERVED(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SERVED(test_a_life),
-        SERVED(test_a_fence_alone),
-        SERVED(test_replies),
-        SERVED(test_reads_that_fail),
-        SERVED(test_a_look_changes_nothing),
-        SERVED(test_the_end_cancels),
-        cmocka_unit_test(test_any_text_is_an_object),
-        cmocka_unit_test(test_states),
-        SERVED(test_health_checks),
-        SERVED(test_the_script),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* The config of a replica set, read and written again: the fence, the version, who comes first, and
  * that all else stays byte for byte. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "config_rewrite.h"
 
 #define REGION(...) (&(const struct mongo_region){.name = __VA_ARGS__})
@@ -67,8 +63,7 @@ static char *text_of(const bson_t *config) {
     return text;
 }
 
-static void test_the_fence_is_apart(void **state) {
-    (void)state;
+TEST(test_the_fence_is_apart) {
     struct driver_reading with;
     struct driver_reading without;
     split(fenced(), &with);
@@ -83,8 +78,7 @@ static void test_the_fence_is_apart(void **state) {
 }
 
 /* Logs hold such states, and a leader of a later version compares them with what it reads. */
-static void test_the_bytes_stay(void **state) {
-    (void)state;
+TEST(test_the_bytes_stay) {
     struct driver_reading reading;
     bson_t expected = BSON_INITIALIZER;
     bson_t *config = config_with("", "", "");
@@ -96,8 +90,7 @@ static void test_the_bytes_stay(void **state) {
 }
 
 /* `term` is the servers' own: another one is no other config. */
-static void test_the_term_is_no_part_of_it(void **state) {
-    (void)state;
+TEST(test_the_term_is_no_part_of_it) {
     struct driver_reading before;
     struct driver_reading after;
     split(fenced(), &before);
@@ -115,8 +108,7 @@ static void test_the_term_is_no_part_of_it(void **state) {
     assert_memory_not_equal(before.state.bytes, after.state.bytes, after.state.size_bytes);
 }
 
-static void test_written_again(void **state) {
-    (void)state;
+TEST(test_written_again) {
     struct driver_reading reading;
     struct error error;
     bson_t written;
@@ -142,8 +134,7 @@ static void test_written_again(void **state) {
     bson_destroy(&written);
 }
 
-static void test_fences_that_are_none(void **state) {
-    (void)state;
+TEST(test_fences_that_are_none) {
     static const struct {
         const char *first, *second;
         enum error_code code;
@@ -161,8 +152,7 @@ static void test_fences_that_are_none(void **state) {
     }
 }
 
-static void test_what_is_no_config(void **state) {
-    (void)state;
+TEST(test_what_is_no_config) {
     static const char *const texts[] = {"{}", "{\"version\":3}", "{\"version\":3,\"members\":{}}",
                                         "{\"version\":0,\"members\":[]}", "{\"members\":[1]}",
                                         /* found by the fuzzer: an array that names a host */
@@ -188,8 +178,7 @@ static void test_what_is_no_config(void **state) {
 }
 
 /* The beginning of a config is another config. */
-static void test_what_is_broken_inside(void **state) {
-    (void)state;
+TEST(test_what_is_broken_inside) {
     struct driver_reading reading;
     struct error error;
     bson_t *config = fenced();
@@ -203,8 +192,7 @@ static void test_what_is_broken_inside(void **state) {
     bson_destroy(config);
 }
 
-static void test_too_large(void **state) {
-    (void)state;
+TEST(test_too_large) {
     struct driver_reading reading;
     struct error error;
     bson_t *config = fenced();
@@ -217,8 +205,7 @@ static void test_too_large(void **state) {
     bson_destroy(config);
 }
 
-static void test_who_comes_first(void **state) {
-    (void)state;
+TEST(test_who_comes_first) {
     struct driver_reading reading;
     struct driver_blob preferred;
     struct driver_blob again;
@@ -252,8 +239,7 @@ static void test_who_comes_first(void **state) {
 }
 
 /* Order within each group stays; equal ones stay equal. */
-static void test_ranks(void **state) {
-    (void)state;
+TEST(test_ranks) {
     struct driver_reading reading;
     struct driver_blob preferred;
     struct error error;
@@ -274,8 +260,7 @@ static void test_ranks(void **state) {
 }
 
 /* What no server lets in: as if it weren't there, for this reader as for the watcher's. */
-static void test_fields_that_make_no_sense(void **state) {
-    (void)state;
+TEST(test_fields_that_make_no_sense) {
     struct driver_reading reading;
     struct driver_blob preferred;
     struct error error;
@@ -305,8 +290,7 @@ static void test_fields_that_make_no_sense(void **state) {
     bson_destroy(&written);
 }
 
-static void test_votes(void **state) {
-    (void)state;
+TEST(test_votes) {
     static const struct {
         const char *member;
         int32_t votes;
@@ -319,22 +303,4 @@ static void test_votes(void **state) {
         assert_int_equal(config_votes(member), rows[i].votes);
         bson_destroy(member);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_fence_is_apart),
-        cmocka_unit_test(test_the_bytes_stay),
-        cmocka_unit_test(test_the_term_is_no_part_of_it),
-        cmocka_unit_test(test_written_again),
-        cmocka_unit_test(test_fences_that_are_none),
-        cmocka_unit_test(test_what_is_no_config),
-        cmocka_unit_test(test_too_large),
-        cmocka_unit_test(test_who_comes_first),
-        cmocka_unit_test(test_ranks),
-        cmocka_unit_test(test_what_is_broken_inside),
-        cmocka_unit_test(test_fields_that_make_no_sense),
-        cmocka_unit_test(test_votes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

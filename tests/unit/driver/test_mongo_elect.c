@@ -1,14 +1,10 @@
 /* Which requests a promotion sends, and in which order. mongo/client.h is played in memory, by five
  * members: m0 and m1 in the east, m2 and m3 in the west, and m4 at the witness. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "driver/mongo.h"
 
@@ -224,14 +220,13 @@ static void silence_the_east(void) {
 
 #define FREEZES "Freeze 0 m2, Freeze 10 m1, Freeze 10 m3, Freeze 10 m4, "
 
-static void test_the_primary_steps_down_first(void **state) {
-    (void)state;
+TEST(test_the_primary_steps_down_first, set_up) {
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0, StepUp 1 m2");
     assert_int_equal(sent.reply, DRIVER_REPLY_ACCEPTED);
     assert_string_equal(promote(false), "");
 }
 
-static void test_a_hold_ends_before_the_set_would_elect(void **state) {
+TEST(test_a_hold_ends_before_the_set_would_elect, set_up) {
     static const struct {
         int32_t election_timeout_ms;
         const char *step_down;
@@ -243,13 +238,12 @@ static void test_a_hold_ends_before_the_set_would_elect(void **state) {
     }
 }
 
-static void test_rivals_are_frozen_only_behind_a_new_primary(void **state) {
-    (void)state;
+TEST(test_rivals_are_frozen_only_behind_a_new_primary, set_up) {
     set.members[0].priority = 3;
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0, StepUp 1 m2, Freeze 120 m0");
 }
 
-static void test_a_handover_prefers_the_higher_priority(void **state) {
+TEST(test_a_handover_prefers_the_higher_priority, set_up) {
     set.members[3] = (struct played){.priority = 2, .behind_s = 1};
     set.heir = 3;
     assert_true(text_starts_with(promote(false), "Freeze 0 m3"));
@@ -259,8 +253,7 @@ static void test_a_handover_prefers_the_higher_priority(void **state) {
     assert_true(text_starts_with(promote(false), "Freeze 0 m2"));
 }
 
-static void test_a_switchover_deposes_no_primary(void **state) {
-    (void)state;
+TEST(test_a_switchover_deposes_no_primary, set_up) {
     set.step_down_refusal = 262;
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0");
     assert_string_equal(sent.message, "m0:1: refused (262)");
@@ -268,8 +261,7 @@ static void test_a_switchover_deposes_no_primary(void **state) {
     assert_string_equal(promote(true), FREEZES "StepDown 10 m0, StepUp 1 m2");
 }
 
-static void test_a_switchover_deposes_no_primary_that_only_the_members_hear(void **state) {
-    (void)state;
+TEST(test_a_switchover_deposes_no_primary_that_only_the_members_hear, set_up) {
     set.members[0].is_slow = true;
     assert_string_equal(promote(false), "Freeze 0 m2");
     assert_string_equal(sent.message, "m0:1 is primary, and doesn't answer the leader");
@@ -278,37 +270,32 @@ static void test_a_switchover_deposes_no_primary_that_only_the_members_hear(void
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
 }
 
-static void test_no_step_down_in_the_pause_after_a_failed_one(void **state) {
-    (void)state;
+TEST(test_no_step_down_in_the_pause_after_a_failed_one, set_up) {
     set.pauses_step_down = true;
     assert_string_equal(promote(false), "");
     assert_false(sent.asked_step_down || sent.retry_now);
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
 }
 
-static void test_a_switchover_deposes_no_heir(void **state) {
-    (void)state;
+TEST(test_a_switchover_deposes_no_heir, set_up) {
     set.heir = 4;
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0");
     assert_string_equal(sent.message, "the set has elected m4:1 instead");
 }
 
-static void test_writes_go_on_while_the_candidate_is_far_behind(void **state) {
-    (void)state;
+TEST(test_writes_go_on_while_the_candidate_is_far_behind, set_up) {
     set.members[2].behind_s = set.members[3].behind_s = 11;
     assert_string_equal(promote(false), "");
     assert_non_null(strstr(sent.message, "m2:1 is more than 10 s behind the primary"));
 }
 
-static void test_dead_members_delay_nothing(void **state) {
-    (void)state;
+TEST(test_dead_members_delay_nothing, set_up) {
     silence_the_east();
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2, AbortPrimaryCatchUp 1 m2");
     assert_int_equal(sent.reply, DRIVER_REPLY_ACCEPTED);
 }
 
-static void test_a_lost_election_is_repeated_at_once(void **state) {
-    (void)state;
+TEST(test_a_lost_election_is_repeated_at_once, set_up) {
     set.primary = NOBODY;
     set.elections_to_lose = 2;
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2, StepUp 1 m2, StepUp 1 m2");
@@ -319,40 +306,18 @@ static void test_a_lost_election_is_repeated_at_once(void **state) {
     assert_true(sent.retry_now);
 }
 
-static void test_a_stale_candidate_does_not_stand(void **state) {
-    (void)state;
+TEST(test_a_stale_candidate_does_not_stand, set_up) {
     silence_the_east();
     set.members[2].behind_s = set.members[3].behind_s = 1;
     assert_string_equal(promote(true), "Freeze 0 m2");
     assert_string_equal(sent.message, "m2:1 lacks writes that the voters have");
 }
 
-static void test_a_new_primary_may_fetch_what_a_living_member_has(void **state) {
-    (void)state;
+TEST(test_a_new_primary_may_fetch_what_a_living_member_has, set_up) {
     set.primary = NOBODY;
     set.members[0].is_silent = true;
     set.members[2].behind_s = set.members[3].behind_s = set.members[4].behind_s = 1;
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
     set.members[1].behind_s = 1;
     assert_string_equal(promote(true), "Freeze 0 m2, AbortPrimaryCatchUp 1 m2");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_the_primary_steps_down_first, set_up),
-        cmocka_unit_test_setup(test_a_hold_ends_before_the_set_would_elect, set_up),
-        cmocka_unit_test_setup(test_rivals_are_frozen_only_behind_a_new_primary, set_up),
-        cmocka_unit_test_setup(test_a_handover_prefers_the_higher_priority, set_up),
-        cmocka_unit_test_setup(test_a_switchover_deposes_no_primary, set_up),
-        cmocka_unit_test_setup(test_a_switchover_deposes_no_primary_that_only_the_members_hear,
-                               set_up),
-        cmocka_unit_test_setup(test_no_step_down_in_the_pause_after_a_failed_one, set_up),
-        cmocka_unit_test_setup(test_a_switchover_deposes_no_heir, set_up),
-        cmocka_unit_test_setup(test_writes_go_on_while_the_candidate_is_far_behind, set_up),
-        cmocka_unit_test_setup(test_dead_members_delay_nothing, set_up),
-        cmocka_unit_test_setup(test_a_lost_election_is_repeated_at_once, set_up),
-        cmocka_unit_test_setup(test_a_stale_candidate_does_not_stand, set_up),
-        cmocka_unit_test_setup(test_a_new_primary_may_fetch_what_a_living_member_has, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* What follows from each refusal of a replica set's member. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "mongo_refusal.h"
 
-static void test_refusals(void **state) {
+TEST(test_refusals) {
     static const struct {
         struct mongo_reply reply;
         bool waits, for_good;
@@ -37,7 +33,6 @@ static void test_refusals(void **state) {
          false,
          "m:1: not authorized (13): give Noctua's user the role of docs/topics/mongodb.md"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct driver_sent sent = {0};
         mongo_refusal_explain("m:1", &rows[i].reply, &sent);
@@ -45,9 +40,4 @@ static void test_refusals(void **state) {
         assert_int_equal(sent.retry_later, rows[i].waits);
         assert_int_equal(sent.for_good, rows[i].for_good);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_refusals)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* What a look at a replica set proves: which config it can't lose any more, and that a majority
  * follows its primary. mongo/client.h is played in memory. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "driver/mongo.h"
 #include "mongo_config.h"
@@ -259,12 +255,11 @@ static void play(int64_t term, int64_t version, int64_t config_term) {
     }
 }
 
-static void test_without_dns_the_roster_names_the_members(void **state) {
+TEST(test_without_dns_the_roster_names_the_members) {
     static struct mongo_scan scan;
     static struct driver_target target = {.roster = {.set_name = "rs0", .hosts = {"m1:1"}}};
     struct error why;
     bool is_done = false;
-    (void)state;
     play(2, 3, 2);
     played.has_no_dns = true;
     assert_int_equal(found(&why), 0);
@@ -275,9 +270,8 @@ static void test_without_dns_the_roster_names_the_members(void **state) {
     scan_end(&scan);
 }
 
-static void test_a_majority_has_it(void **state) {
+TEST(test_a_majority_has_it) {
     struct error why;
-    (void)state;
     play(2, 3, 2);
     played.members[2].silent = true;
     assert_int_equal(found(&why), 3);
@@ -286,9 +280,8 @@ static void test_a_majority_has_it(void **state) {
 }
 
 /* Before 4.4 two primaries can take one each, while a link is cut. Nobody is silent. */
-static void test_two_configs_of_one_version(void **state) {
+TEST(test_two_configs_of_one_version) {
     struct error why;
-    (void)state;
     play(2, 3, NO_TERM);
     played.members[0].other = true;
     played.members[2].silent = true;
@@ -305,9 +298,8 @@ static void test_two_configs_of_one_version(void **state) {
 
 /* m2 was elected with version 2 in term 3, by m1, which got version 3 of term 2 from m0 later: it
  * is on a majority, and loses against m2's config as soon as that one is heard of. */
-static void test_a_config_of_an_older_term_can_be_lost(void **state) {
+TEST(test_a_config_of_an_older_term_can_be_lost) {
     struct error why;
-    (void)state;
     play(2, 3, 2);
     played.members[1].term = 3;
     played.members[2].silent = true;
@@ -320,9 +312,8 @@ static void test_a_config_of_an_older_term_can_be_lost(void **state) {
 }
 
 /* What a member knew before it told its config says nothing about that config. */
-static void test_the_term_is_asked_after_the_config(void **state) {
+TEST(test_the_term_is_asked_after_the_config) {
     struct error why;
-    (void)state;
     play(2, 3, 2);
     played.members[1] =
         (struct played){.term = 2, .version = 2, .config_term = 2, .votes_in = 3, .takes = 3};
@@ -335,9 +326,8 @@ static void test_the_term_is_asked_after_the_config(void **state) {
     assert_int_equal(found(&why), 0);
 }
 
-static void test_a_term_that_is_not_told_counts_for_none(void **state) {
+TEST(test_a_term_that_is_not_told_counts_for_none) {
     struct error why;
-    (void)state;
     play(2, 3, 2);
     played.members[1].tells_no_status = true;
     played.members[2].silent = true;
@@ -345,9 +335,8 @@ static void test_a_term_that_is_not_told_counts_for_none(void **state) {
 }
 
 /* Before 4.4, and after a forced reconfiguration: versions alone decide. */
-static void test_a_config_without_a_term_is_of_any(void **state) {
+TEST(test_a_config_without_a_term_is_of_any) {
     struct error why;
-    (void)state;
     play(7, 3, NO_TERM);
     played.members[0].term = 9;
     assert_int_equal(found(&why), 3);
@@ -357,9 +346,8 @@ static void test_a_config_without_a_term_is_of_any(void **state) {
 }
 
 /* m1 is an arbiter of a set with authentication. */
-static void test_another_member_vouches_for_one_without_users(void **state) {
+TEST(test_another_member_vouches_for_one_without_users) {
     struct error why;
-    (void)state;
     play(2, 3, 2);
     played.members[1].has_no_users = true;
     played.members[2].silent = true;
@@ -413,8 +401,7 @@ static bool is_written(const char *write_check, const char *eid) {
     return seen.holds;
 }
 
-static void test_a_majority_follows_the_primary(void **state) {
-    (void)state;
+TEST(test_a_majority_follows_the_primary) {
     play(3, 3, 3);
     played.members[0].is_primary = true;
     played.members[0].committed_term = 2;
@@ -424,8 +411,7 @@ static void test_a_majority_follows_the_primary(void **state) {
 }
 
 /* The write of an earlier primary there: a majority has it, and may not follow this one yet. */
-static void test_a_write_of_an_earlier_term_is_not_enough(void **state) {
-    (void)state;
+TEST(test_a_write_of_an_earlier_term_is_not_enough) {
     play(3, 3, 3);
     played.members[0].is_primary = true;
     played.members[0].committed_term = 2;
@@ -454,8 +440,7 @@ static const char *look_after_force(const char *fence) {
 }
 
 /* They have a primary, and a majority of their own, and not what was written since. */
-static void test_an_old_side_proves_nothing(void **state) {
-    (void)state;
+TEST(test_an_old_side_proves_nothing) {
     play(3, 3, 3);
     played.members[0].is_primary = true;
     played.members[0].committed_term = 3;
@@ -493,8 +478,7 @@ static const char *against_return(const char *host, const struct left_out *left_
 
 /* The forced config left m0 alone to acknowledge; m1 got its vote, and hasn't caught up. With m2's
  * vote, too, those two could elect one without what m0 has acknowledged. */
-static void test_a_vote_waits_for_what_was_acknowledged(void **state) {
-    (void)state;
+TEST(test_a_vote_waits_for_what_was_acknowledged) {
     play(3, 3, NO_TERM);
     for (uint32_t i = 0; i < VOTERS; i++) {
         played.members[i].committed_term = 3;
@@ -528,9 +512,8 @@ static struct left_out left_out_of(uint64_t term, bool arbiter) {
 
 /* Both sides may have used a term, the set and whom it was without: what m3 wrote in it can't be
  * told from what the set has. */
-static void test_writes_of_a_term_of_the_set_do_not_come_back(void **state) {
+TEST(test_writes_of_a_term_of_the_set_do_not_come_back) {
     struct left_out left_out = left_out_of(3, false);
-    (void)state;
     play(5, 3, NO_TERM);
     played.members[0].is_primary = true;
     played.members[3].oplog_term = 2;
@@ -545,9 +528,8 @@ static void test_writes_of_a_term_of_the_set_do_not_come_back(void **state) {
 
 /* Two of three that were left out run: they can elect one of them at any time, and whoever came
  * back from such a primary would bring its newer writes along. */
-static void test_the_old_side_comes_one_at_a_time(void **state) {
+TEST(test_the_old_side_comes_one_at_a_time) {
     struct left_out left_out = left_out_of(5, false);
-    (void)state;
     play(5, 2, NO_TERM);
     played.members[0].version = 20000;
     played.members[0].is_forced = true;
@@ -561,10 +543,9 @@ static void test_the_old_side_comes_one_at_a_time(void **state) {
 }
 
 /* Without a vote it can come while others lag; an arbiter has its vote from the first. */
-static void test_who_comes_without_a_vote_waits_for_nobody(void **state) {
+TEST(test_who_comes_without_a_vote_waits_for_nobody) {
     struct left_out member = left_out_of(3, false);
     struct left_out arbiter = left_out_of(3, true);
-    (void)state;
     play(5, 3, NO_TERM);
     played.members[0].is_primary = true;
     played.members[0].committed = 5;
@@ -575,10 +556,9 @@ static void test_who_comes_without_a_vote_waits_for_nobody(void **state) {
 }
 
 /* No watcher has told this driver any address. */
-static void test_members_count_once_from_outside(void **state) {
+TEST(test_members_count_once_from_outside) {
     struct left_out left_out = {.term = 5, .host = "m2:1"};
     struct error why;
-    (void)state;
     bson_t *member = BCON_NEW("_id", BCON_INT32(2), "host", BCON_UTF8("m2:1"), "horizons", "{",
                               "outside", BCON_UTF8("o2:1"), "}");
     left_out.size_bytes = member->len;
@@ -601,9 +581,8 @@ static void test_members_count_once_from_outside(void **state) {
 }
 
 /* A server that is still loading its config answers like an empty one, and may have old writes. */
-static void test_only_an_empty_member_comes_without_its_oplog(void **state) {
+TEST(test_only_an_empty_member_comes_without_its_oplog) {
     struct left_out left_out = left_out_of(3, false);
-    (void)state;
     play(5, 3, NO_TERM);
     played.written = NULL;
     played.members[0].is_primary = true;
@@ -616,8 +595,7 @@ static void test_only_an_empty_member_comes_without_its_oplog(void **state) {
 }
 
 /* The secondaries answered before the primary did, and the application wrote in between. */
-static void test_writes_between_two_answers_hold_no_vote_up(void **state) {
-    (void)state;
+TEST(test_writes_between_two_answers_hold_no_vote_up) {
     play(3, 3, NO_TERM);
     played.members[0] = (struct played){.term = 3,
                                         .version = 3,
@@ -668,10 +646,9 @@ static void read_state(struct driver_reading *ret) {
 }
 
 /* It brings nobody in: it keeps what was sent before from doing so. */
-static void test_a_burn_is_sent_whoever_would_come(void **state) {
+TEST(test_a_burn_is_sent_whoever_would_come) {
     struct left_out left_out = left_out_of(3, false);
     struct driver_reading reading;
-    (void)state;
     play(5, 3, NO_TERM);
     played.members[0].is_primary = true;
     played.members[3].oplog_term = 3;
@@ -708,8 +685,7 @@ static int64_t version_after(int64_t version, uint64_t forced_version) {
 
 /* Whoever adopts an old side wants it to win. On the forced side versions have gone on from above
  * whatever the forced one became. */
-static void test_an_adopted_old_side_has_the_highest_version(void **state) {
-    (void)state;
+TEST(test_an_adopted_old_side_has_the_highest_version) {
     assert_int_equal(version_after(3, 0), 4);
     assert_int_equal(version_after(99467, 3), 3 + 110000 + 1);
     assert_int_equal(version_after(110004, 3), 110005);
@@ -717,13 +693,12 @@ static void test_an_adopted_old_side_has_the_highest_version(void **state) {
 }
 
 /* It may take its time as long as it answers otherwise. */
-static void test_who_hangs_over_a_config_is_given_up(void **state) {
+TEST(test_who_hangs_over_a_config_is_given_up) {
     struct driver_reading reading;
     char words[sizeof((struct driver_sent *)NULL)->message];
     uv_loop_t loop;
     struct driver *driver;
     struct driver_target target = the_set();
-    (void)state;
     play(5, 3, NO_TERM);
     played.members[0].is_primary = true;
     played.members[0].last_answers = 5;
@@ -742,12 +717,11 @@ static void test_who_hangs_over_a_config_is_given_up(void **state) {
 }
 
 /* Whoever is elsewhere, also where one before is silent, and who can't stand yet. */
-static void test_a_freeze_is_ended(void **state) {
+TEST(test_a_freeze_is_ended) {
     char words[sizeof((struct driver_sent *)NULL)->message];
     uv_loop_t loop;
     struct driver *driver;
     struct driver_target target = the_set();
-    (void)state;
     play(5, 3, NO_TERM);
     played.members[0].is_primary = true;
     played.members[1].silent = true;
@@ -762,32 +736,4 @@ static void test_a_freeze_is_ended(void **state) {
     driver_act(driver, &target, DRIVER_UNFROZEN, "svc/5.1/0", UINT64_MAX, on_sent, words);
     run_and_close(&loop, driver);
     assert_int_equal(played.thaws, 1u << 2);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_majority_has_it),
-        cmocka_unit_test(test_without_dns_the_roster_names_the_members),
-        cmocka_unit_test(test_two_configs_of_one_version),
-        cmocka_unit_test(test_a_config_of_an_older_term_can_be_lost),
-        cmocka_unit_test(test_the_term_is_asked_after_the_config),
-        cmocka_unit_test(test_a_term_that_is_not_told_counts_for_none),
-        cmocka_unit_test(test_a_config_without_a_term_is_of_any),
-        cmocka_unit_test(test_a_majority_follows_the_primary),
-        cmocka_unit_test(test_a_write_of_an_earlier_term_is_not_enough),
-        cmocka_unit_test(test_an_old_side_proves_nothing),
-        cmocka_unit_test(test_a_vote_waits_for_what_was_acknowledged),
-        cmocka_unit_test(test_writes_of_a_term_of_the_set_do_not_come_back),
-        cmocka_unit_test(test_the_old_side_comes_one_at_a_time),
-        cmocka_unit_test(test_members_count_once_from_outside),
-        cmocka_unit_test(test_who_comes_without_a_vote_waits_for_nobody),
-        cmocka_unit_test(test_a_burn_is_sent_whoever_would_come),
-        cmocka_unit_test(test_an_adopted_old_side_has_the_highest_version),
-        cmocka_unit_test(test_who_hangs_over_a_config_is_given_up),
-        cmocka_unit_test(test_a_freeze_is_ended),
-        cmocka_unit_test(test_another_member_vouches_for_one_without_users),
-        cmocka_unit_test(test_only_an_empty_member_comes_without_its_oplog),
-        cmocka_unit_test(test_writes_between_two_answers_hold_no_vote_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

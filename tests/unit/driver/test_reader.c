@@ -1,14 +1,10 @@
 /* One consistent read over pages: a small zone answers the queries, and changes in between. */
 #include <assert.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "records.h"
 #include "route53_reader.h"
@@ -151,8 +147,7 @@ static void assert_read(const char *fence) {
     assert_null(strstr((const char *)reading.state.bytes, "192.0.2.3"));
 }
 
-static void test_one_page_is_enough(void **state) {
-    (void)state;
+TEST(test_one_page_is_enough, set_up) {
     fill_zone();
     want_all();
     assert_read("t/s/1.1/1");
@@ -160,8 +155,7 @@ static void test_one_page_is_enough(void **state) {
 }
 
 /* Whatever the size of a page, the same is read, and by two passes that agree. */
-static void test_every_page_size(void **state) {
-    (void)state;
+TEST(test_every_page_size, set_up) {
     static struct driver_blob whole;
     fill_zone();
     want_all();
@@ -174,8 +168,7 @@ static void test_every_page_size(void **state) {
     }
 }
 
-static void test_no_fence_is_asked_for_by_its_name(void **state) {
-    (void)state;
+TEST(test_no_fence_is_asked_for_by_its_name, set_up) {
     zone_add("nocturnal.com.", "A", "", "192.0.2.1");
     records_add_key(&target, "nocturnal.com", "A", "");
     assert_int_equal(read_all(), ERROR_OK);
@@ -191,8 +184,7 @@ static void assert_missing(const char *words) {
     assert_int_equal(reading.state.size_bytes, 0);
 }
 
-static void test_missing_records_are_named(void **state) {
-    (void)state;
+TEST(test_missing_records_are_named, set_up) {
     fill_zone();
     records_add_key(&target, "gone.nocturnal.com", "A", "");
     assert_missing("gone.nocturnal.com. A");
@@ -207,8 +199,7 @@ static void test_missing_records_are_named(void **state) {
     assert_missing("w.nocturnal.com. A d");
 }
 
-static void test_what_there_is_instead_is_named(void **state) {
-    (void)state;
+TEST(test_what_there_is_instead_is_named, set_up) {
     fill_zone();
     records_add_key(&target, "w.nocturnal.com", "A", "");
     assert_missing("where there is a weighted record, set a");
@@ -224,7 +215,7 @@ static void test_what_there_is_instead_is_named(void **state) {
 }
 
 /* Whether the spec names such sets or a simple record. */
-static void test_routing_that_is_not_supported(void **state) {
+TEST(test_routing_that_is_not_supported) {
     static const struct {
         const char *element, *kind;
     } table[] = {
@@ -250,8 +241,7 @@ static void test_routing_that_is_not_supported(void **state) {
 }
 
 /* Whatever stands in its place goes with it, wherever a page ends. */
-static void test_a_fence_that_was_made_weighted(void **state) {
-    (void)state;
+TEST(test_a_fence_that_was_made_weighted, set_up) {
     fill_zone();
     want_all();
     zone.sets[2].identifier = "a";
@@ -274,8 +264,7 @@ static void change_once(unsigned number) {
 }
 
 /* The fence of before and the records of after are never shown together. */
-static void test_a_change_between_pages(void **state) {
-    (void)state;
+TEST(test_a_change_between_pages, set_up) {
     for (unsigned size = 1; size < 8; size++) {
         set_up(NULL);
         fill_zone();
@@ -297,8 +286,7 @@ static void change_always(unsigned number) {
     zone.sets[0].value = values[number];
 }
 
-static void test_a_zone_that_never_rests(void **state) {
-    (void)state;
+TEST(test_a_zone_that_never_rests, set_up) {
     fill_zone();
     want_all();
     zone.page_size = 2;
@@ -313,8 +301,7 @@ static void remove_half_seen(unsigned number) {
     }
 }
 
-static void test_half_of_a_name_is_not_believed(void **state) {
-    (void)state;
+TEST(test_half_of_a_name_is_not_believed, set_up) {
     fill_zone();
     records_add_key(&target, "nocturnal.com", "A", "");
     records_add_key(&target, "w.nocturnal.com", "A", "a");
@@ -324,8 +311,7 @@ static void test_half_of_a_name_is_not_believed(void **state) {
 }
 
 /* The half is listed again, in the page of another name, before the name itself is asked for. */
-static void test_half_of_a_name_is_replaced(void **state) {
-    (void)state;
+TEST(test_half_of_a_name_is_replaced, set_up) {
     zone_add("nocturnal.com.", "A", "", "192.0.2.1");
     zone_add("api.nocturnal.com.", "A", "", "192.0.2.3");
     zone_add("w.nocturnal.com.", "A", "a", "192.0.2.4");
@@ -397,10 +383,9 @@ static void make_targets(struct driver_target targets[SHARERS]) {
 }
 
 /* Whatever others ask for, each reads what it would read alone. */
-static void test_shared_pages(void **state) {
+TEST(test_shared_pages) {
     static struct driver_target targets[SHARERS];
     static struct driver_reading together[SHARERS];
-    (void)state;
     for (unsigned size = 1; size < 10; size++) {
         make_targets(targets);
         zone.page_size = size;
@@ -418,10 +403,9 @@ static void test_shared_pages(void **state) {
 }
 
 /* The fence of before and the records of after are never shown together, whoever asked for them. */
-static void test_a_change_between_shared_pages(void **state) {
+TEST(test_a_change_between_shared_pages) {
     static struct driver_target targets[SHARERS];
     static struct driver_reading together[SHARERS];
-    (void)state;
     for (unsigned size = 1; size < 10; size++) {
         make_targets(targets);
         zone.page_size = size;
@@ -467,9 +451,8 @@ static void assert_both(struct route53_reader *reader) {
     route53_reader_destroy(reader);
 }
 
-static void test_what_of_others_pages_counts(void **state) {
+TEST(test_what_of_others_pages_counts) {
     static const char w[] = "w.nocturnal.com.", api[] = "api.nocturnal.com.";
-    (void)state;
     /* It begins in the middle of w, and this reader never had the first half. */
     struct route53_reader *reader = make_reader();
     for (unsigned pass = 0; pass < 2; pass++) {
@@ -489,8 +472,7 @@ static void test_what_of_others_pages_counts(void **state) {
 }
 
 /* The page with the rest of w has everything else: that is no whole reading. */
-static void test_the_rest_of_a_name_is_not_all_of_it(void **state) {
-    (void)state;
+TEST(test_the_rest_of_a_name_is_not_all_of_it, set_up) {
     zone_add("w.nocturnal.com.", "A", "a", "192.0.2.4");
     zone_add("w.nocturnal.com.", "A", "b", "192.0.2.5");
     zone_add("w.nocturnal.com.", "A", "c", "192.0.2.6");
@@ -505,16 +487,14 @@ static void test_the_rest_of_a_name_is_not_all_of_it(void **state) {
     assert_int_equal(zone.queries, 4);
 }
 
-static void test_listed_twice(void **state) {
-    (void)state;
+TEST(test_listed_twice, set_up) {
     fill_zone();
     zone_add("z.nocturnal.com.", "A", "", "192.0.2.8");
     want_all();
     assert_int_equal(read_all(), ERROR_PROTOCOL);
 }
 
-static void test_targets_that_cant_be_read(void **state) {
-    (void)state;
+TEST(test_targets_that_cant_be_read, set_up) {
     records_add_key(&target, "a..b", "A", "");
     assert_int_equal(read_all(), ERROR_INVALID);
     set_up(NULL);
@@ -529,8 +509,7 @@ static void test_targets_that_cant_be_read(void **state) {
     assert_int_equal(read_all(), ERROR_LIMIT);
 }
 
-static void test_as_many_records_as_fit(void **state) {
-    (void)state;
+TEST(test_as_many_records_as_fit, set_up) {
     static char names[DRIVER_RECORD_MAX][32];
     for (unsigned i = 0; i < DRIVER_RECORD_MAX; i++) {
         (void)snprintf(names[i], sizeof names[i], "r%02u.com.", i);
@@ -542,16 +521,14 @@ static void test_as_many_records_as_fit(void **state) {
     assert_false(reading.fence_present);
 }
 
-static void test_other_sets_may_be_strange(void **state) {
-    (void)state;
+TEST(test_other_sets_may_be_strange, set_up) {
     fill_zone();
     want_all();
     zone.sets[3].type = "STRANGETYPE";
     assert_read("t/s/1.1/1");
 }
 
-static void test_a_pair_in_place_of_a_simple_record(void **state) {
-    (void)state;
+TEST(test_a_pair_in_place_of_a_simple_record, set_up) {
     zone.routing = "<Failover>PRIMARY</Failover>";
     records_add_key(&target, "nocturnal.com", "A", "");
     zone_add("nocturnal.com.", "A", "primary", "192.0.2.1");
@@ -568,30 +545,4 @@ static void test_a_pair_in_place_of_a_simple_record(void **state) {
     assert_string_equal(reading.against, "");
     zone_add("nocturnal.com.", "A", "third", "192.0.2.3");
     assert_int_equal(read_all(), ERROR_PROTOCOL);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_one_page_is_enough, set_up),
-        cmocka_unit_test_setup(test_every_page_size, set_up),
-        cmocka_unit_test_setup(test_no_fence_is_asked_for_by_its_name, set_up),
-        cmocka_unit_test_setup(test_missing_records_are_named, set_up),
-        cmocka_unit_test_setup(test_what_there_is_instead_is_named, set_up),
-        cmocka_unit_test(test_routing_that_is_not_supported),
-        cmocka_unit_test_setup(test_a_fence_that_was_made_weighted, set_up),
-        cmocka_unit_test_setup(test_a_change_between_pages, set_up),
-        cmocka_unit_test_setup(test_a_zone_that_never_rests, set_up),
-        cmocka_unit_test_setup(test_half_of_a_name_is_not_believed, set_up),
-        cmocka_unit_test_setup(test_half_of_a_name_is_replaced, set_up),
-        cmocka_unit_test(test_what_of_others_pages_counts),
-        cmocka_unit_test_setup(test_the_rest_of_a_name_is_not_all_of_it, set_up),
-        cmocka_unit_test(test_shared_pages),
-        cmocka_unit_test(test_a_change_between_shared_pages),
-        cmocka_unit_test_setup(test_listed_twice, set_up),
-        cmocka_unit_test_setup(test_targets_that_cant_be_read, set_up),
-        cmocka_unit_test_setup(test_as_many_records_as_fit, set_up),
-        cmocka_unit_test_setup(test_a_pair_in_place_of_a_simple_record, set_up),
-        cmocka_unit_test_setup(test_other_sets_may_be_strange, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

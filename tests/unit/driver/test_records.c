@@ -1,19 +1,14 @@
 /* Record sets: names, canonical bytes, the fence. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "records.h"
 #include "route53_record.h"
 
-static void test_names(void **state) {
-    (void)state;
+TEST(test_names) {
     static const struct {
         const char *text, *canonical; /* NULL: refused */
     } table[] = {
@@ -48,8 +43,7 @@ static void test_names(void **state) {
     assert_int_equal(route53_name_canonicalize(longest, name, NULL), ERROR_INVALID);
 }
 
-static void test_same_records_same_bytes(void **state) {
-    (void)state;
+TEST(test_same_records_same_bytes) {
     static struct driver_blob a, b;
     records_make_state(SET_A SET_TXT SET_WEIGHTED("us-east-1", "10", "192.0.2.1"), &a);
     records_make_state(
@@ -63,8 +57,7 @@ static void test_same_records_same_bytes(void **state) {
     assert_true(a.size_bytes != b.size_bytes || memcmp(a.bytes, b.bytes, a.size_bytes) != 0);
 }
 
-static void test_golden_bytes(void **state) {
-    (void)state;
+TEST(test_golden_bytes) {
     static struct driver_blob blob;
     static const char all[] = SET(NAME_TYPE(
         "g.nocturnal.com.",
@@ -86,8 +79,7 @@ static void test_golden_bytes(void **state) {
     assert_memory_equal(blob.bytes, text, blob.size_bytes);
 }
 
-static void test_round_trip(void **state) {
-    (void)state;
+TEST(test_round_trip) {
     static struct driver_blob before, after;
     records_make_state(SET_A SET_ALIAS SET_CNAME SET_TXT SET_FAILOVER("a", "PRIMARY", ""), &before);
     struct route53_records *records;
@@ -110,8 +102,7 @@ static void expect_set_refused(const char *set, enum error_code expected) {
     xml_finish(&document);
 }
 
-static void test_sets_that_cant_be_kept(void **state) {
-    (void)state;
+TEST(test_sets_that_cant_be_kept) {
     expect_set_refused(SET(NAME_TYPE("a.", "A") "<TTL>1</TTL>" VALUES(VALUE("1")) "<New>x</New>"),
                        ERROR_UNSUPPORTED);
     expect_set_refused(SET(NAME_TYPE("a.", "A") "<TTL>1</TTL>" VALUES(
@@ -131,8 +122,7 @@ static void test_sets_that_cant_be_kept(void **state) {
     expect_set_refused("<Other/>", ERROR_PROTOCOL);
 }
 
-static void test_value_count_at_limit_and_beyond(void **state) {
-    (void)state;
+TEST(test_value_count_at_limit_and_beyond) {
     for (unsigned extra = 0; extra <= 1; extra++) {
         struct buffer text;
         struct xml_document document;
@@ -154,8 +144,7 @@ static void test_value_count_at_limit_and_beyond(void **state) {
     }
 }
 
-static void test_state_that_is_too_large(void **state) {
-    (void)state;
+TEST(test_state_that_is_too_large) {
     static struct driver_blob blob = {.size_bytes = 7};
     struct route53_records *records = route53_records_create();
     char value[4001];
@@ -174,8 +163,7 @@ static void test_state_that_is_too_large(void **state) {
     route53_records_destroy(records);
 }
 
-static void test_corrupt_states(void **state) {
-    (void)state;
+TEST(test_corrupt_states) {
     static const char *const wrong[] = {
         "", "x", "<a/>", "<ResourceRecordSets>", "<ResourceRecordSets><x/></ResourceRecordSets>",
     };
@@ -191,8 +179,7 @@ static void test_corrupt_states(void **state) {
     assert_int_equal(route53_records_from_blob(&blob, &records, NULL), ERROR_CORRUPT);
 }
 
-static void test_more_records_than_the_limit(void **state) {
-    (void)state;
+TEST(test_more_records_than_the_limit) {
     static struct driver_blob blob;
     struct buffer text;
     struct route53_records *records = NULL;
@@ -230,8 +217,7 @@ static void assert_fence(const char *sets, const char *wanted) {
     route53_records_destroy(again);
 }
 
-static void test_fence_record(void **state) {
-    (void)state;
+TEST(test_fence_record) {
     struct route53_record record;
     struct error error;
     assert_int_equal(route53_fence_make(FENCE_NAME, "test/nocturnal/1.2/3", &record, &error),
@@ -250,8 +236,7 @@ static void test_fence_record(void **state) {
                                                              "<TTL>60</TTL>" VALUES(VALUE(value)))
 
 /* However somebody has rewritten it, it says what it said. */
-static void test_a_fence_in_any_form(void **state) {
-    (void)state;
+TEST(test_a_fence_in_any_form) {
     static const char *const forms[] = {
         SET_FENCE("60", VALUE("&quot;void(t/s/1.1/0)&quot;")),
         SET_FENCE("300", VALUE("&quot;void(t/s/1.1/0)&quot;")),
@@ -269,8 +254,7 @@ static void test_a_fence_in_any_form(void **state) {
 }
 
 /* No group takes these for its own. */
-static void test_what_is_no_fence(void **state) {
-    (void)state;
+TEST(test_what_is_no_fence) {
     assert_fence(SET_FENCE("60", VALUE("&quot;&quot;")), ":");
     assert_fence(SET_FENCE("60", VALUE("&quot;a b&quot;")), ":a:b");
     assert_fence(SET_FENCE("60", VALUE("&quot;t/s/1.1/0 &quot;")), ":t/s/1.1/0:");
@@ -282,8 +266,7 @@ static void test_what_is_no_fence(void **state) {
 }
 
 /* Half of it couldn't be deleted. */
-static void test_a_fence_below_too_much(void **state) {
-    (void)state;
+TEST(test_a_fence_below_too_much) {
     struct route53_records *records = route53_records_create();
     struct error error;
     char value[DRIVER_FENCE_FORM_MAX];
@@ -297,23 +280,4 @@ static void test_a_fence_below_too_much(void **state) {
     records->count = 1;
     assert_int_equal(route53_fence_read(records, fence, form, &error), ERROR_LIMIT);
     route53_records_destroy(records);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_names),
-        cmocka_unit_test(test_same_records_same_bytes),
-        cmocka_unit_test(test_golden_bytes),
-        cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_sets_that_cant_be_kept),
-        cmocka_unit_test(test_value_count_at_limit_and_beyond),
-        cmocka_unit_test(test_state_that_is_too_large),
-        cmocka_unit_test(test_corrupt_states),
-        cmocka_unit_test(test_more_records_than_the_limit),
-        cmocka_unit_test(test_fence_record),
-        cmocka_unit_test(test_a_fence_in_any_form),
-        cmocka_unit_test(test_what_is_no_fence),
-        cmocka_unit_test(test_a_fence_below_too_much),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* The driver's line of calls, on a server that says what the test wants: every callback fires once,
  * later, whatever happens, and at most one request a zone is under way. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "records.h"
@@ -173,8 +169,7 @@ static void wait_for(struct outcome *outcome) {
     assert_int_equal(outcome->count, 1);
 }
 
-static void test_read_and_send(void **state) {
-    (void)state;
+TEST(test_read_and_send, set_up, tear_down) {
     static struct outcome o;
     begin_read(&o, "/change/C1");
     wait_for(&o);
@@ -191,8 +186,7 @@ static void test_read_and_send(void **state) {
     assert_int_equal(test.changes, 1);
 }
 
-static void test_bad_arguments_come_back_as_replies(void **state) {
-    (void)state;
+TEST(test_bad_arguments_come_back_as_replies, set_up, tear_down) {
     static struct outcome o;
     begin_read(&o, "C1/../../x");
     wait_for(&o);
@@ -226,8 +220,7 @@ static void assert_reply(int status, const char *code, enum driver_reply reply, 
     assert_int_equal(test.changes, before + 1);
 }
 
-static void test_what_a_reply_means(void **state) {
-    (void)state;
+TEST(test_what_a_reply_means, set_up, tear_down) {
     assert_reply(400, "InvalidChangeBatch", DRIVER_REPLY_REFUSED, false);
     assert_reply(400, "Throttling", DRIVER_REPLY_REFUSED, true);
     assert_reply(400, "PriorRequestNotComplete", DRIVER_REPLY_REFUSED, true);
@@ -242,8 +235,7 @@ static void test_what_a_reply_means(void **state) {
     assert_reply(0, "", DRIVER_REPLY_UNKNOWN, false); /* silence, until the time-out */
 }
 
-static void test_a_throttled_read_ends_at_its_time(void **state) {
-    (void)state;
+TEST(test_a_throttled_read_ends_at_its_time, set_up, tear_down) {
     static struct outcome o;
     test.list_status = 400;
     begin_read(&o, "");
@@ -260,8 +252,7 @@ static void wait_for_requests(const unsigned *count, unsigned wanted) {
 }
 
 /* A listing that hangs holds up the next one of its zone, and nothing else. */
-static void test_one_listing_a_zone(void **state) {
-    (void)state;
+TEST(test_one_listing_a_zone, set_up, tear_down) {
     static struct outcome first, second, effect, other;
     test.list_status = 0;
     begin_read(&first, "");
@@ -283,8 +274,7 @@ static void test_one_listing_a_zone(void **state) {
 }
 
 /* Route 53 refuses a second change of a zone while it takes one in. */
-static void test_one_change_a_zone(void **state) {
-    (void)state;
+TEST(test_one_change_a_zone, set_up, tear_down) {
     static struct outcome first, late, other;
     test.change_status = 0;
     begin_send(&first, "t/s/1.2/1", 5000);
@@ -305,8 +295,7 @@ static void test_one_change_a_zone(void **state) {
 }
 
 /* Who asks while a listing is under way gets the next one: his must begin after he asked. */
-static void test_a_listing_serves_all_who_wait(void **state) {
-    (void)state;
+TEST(test_a_listing_serves_all_who_wait, set_up, tear_down) {
     static struct outcome outcomes[20];
     begin_read(&outcomes[0], "");
     wait_for_requests(&test.lists, 1);
@@ -323,8 +312,7 @@ static void test_a_listing_serves_all_who_wait(void **state) {
 }
 
 /* Other rights may not see the same. */
-static void test_a_listing_is_not_shared_between_roles(void **state) {
-    (void)state;
+TEST(test_a_listing_is_not_shared_between_roles, set_up, tear_down) {
     static struct outcome own, other;
     begin_read(&own, "");
     (void)TEXT_COPY(test.target.role_arn, "arn:aws:iam::111122223333:role/dns");
@@ -336,8 +324,7 @@ static void test_a_listing_is_not_shared_between_roles(void **state) {
 }
 
 /* All zones draw on one budget; questions leave some of it to changes and readings. */
-static void test_the_budget_of_an_account(void **state) {
-    (void)state;
+TEST(test_the_budget_of_an_account, set_up, tear_down) {
     static struct outcome questions[ROUTE53_REQUESTS_PER_S * ROUTE53_BURST_S];
     static struct outcome effect;
     uint64_t from_ms = clock_boottime_ms(&clock_system);
@@ -357,8 +344,7 @@ static void test_the_budget_of_an_account(void **state) {
                     most + passed_ms * ROUTE53_REQUESTS_PER_S / 1000);
 }
 
-static void test_more_calls_than_the_limit(void **state) {
-    (void)state;
+TEST(test_more_calls_than_the_limit, set_up, tear_down) {
     static struct outcome outcomes[MANY];
     unsigned refused = 0;
     for (int i = 0; i < MANY; i++) {
@@ -377,8 +363,7 @@ static void test_more_calls_than_the_limit(void **state) {
     assert_int_equal(after.error.code, ERROR_OK);
 }
 
-static void test_close_from_inside_a_callback(void **state) {
-    (void)state;
+TEST(test_close_from_inside_a_callback, set_up, tear_down) {
     static struct outcome first, waiting;
     begin_read(&first, "");
     begin_read(&waiting, "C1");
@@ -389,7 +374,7 @@ static void test_close_from_inside_a_callback(void **state) {
     assert_int_equal(waiting.error.code, ERROR_CANCELLED);
 }
 
-static void test_close_at_every_moment(void **state) {
+TEST(test_close_at_every_moment, set_up, tear_down) {
     static struct outcome read, throttled, effect;
     for (int turns = 0; turns < 40; turns++) {
         begin_read(&read, "C1");
@@ -412,8 +397,7 @@ static void test_close_at_every_moment(void **state) {
     }
 }
 
-static void test_prepare_warms_the_keys(void **state) {
-    (void)state;
+TEST(test_prepare_warms_the_keys, set_up, tear_down) {
     static struct outcome o;
     driver_prepare(test.driver, &test.target);
     begin_read(&o, "");
@@ -428,16 +412,14 @@ static int set_up_in_china(void **state) {
     return status;
 }
 
-static void test_another_partition(void **state) {
-    (void)state;
+TEST(test_another_partition, set_up_in_china, tear_down) {
     static struct outcome o;
     begin_read(&o, "");
     wait_for(&o);
     assert_non_null(strstr(test.last_headers, "/cn-northwest-1/route53/aws4_request"));
 }
 
-static void test_an_endpoint_that_is_refused(void **state) {
-    (void)state;
+TEST(test_an_endpoint_that_is_refused, set_up, tear_down) {
     struct driver *driver = NULL;
     struct error error;
     struct route53_options options = {
@@ -450,23 +432,5 @@ static void test_an_endpoint_that_is_refused(void **state) {
 
 int main(void) {
     log_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, "n1");
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_read_and_send),
-        TEST(test_bad_arguments_come_back_as_replies),
-        TEST(test_what_a_reply_means),
-        TEST(test_a_throttled_read_ends_at_its_time),
-        TEST(test_one_listing_a_zone),
-        TEST(test_one_change_a_zone),
-        TEST(test_a_listing_serves_all_who_wait),
-        TEST(test_a_listing_is_not_shared_between_roles),
-        TEST(test_the_budget_of_an_account),
-        TEST(test_more_calls_than_the_limit),
-        TEST(test_close_from_inside_a_callback),
-        TEST(test_close_at_every_moment),
-        TEST(test_prepare_warms_the_keys),
-        cmocka_unit_test_setup_teardown(test_another_partition, set_up_in_china, tear_down),
-        TEST(test_an_endpoint_that_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run_all(NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* ECS services and Auto Scaling groups as capacity, against a played API: what is asked, what is
  * changed, what is said. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "stub_server.h"
 #include "driver/capacity.h"
@@ -188,7 +183,7 @@ static void act(enum driver_aim aim) {
     run_until(&scene.loop, &scene.done);
 }
 
-static void ecs_changes_what_its_number_follows(void **state) {
+TEST(ecs_changes_what_its_number_follows, begin, end) {
     static const struct {
         enum driver_aim aim;
         bool holds;                             /* before the change */
@@ -217,7 +212,6 @@ static void ecs_changes_what_its_number_follows(void **state) {
          REGISTER "\"MinCapacity\":6}\n"},
         {DRIVER_LOWERED, true, SERVICE("9", "9", NO_MORE), SCALING("5", "9"), NULL},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char wanted[1024];
         play_ecs(rows[i].service, rows[i].scaling);
@@ -234,8 +228,7 @@ static void ecs_changes_what_its_number_follows(void **state) {
     }
 }
 
-static void each_service_is_asked_by_its_own_name(void **state) {
-    (void)state;
+TEST(each_service_is_asked_by_its_own_name, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     act(DRIVER_RAISED);
     assert_non_null(strstr(scene.headers, "/us-west-2/ecs/aws4_request"));
@@ -246,8 +239,7 @@ static void each_service_is_asked_by_its_own_name(void **state) {
     assert_non_null(strstr(scene.headers, "X-Amz-Target: AnyScaleFrontendService.Register"));
 }
 
-static void copies_are_counted(void **state) {
-    (void)state;
+TEST(copies_are_counted, begin, end) {
     play_ecs(SERVICE("4", "3", NO_MORE), SCALING("6", "9"));
     look(DRIVER_RAISED);
     assert_int_equal(scene.seen.copies.asked, 4);
@@ -276,7 +268,7 @@ static void expect_obstacle(const char *words, bool is_stuck) {
     }
 }
 
-static void ecs_tells_why_tasks_are_missing(void **state) {
+TEST(ecs_tells_why_tasks_are_missing, begin, end) {
     static const struct {
         const char *service, *words;
         bool is_stuck;
@@ -292,7 +284,6 @@ static void ecs_tells_why_tasks_are_missing(void **state) {
         {SERVICE("6", "3", BROKEN("PRIMARY") EVENTS("0", "")), "starts no tasks. breaker", true},
         {SERVICE("6", "3", BROKEN("ACTIVE") EVENTS("0", "")), "", false}, /* rolled back */
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_ecs(rows[i].service, NO_SCALING);
         expect_obstacle(rows[i].words, rows[i].is_stuck);
@@ -300,8 +291,7 @@ static void ecs_tells_why_tasks_are_missing(void **state) {
 }
 
 /* All tasks of the standby run. */
-static void ecs_foresees_a_raise(void **state) {
-    (void)state;
+TEST(ecs_foresees_a_raise, begin, end) {
     scene.target.rehearses = true;
     play_ecs(SERVICE("2", "2", NO_MORE), SCALING("2", "6"));
     look(DRIVER_RAISED);
@@ -312,7 +302,7 @@ static void ecs_foresees_a_raise(void **state) {
     assert_non_null(strstr(scene.seen.caution, "the maximum is 4"));
 }
 
-static void ecs_takes_no_missing_number_for_zero(void **state) {
+TEST(ecs_takes_no_missing_number_for_zero, begin, end) {
     static const struct {
         const char *service, *scaling, *key;
     } rows[] = {
@@ -322,7 +312,6 @@ static void ecs_takes_no_missing_number_for_zero(void **state) {
         {SERVICE("2", "2", NO_MORE), SCALING("null", "20"), "MinCapacity"},
         {SERVICE("2", "2", NO_MORE), SCALING("2", "null"), "MaxCapacity"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_ecs(rows[i].service, rows[i].scaling);
         act(DRIVER_RAISED);
@@ -332,8 +321,7 @@ static void ecs_takes_no_missing_number_for_zero(void **state) {
 }
 
 /* The last deployment began 1.5 s before the server's Date. */
-static void a_restart_is_done_once(void **state) {
-    (void)state;
+TEST(a_restart_is_done_once, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     scene.target.asked_ms_ago = 100;
     look(DRIVER_RESTARTED);
@@ -368,7 +356,7 @@ static void a_restart_is_done_once(void **state) {
     assert_string_equal(scene.log, ASK_SERVICE ASK_SCALING UPDATE "\"forceNewDeployment\":true}\n");
 }
 
-static void refusals_are_told(void **state) {
+TEST(refusals_are_told, begin, end) {
 #define DENIED                                                                                     \
     "{\"__type\":\"AccessDeniedException\",\"Message\":\"User: x is not authorized to perform: "   \
     "ecs:UpdateService\"}"
@@ -395,7 +383,6 @@ static void refusals_are_told(void **state) {
         {"DescribeServices", "<html>Log in</html>", 200, DRIVER_REPLY_NOT_SENT, false, false,
          "the answer is no JSON"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
         play(rows[i].to, rows[i].body, rows[i].status);
@@ -412,8 +399,7 @@ static void refusals_are_told(void **state) {
 }
 
 /* Keys that are known no more are asked for anew, once. */
-static void old_keys_are_renewed(void **state) {
-    (void)state;
+TEST(old_keys_are_renewed, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     play("DescribeServices", "{\"__type\":\"ExpiredTokenException\",\"message\":\"old\"}", 400);
     look(DRIVER_RAISED);
@@ -421,8 +407,7 @@ static void old_keys_are_renewed(void **state) {
     assert_string_equal(scene.log, ASK_SERVICE ASK_SERVICE);
 }
 
-static void nothing_leaves_without_a_place_or_in_time(void **state) {
-    (void)state;
+TEST(nothing_leaves_without_a_place_or_in_time, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     start_act(DRIVER_RAISED, 0);
     run_until(&scene.loop, &scene.done);
@@ -438,8 +423,7 @@ static void nothing_leaves_without_a_place_or_in_time(void **state) {
     assert_string_equal(scene.log, "");
 }
 
-static void closing_ends_what_is_under_way(void **state) {
-    (void)state;
+TEST(closing_ends_what_is_under_way, begin, end) {
     scene.is_silent = true;
     start_look(DRIVER_RAISED);
     while (scene.log[0] == '\0') {
@@ -453,8 +437,7 @@ static void closing_ends_what_is_under_way(void **state) {
 }
 
 /* Before it had its keys. */
-static void closing_ends_what_has_just_begun(void **state) {
-    (void)state;
+TEST(closing_ends_what_has_just_begun, begin, end) {
     start_act(DRIVER_RAISED, 5000);
     driver_close(scene.driver, on_closed, NULL);
     run_until(&scene.loop, &scene.closed);
@@ -494,7 +477,7 @@ static void play_group(const char *group, const char *policies) {
     play("StartInstanceRefresh", "<StartInstanceRefreshResponse/>", 0);
 }
 
-static void a_groups_minimum_is_changed(void **state) {
+TEST(a_groups_minimum_is_changed, begin_group, end) {
     static const struct {
         enum driver_aim aim;
         const char *group, *policies, *change; /* NULL: nothing */
@@ -508,7 +491,6 @@ static void a_groups_minimum_is_changed(void **state) {
         {DRIVER_LOWERED, GROUP("2", "8", "9", ""), POLICIES(""), "DesiredCapacity=6&"},
         {DRIVER_LOWERED, GROUP("2", "8", "9", ""), POLICIES("<member/>"), NULL},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char wanted[256] = "";
         play_group(rows[i].group, rows[i].policies);
@@ -529,8 +511,7 @@ static void a_groups_minimum_is_changed(void **state) {
     assert_non_null(strstr(scene.headers, "/us-west-2/autoscaling/aws4_request"));
 }
 
-static void healthy_instances_in_service_are_ready(void **state) {
-    (void)state;
+TEST(healthy_instances_in_service_are_ready, begin_group, end) {
 #define INSTANCES                                                                                  \
     INSTANCE("InService", "Healthy", "")                                                           \
     INSTANCE("InService", "Healthy", "<WeightedCapacity>4</WeightedCapacity>")                     \
@@ -545,7 +526,7 @@ static void healthy_instances_in_service_are_ready(void **state) {
 }
 
 /* The stub's Date is 21:03:05. */
-static void a_failed_launch_is_told(void **state) {
+TEST(a_failed_launch_is_told, begin_group, end) {
 #define LAUNCH(status, words, time)                                                                \
     "<member><StatusCode>" status "</StatusCode><StatusMessage>" words                             \
     "</StatusMessage><StartTime>2026-11-23T" time "Z</StartTime></member>"
@@ -573,7 +554,6 @@ static void a_failed_launch_is_told(void **state) {
         {RISING(SUSPENDED("Launch")), ACTIVITIES(""), "Launch is suspended", true},
         {RISING(SUSPENDED("Launch") PENDING), ACTIVITIES(""), "Launch is suspended", false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_group(rows[i].group, "");
         play("DescribeScalingActivities", rows[i].activities, 0);
@@ -582,8 +562,7 @@ static void a_failed_launch_is_told(void **state) {
 }
 
 /* No instance of the standby is missing. */
-static void a_group_foresees_a_raise(void **state) {
-    (void)state;
+TEST(a_group_foresees_a_raise, begin_group, end) {
     scene.target.rehearses = true;
     play_group(GROUP("0", "0", "4", SUSPENDED("Launch")), "");
     look(DRIVER_RAISED);
@@ -595,11 +574,10 @@ static void a_group_foresees_a_raise(void **state) {
     assert_non_null(strstr(scene.seen.caution, "would get no traffic"));
 }
 
-static void a_group_is_refreshed_once(void **state) {
+TEST(a_group_is_refreshed_once, begin_group, end) {
 #define REFRESH(status, more)                                                                      \
     REFRESHES("<member><Status>" status                                                            \
               "</Status><StartTime>2026-11-23T21:03:01Z</StartTime>" more "</member>")
-    (void)state;
     play_group(GROUP("2", "2", "9", ""), "");
     scene.target.asked_ms_ago = 2000;
     play("DescribeInstanceRefreshes", REFRESH("Successful", ""), 0);
@@ -637,7 +615,7 @@ static void a_group_is_refreshed_once(void **state) {
     assert_true(scene.sent.retry_later);
 }
 
-static void strange_answers_are_told(void **state) {
+TEST(strange_answers_are_told, begin_group, end) {
     static const struct {
         const char *group;
         enum error_code code;
@@ -651,37 +629,10 @@ static void strange_answers_are_told(void **state) {
         {"<html/>", ERROR_PROTOCOL, "the answer is none of Auto Scaling's"},
         {"{}", ERROR_PROTOCOL, ""},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_group(rows[i].group, "");
         look(DRIVER_RAISED);
         assert_int_equal(scene.error.code, rows[i].code);
         assert_non_null(strstr(scene.error.message, rows[i].words));
     }
-}
-
-int main(void) {
-#define TEST_GROUP(name) cmocka_unit_test_setup_teardown(name, begin_group, end)
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {
-        TEST(ecs_changes_what_its_number_follows),
-        TEST(each_service_is_asked_by_its_own_name),
-        TEST(copies_are_counted),
-        TEST(ecs_tells_why_tasks_are_missing),
-        TEST(ecs_foresees_a_raise),
-        TEST(ecs_takes_no_missing_number_for_zero),
-        TEST(a_restart_is_done_once),
-        TEST(refusals_are_told),
-        TEST(old_keys_are_renewed),
-        TEST(nothing_leaves_without_a_place_or_in_time),
-        TEST(closing_ends_what_is_under_way),
-        TEST(closing_ends_what_has_just_begun),
-        TEST_GROUP(a_groups_minimum_is_changed),
-        TEST_GROUP(healthy_instances_in_service_are_ready),
-        TEST_GROUP(a_failed_launch_is_told),
-        TEST_GROUP(a_group_foresees_a_raise),
-        TEST_GROUP(a_group_is_refreshed_once),
-        TEST_GROUP(strange_answers_are_told),
-    };
-    return cmocka_run_group_tests_name("scaler", tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* The config that is forced upon the survivors, the members that it left out coming back without a
  * vote, and the vote that they get back. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "driver/mongo.h"
 #include "mongo_config.h"
@@ -64,8 +60,7 @@ static void force(const struct driver_blob *from, struct driver_blob *ret, char 
         ERROR_OK);
 }
 
-static void test_survivors_only(void **state) {
-    (void)state;
+TEST(test_survivors_only) {
     const struct driver_blob before = state_of(CONFIG);
     struct driver_blob forced;
     char diff[256];
@@ -88,8 +83,7 @@ static void test_survivors_only(void **state) {
 
 /* A forced config that was sent may have become 110,000 more than was asked for, wherever it
  * landed: the next one is above that. */
-static void test_the_next_one_is_above_it(void **state) {
-    (void)state;
+TEST(test_the_next_one_is_above_it) {
     const struct driver_blob before = state_of(CONFIG); /* version 3 */
     struct driver_target target = {.forced_version = 0};
     assert_int_equal(mongo_driver_forced_version(&target, &before), 4);
@@ -99,8 +93,7 @@ static void test_the_next_one_is_above_it(void **state) {
     assert_int_equal(mongo_driver_forced_version(&target, &before), 220006);
 }
 
-static void test_nobody_left_in_the_region(void **state) {
-    (void)state;
+TEST(test_nobody_left_in_the_region) {
     const struct driver_blob before = state_of(CONFIG);
     struct driver_blob forced;
     struct error error;
@@ -126,8 +119,7 @@ static enum error_code readmit(const struct driver_blob *from, const char *host,
                                 REGION("west"), ret, diff, 256, &error);
 }
 
-static void test_back_in_two_steps(void **state) {
-    (void)state;
+TEST(test_back_in_two_steps) {
     const struct driver_blob before = state_of(CONFIG);
     struct left_out list[MONGO_MEMBER_MAX];
     struct driver_blob forced;
@@ -158,8 +150,7 @@ static void test_back_in_two_steps(void **state) {
 
 /* One that had neither vote nor priority is as it was, and through with it; an arbiter can't be
  * without a vote. */
-static void test_back_in_one_step(void **state) {
-    (void)state;
+TEST(test_back_in_one_step) {
     const struct driver_blob before = state_of(CONFIG);
     struct left_out list[MONGO_MEMBER_MAX];
     struct driver_blob forced;
@@ -177,8 +168,7 @@ static void test_back_in_one_step(void **state) {
 }
 
 /* Left out again before it had its vote back: what it had first is what counts. */
-static void test_left_out_twice(void **state) {
-    (void)state;
+TEST(test_left_out_twice) {
     const struct driver_blob before = state_of(CONFIG);
     struct left_out list[MONGO_MEMBER_MAX];
     struct driver_blob forced;
@@ -196,8 +186,7 @@ static void test_left_out_twice(void **state) {
     assert_lacks(&in, "0/0");
 }
 
-static void test_what_is_kept_of_it(void **state) {
-    (void)state;
+TEST(test_what_is_kept_of_it) {
     struct left_out list[MONGO_MEMBER_MAX];
     struct driver_blob in;
     struct error error;
@@ -213,8 +202,7 @@ static void test_what_is_kept_of_it(void **state) {
     assert_int_equal(readmit(&from, "z:1", &rubbish, &in, diff), ERROR_NOT_FOUND);
 }
 
-static void test_what_the_tag_may_say(void **state) {
-    (void)state;
+TEST(test_what_the_tag_may_say) {
     static const struct {
         const char *was;
         enum error_code error;
@@ -237,8 +225,7 @@ static void test_what_the_tag_may_say(void **state) {
     }
 }
 
-static void test_what_is_no_config(void **state) {
-    (void)state;
+TEST(test_what_is_no_config) {
     const struct driver_blob rubbish = {.size_bytes = 3, .bytes = {1, 2, 3}};
     struct driver_blob ret;
     struct error error;
@@ -254,7 +241,7 @@ static void test_what_is_no_config(void **state) {
 
 /* 5.0 and later refuse a config that makes the second member beside an arbiter electable at once.
  */
-static void test_beside_an_arbiter_the_vote_comes_before_the_priority(void **state) {
+TEST(test_beside_an_arbiter_the_vote_comes_before_the_priority) {
     const struct driver_blob in =
         state_of("{\"_id\":\"rs0\",\"version\":3,\"members\":["
                  "{\"_id\":2,\"host\":\"w1:1\",\"tags\":{\"region\":\"west\"},\"priority\":10},"
@@ -264,7 +251,6 @@ static void test_beside_an_arbiter_the_vote_comes_before_the_priority(void **sta
     struct driver_blob voting;
     struct driver_blob back;
     char diff[256];
-    (void)state;
     assert_false(mongo_config_owes_priority(&in, "e1:1"));
     assert_int_equal(readmit(&in, "e1:1", NULL, &voting, diff), ERROR_OK);
     assert_has(&voting, "\"priority\" : 0, \"votes\" : 1 }");
@@ -275,7 +261,7 @@ static void test_beside_an_arbiter_the_vote_comes_before_the_priority(void **sta
 }
 
 /* The set was upgraded from 4.4 while the member was out. */
-static void test_a_delay_gets_the_name_of_today(void **state) {
+TEST(test_a_delay_gets_the_name_of_today) {
     const struct driver_blob old = state_of("{\"_id\":\"rs0\",\"version\":3,\"members\":[{\"_id\":"
                                             "0,\"host\":\"e1:1\",\"slaveDelay\":7}]}");
     const struct driver_blob upgraded =
@@ -284,13 +270,12 @@ static void test_a_delay_gets_the_name_of_today(void **state) {
     struct left_out list[MONGO_MEMBER_MAX];
     struct driver_blob in;
     char diff[256];
-    (void)state;
     leave_out(&old, list);
     assert_int_equal(readmit(&upgraded, "e1:1", &list[0], &in, diff), ERROR_OK);
     assert_has(&in, "\"host\" : \"e1:1\", \"secondaryDelaySecs\" : 7");
 }
 
-static void test_a_slow_survivor_loses_its_vote_until_it_is_readmitted(void **state) {
+TEST(test_a_slow_survivor_loses_its_vote_until_it_is_readmitted) {
     const struct driver_blob before = state_of(CONFIG);
     const struct driver_target target = {.change = DRIVER_SET_FORCE,
                                          .set = {.region_tag = "region"},
@@ -303,7 +288,6 @@ static void test_a_slow_survivor_loses_its_vote_until_it_is_readmitted(void **st
     struct driver_blob back;
     struct error error;
     char diff[256];
-    (void)state;
     assert_int_equal(mongo_driver_desired(&target, &before, &forced, diff, sizeof diff, &error),
                      ERROR_OK);
     assert_has(&forced, "\"noctua_was\" : \"1/0.5\" }, \"priority\" : 0.0, \"votes\" : 0 }");
@@ -311,22 +295,4 @@ static void test_a_slow_survivor_loses_its_vote_until_it_is_readmitted(void **st
                "\"rack\" : \"r1\" }"); /* it never had a vote: nothing is to be given back */
     assert_int_equal(readmit(&forced, "w2:1", NULL, &back, diff), ERROR_OK);
     assert_true(mongo_config_owes_priority(&back, "w2:1"));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_survivors_only),
-        cmocka_unit_test(test_the_next_one_is_above_it),
-        cmocka_unit_test(test_nobody_left_in_the_region),
-        cmocka_unit_test(test_back_in_two_steps),
-        cmocka_unit_test(test_beside_an_arbiter_the_vote_comes_before_the_priority),
-        cmocka_unit_test(test_a_delay_gets_the_name_of_today),
-        cmocka_unit_test(test_a_slow_survivor_loses_its_vote_until_it_is_readmitted),
-        cmocka_unit_test(test_back_in_one_step),
-        cmocka_unit_test(test_left_out_twice),
-        cmocka_unit_test(test_what_is_kept_of_it),
-        cmocka_unit_test(test_what_the_tag_may_say),
-        cmocka_unit_test(test_what_is_no_config),
-    };
-    return cmocka_run_group_tests_name("survivors", tests, NULL, NULL);
 }

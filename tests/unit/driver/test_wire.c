@@ -1,13 +1,9 @@
 /* Bodies of requests, word for word, and replies of all kinds. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "records.h"
 #include "route53_wire.h"
@@ -56,16 +52,14 @@ static void assert_refused(enum error_code code, const char *words) {
     assert_null(body.data);
 }
 
-static void test_move(void **state) {
-    (void)state;
+TEST(test_move, set_up) {
     assert_body(REQUEST("s/1.2/1",
                         CHANGE("DELETE", FENCE("t/s/1.1/1")) CHANGE("DELETE", SET_A)
                             CHANGE("CREATE", FENCE("t/s/1.2/1")) CHANGE("CREATE", A_AFTER)));
 }
 
 /* Somebody has touched it: it is deleted as it stands there, and comes back as ours. */
-static void test_a_fence_in_another_form(void **state) {
-    (void)state;
+TEST(test_a_fence_in_another_form, set_up) {
 #define TOUCHED SET_FENCE("300", VALUE("&quot;t/s/1.1/1&quot;") VALUE("&quot;x&quot;"))
     change.state_before = change.state_after = NULL;
     change.fence_form = "<ResourceRecordSets>" TOUCHED "</ResourceRecordSets>";
@@ -81,8 +75,7 @@ static void test_a_fence_in_another_form(void **state) {
     assert_refused(ERROR_CORRUPT, "");
 }
 
-static void test_fence_alone(void **state) {
-    (void)state;
+TEST(test_fence_alone, set_up) {
     change.state_before = change.state_after = NULL;
     change.fence_after = "void(t/s/1.1/1)";
     change.comment = "burn <1> & \"2\"";
@@ -101,8 +94,7 @@ static void test_fence_alone(void **state) {
     assert_body(REQUEST("c", CHANGE("DELETE", FENCE("t/s/1.1/0"))));
 }
 
-static void test_contradictions(void **state) {
-    (void)state;
+TEST(test_contradictions, set_up) {
     change.fence_before = NULL;
     assert_refused(ERROR_INVALID, "no fence");
     change.fence_after = NULL;
@@ -155,8 +147,7 @@ static void test_contradictions(void **state) {
     assert_refused(ERROR_INVALID, "DNS name");
 }
 
-static void test_too_many_characters(void **state) {
-    (void)state;
+TEST(test_too_many_characters, set_up) {
     char value[4001], set[4400];
     struct buffer sets;
     buffer_init(&sets, 0);
@@ -187,8 +178,7 @@ static enum error_code read_info(const char *body, struct route53_change_info *i
     return route53_read_change_info(body, strlen(body), info, &error);
 }
 
-static void test_change_info(void **state) {
-    (void)state;
+TEST(test_change_info) {
     struct route53_change_info info;
     assert_int_equal(read_info(INFO("/change/C2682N5HXP0BZ4", "PENDING"), &info), ERROR_OK);
     assert_string_equal(info.id, "C2682N5HXP0BZ4");
@@ -221,8 +211,7 @@ static void test_change_info(void **state) {
     "<ListResourceRecordSetsResponse><ResourceRecordSets>" sets "</ResourceRecordSets>" rest       \
     "<MaxItems>300</MaxItems></ListResourceRecordSetsResponse>"
 
-static void test_pages(void **state) {
-    (void)state;
+TEST(test_pages) {
     static const char last[] = PAGE(SET_A, "<IsTruncated>false</IsTruncated>");
     static const char first[] =
         PAGE(SET_A, "<IsTruncated>true</IsTruncated><NextRecordName>*.X.com</NextRecordName>"
@@ -257,17 +246,4 @@ static void test_pages(void **state) {
     for (size_t length = 0; length < sizeof first - 1; length++) {
         assert_int_equal(route53_read_page(first, length, &page, &error), ERROR_PROTOCOL);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_move, set_up),
-        cmocka_unit_test_setup(test_a_fence_in_another_form, set_up),
-        cmocka_unit_test_setup(test_fence_alone, set_up),
-        cmocka_unit_test_setup(test_contradictions, set_up),
-        cmocka_unit_test_setup(test_too_many_characters, set_up),
-        cmocka_unit_test(test_change_info),
-        cmocka_unit_test(test_pages),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

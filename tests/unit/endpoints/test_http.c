@@ -1,14 +1,11 @@
 /* The endpoints as pollers see them, over loopback. Run under TSan as well: views and events are
  * published from this thread while the endpoint thread answers. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "endpoints/endpoints.h"
 #include "endpoints/metrics.h"
 #include "base/buffer.h"
@@ -98,8 +95,7 @@ static void expect(uint16_t port, const char *path, unsigned status, const char 
     }
 }
 
-static void test_nothing_published(void **state) {
-    (void)state;
+TEST(test_nothing_published, set_up, tear_down) {
     expect(world.port, "/livez", 200, "ok\n");
     expect(world.port, "/readyz", 503, "not caught up\n");
     expect(world.port, "/leader", 503, "no leader is known\n");
@@ -118,8 +114,7 @@ static void with_lease(struct facts *facts) {
 }
 
 /* Only while it is held, only for the region that it was granted for, to the millisecond. */
-static void test_lease(void **state) {
-    (void)state;
+TEST(test_lease, set_up, tear_down) {
     static const char east[] = "/services/nocturnal/regions/us-east-1/lease";
     publish_as(1, NULL);
     expect(world.port, east, 503, "no lease\n");
@@ -151,8 +146,7 @@ static void without_primary(struct facts *facts) {
 }
 
 /* With a replica set it is what this node saw, as long as that is fresh. */
-static void test_observed_primary(void **state) {
-    (void)state;
+TEST(test_observed_primary, set_up, tear_down) {
     static const char path[] = "/services/nocturnal/primary";
     publish_as(1, with_primary);
     expect(world.port, path, 200, "us-west-2\n"); /* active is us-east-1 */
@@ -165,8 +159,7 @@ static void test_observed_primary(void **state) {
     expect(world.port, "/services/nope/primary", 404, "no such service\n");
 }
 
-static void test_answers(void **state) {
-    (void)state;
+TEST(test_answers, set_up, tear_down) {
     publish_as(1, NULL);
     expect(world.port, "/livez", 200, "ok\n");
     expect(world.port, "/readyz", 200, "ok\n");
@@ -191,8 +184,7 @@ static void test_answers(void **state) {
     expect(world.port, "/leader", 503, "n2 leads\n");
 }
 
-static void test_public_listener(void **state) {
-    (void)state;
+TEST(test_public_listener, set_up, tear_down) {
     publish_as(1, NULL);
     expect(world.public_port, "/livez", 200, "ok\n");
     expect(world.public_port, "/switch/nocturnal/us-east-1", 200, "KEEP-us-east-1");
@@ -214,8 +206,7 @@ static void not_caught_up(struct facts *facts) {
 }
 
 /* A replayed log tells the past: nobody is told to keep or evict by it. */
-static void test_replay_shows_nothing(void **state) {
-    (void)state;
+TEST(test_replay_shows_nothing, set_up, tear_down) {
     publish_as(1, not_caught_up);
     expect(world.port, "/readyz", 503, "not caught up\n");
     expect(world.port, "/switch/nocturnal/us-east-1", 503, "no state is known yet\n");
@@ -224,8 +215,7 @@ static void test_replay_shows_nothing(void **state) {
 }
 
 /* Losing quorum changes no answer but readiness; the age says since when. */
-static void test_no_quorum_holds_answers(void **state) {
-    (void)state;
+TEST(test_no_quorum_holds_answers, set_up, tear_down) {
     publish_as(1, NULL);
     expect(world.port, "/switch/nocturnal/us-east-1", 200, "KEEP-us-east-1");
     assert_non_null(strstr(world.text, "\r\nNoctua-Age-Ms: 20\r\n"));
@@ -239,8 +229,7 @@ static void test_no_quorum_holds_answers(void **state) {
     expect(world.port, "/livez", 503, "the main loop hangs\n");
 }
 
-static void test_headers(void **state) {
-    (void)state;
+TEST(test_headers, set_up, tear_down) {
     publish_as(1, NULL);
     client_ask(world.port, "GET /livez HTTP/1.1\r\nHost: x\r\n" CLOSE, world.text, TEXT_SIZE);
     char index[64];
@@ -258,8 +247,7 @@ static void test_headers(void **state) {
     assert_non_null(strstr(world.text, "\r\nDate: Tue, 14 Nov 2023 22:13:21 GMT\r\n"));
 }
 
-static void test_methods(void **state) {
-    (void)state;
+TEST(test_methods, set_up, tear_down) {
     publish_as(1, NULL);
     client_ask(world.port, "HEAD /switch/nocturnal/us-east-1 HTTP/1.1\r\n" CLOSE, world.text,
                TEXT_SIZE);
@@ -290,8 +278,7 @@ static void expect_refusal(const char *request, unsigned status) {
     assert_non_null(strstr(world.text, "\r\nConnection: close\r\n"));
 }
 
-static void test_malformed(void **state) {
-    (void)state;
+TEST(test_malformed, set_up, tear_down) {
     publish_as(1, NULL);
     expect_refusal("\x16\x03\x01\x02 hello", 400);
     expect_refusal("GET /livez HTTP/9.9\r\n\r\n", 505);
@@ -316,8 +303,7 @@ static void test_malformed(void **state) {
 }
 
 /* A small body is read and forgotten: the next request is found behind it. */
-static void test_bodies_are_ignored(void **state) {
-    (void)state;
+TEST(test_bodies_are_ignored, set_up, tear_down) {
     publish_as(1, NULL);
     client_ask(world.port,
                "GET /livez HTTP/1.1\r\nContent-Length: 5\r\n\r\nGET /"
@@ -329,8 +315,7 @@ static void test_bodies_are_ignored(void **state) {
     assert_non_null(strstr(leader, "\r\nConnection: close\r\n\r\nok\n"));
 }
 
-static void test_pipeline(void **state) {
-    (void)state;
+TEST(test_pipeline, set_up, tear_down) {
     publish_as(1, NULL);
     enum { COUNT = 300 };
     static const char one[] = "GET /switch/nocturnal/us-east-1 HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -357,8 +342,7 @@ static void test_pipeline(void **state) {
     assert_non_null(strstr(world.text, "n2 leads\n"));
 }
 
-static void test_byte_by_byte(void **state) {
-    (void)state;
+TEST(test_byte_by_byte, set_up, tear_down) {
     publish_as(1, NULL);
     static const char request[] =
         "GET /switch/nocturnal/us-west-2 HTTP/1.1\r\nHost: abc\r\nConnection: keep-alive\r\n\r\n"
@@ -373,8 +357,7 @@ static void test_byte_by_byte(void **state) {
     (void)close(fd);
 }
 
-static void test_http_1_0(void **state) {
-    (void)state;
+TEST(test_http_1_0, set_up, tear_down) {
     publish_as(1, NULL);
     client_ask(world.port, "GET /livez HTTP/1.0\r\n\r\n", world.text, TEXT_SIZE);
     assert_int_equal(client_status(world.text), 200);
@@ -388,8 +371,7 @@ static void test_http_1_0(void **state) {
     (void)close(fd);
 }
 
-static void test_slow_loris(void **state) {
-    (void)state;
+TEST(test_slow_loris, set_up, tear_down) {
     reopen(&(struct http_endpoints_options){.header_ms = 100});
     int fd = client_connect(world.port);
     client_send(fd, "GET /livez HT", 13);
@@ -408,8 +390,7 @@ static void test_slow_loris(void **state) {
     (void)close(fd);
 }
 
-static void test_idle_is_closed(void **state) {
-    (void)state;
+TEST(test_idle_is_closed, set_up, tear_down) {
     reopen(&(struct http_endpoints_options){.idle_ms = 100});
     int silent = client_connect(world.port);
     int asked = client_connect(world.port);
@@ -420,8 +401,7 @@ static void test_idle_is_closed(void **state) {
     (void)close(asked);
 }
 
-static void test_full_listener_drops_the_idlest(void **state) {
-    (void)state;
+TEST(test_full_listener_drops_the_idlest, set_up, tear_down) {
     reopen(&(struct http_endpoints_options){.max_connections = 3});
     int fds[3];
     for (int i = 0; i < 3; i++) {
@@ -452,8 +432,7 @@ static void test_full_listener_drops_the_idlest(void **state) {
 }
 
 /* Many pipelined requests for a large answer, and nothing is ever read. */
-static void test_write_stall_is_closed(void **state) {
-    (void)state;
+TEST(test_write_stall_is_closed, set_up, tear_down) {
     reopen(&(struct http_endpoints_options){.write_ms = 100});
     int fd = client_connect(world.port);
     static const char one[] = "GET /metrics HTTP/1.1\r\n\r\n";
@@ -466,8 +445,7 @@ static void test_write_stall_is_closed(void **state) {
     expect(world.port, "/livez", 200, "ok\n");
 }
 
-static void test_status_and_metrics(void **state) {
-    (void)state;
+TEST(test_status_and_metrics, set_up, tear_down) {
     metrics_count_events(world.metrics, world.group.state);
     metrics_count_probe(world.metrics, "nocturnal", "us-east-1", "ok", 12);
     metrics_count_probe(world.metrics, "nocturnal", "us-east-1", "tls", 500);
@@ -492,8 +470,7 @@ static void test_status_and_metrics(void **state) {
     }
 }
 
-static void test_events(void **state) {
-    (void)state;
+TEST(test_events, set_up, tear_down) {
     publish_as(1, NULL);
     http_endpoints_publish_events(world.endpoints, world.group.state);
     uint64_t count = world.group.state->event_count;
@@ -522,8 +499,7 @@ static void test_events(void **state) {
     (void)close(fd);
 }
 
-static void test_event_streams_are_limited(void **state) {
-    (void)state;
+TEST(test_event_streams_are_limited, set_up, tear_down) {
     publish_as(1, NULL);
     int fds[HTTP_EVENT_CLIENT_MAX];
     static const char request[] = "GET /events HTTP/1.1\r\n\r\n";
@@ -542,8 +518,7 @@ static void test_event_streams_are_limited(void **state) {
 
 /* Views and events are exchanged as fast as they can be while a client polls: each answer is one of
  * the two, whole. */
-static void test_publish_while_polled(void **state) {
-    (void)state;
+TEST(test_publish_while_polled, set_up, tear_down) {
     publish_as(1, NULL);
     int fd = client_connect(world.port);
     static const char request[] = "GET /leader HTTP/1.1\r\n\r\nGET /status HTTP/1.1\r\n\r\n";
@@ -560,8 +535,7 @@ static void test_publish_while_polled(void **state) {
     (void)close(fd);
 }
 
-static void test_bad_addresses(void **state) {
-    (void)state;
+TEST(test_bad_addresses, set_up, tear_down) {
     struct http_endpoints *other = NULL;
     struct error error;
     struct http_endpoints_options options = {.clock = &test_clock, .http_host = "localhost"};
@@ -573,34 +547,7 @@ static void test_bad_addresses(void **state) {
     assert_null(other);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void) {
     (void)alarm(120);
-    const struct CMUnitTest tests[] = {
-        CASE(test_nothing_published),
-        CASE(test_answers),
-        CASE(test_lease),
-        CASE(test_observed_primary),
-        CASE(test_public_listener),
-        CASE(test_replay_shows_nothing),
-        CASE(test_no_quorum_holds_answers),
-        CASE(test_headers),
-        CASE(test_methods),
-        CASE(test_malformed),
-        CASE(test_bodies_are_ignored),
-        CASE(test_pipeline),
-        CASE(test_byte_by_byte),
-        CASE(test_http_1_0),
-        CASE(test_slow_loris),
-        CASE(test_idle_is_closed),
-        CASE(test_full_listener_drops_the_idlest),
-        CASE(test_write_stall_is_closed),
-        CASE(test_status_and_metrics),
-        CASE(test_events),
-        CASE(test_event_streams_are_limited),
-        CASE(test_publish_while_polled),
-        CASE(test_bad_addresses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run_all(NULL, NULL);
 }

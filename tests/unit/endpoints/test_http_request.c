@@ -1,13 +1,10 @@
 /* The request parser alone: any cut of the bytes gives the same request, and damage of any kind
  * ends in a refusal or in waiting for more, within the limits. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "endpoints/endpoints.h"
 #include "base/text.h"
 #include "request.h"
@@ -42,8 +39,7 @@ static size_t feed(struct http_request *request, const char *bytes, size_t size,
     return taken;
 }
 
-static void test_any_cut(void **state) {
-    (void)state;
+TEST(test_any_cut) {
     for (size_t i = 0; i < ARRAY_LENGTH(examples); i++) {
         static struct http_request whole;
         static struct http_request cut;
@@ -62,8 +58,7 @@ static void test_any_cut(void **state) {
     }
 }
 
-static void test_what_is_read(void **state) {
-    (void)state;
+TEST(test_what_is_read) {
     static struct http_request request;
     (void)feed(&request, examples[1], strlen(examples[1]), 1000);
     assert_int_equal(request.verb, HTTP_VERB_HEAD);
@@ -78,8 +73,7 @@ static void test_what_is_read(void **state) {
 }
 
 /* An id that is too long is none, also when its beginning came alone and would have been one. */
-static void test_long_event_id(void **state) {
-    (void)state;
+TEST(test_long_event_id) {
     static struct http_request request;
     static const char text[] =
         "GET /events HTTP/1.1\r\nLast-Event-ID: 4711471147114711471147114711\r\n\r\n";
@@ -91,8 +85,7 @@ static void test_long_event_id(void **state) {
 }
 
 /* The next request of a pipeline is left where it begins. */
-static void test_stops_behind_its_end(void **state) {
-    (void)state;
+TEST(test_stops_behind_its_end) {
     static struct http_request request;
     for (size_t i = 0; i < ARRAY_LENGTH(examples); i++) {
         char two[512];
@@ -102,8 +95,7 @@ static void test_stops_behind_its_end(void **state) {
     }
 }
 
-static void test_damage(void **state) {
-    (void)state;
+TEST(test_damage) {
     static struct http_request request;
     seed = 20261123;
     print_message("seed %u\n", seed);
@@ -139,8 +131,7 @@ static void test_damage(void **state) {
 }
 
 /* However it comes, a request is over within its limits. */
-static void test_endless(void **state) {
-    (void)state;
+TEST(test_endless) {
     static const char *const beginnings[] = {
         "GET /",
         "GET / HTTP/1.1\r\nX: ",
@@ -171,10 +162,5 @@ static int configure(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_any_cut),       cmocka_unit_test(test_what_is_read),
-        cmocka_unit_test(test_long_event_id), cmocka_unit_test(test_stops_behind_its_end),
-        cmocka_unit_test(test_damage),        cmocka_unit_test(test_endless),
-    };
-    return cmocka_run_group_tests(tests, configure, NULL);
+    return test_run_all(configure, NULL);
 }

@@ -1,12 +1,9 @@
 /* The page of metrics; and it and the documents with everything at its limit. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "endpoints/metrics.h"
 #include "endpoints/view.h"
 #include "base/text.h"
@@ -56,8 +53,7 @@ static void check_metrics(char *text) {
     assert_true(families.count > 20);
 }
 
-static void test_metrics(void **state) {
-    (void)state;
+TEST(test_metrics, SHOWN) {
     struct facts facts;
     struct buffer out;
     struct metrics *metrics = metrics_create();
@@ -97,8 +93,7 @@ static void test_metrics(void **state) {
 }
 
 /* 64 services, 16 regions, 9 nodes: both documents within their limits, and soon enough. */
-static void test_at_the_limits(void **state) {
-    (void)state;
+TEST(test_at_the_limits, SHOWN) {
     struct state *s = group.state;
     struct spec *spec = &s->spec;
     spec->region_count = REGION_MAX;
@@ -146,12 +141,4 @@ static void test_at_the_limits(void **state) {
     assert_int_equal(view_find_region(next, service, spec->regions[15].name), 15);
     view_release(next);
     metrics_destroy(metrics);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_metrics),
-        SHOWN(test_at_the_limits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

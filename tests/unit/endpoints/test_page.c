@@ -1,12 +1,9 @@
 /* The paths of the web page, and what its documents withhold. tests/page looks at the page itself.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "endpoints/endpoints.h"
 #include "explain/page.h"
@@ -23,8 +20,7 @@ static struct http_answer ask(const struct http_scene *scene, const char *path) 
     return answer;
 }
 
-static void test_files_need_no_state_and_are_not_public(void **state) {
-    (void)state;
+TEST(test_files_need_no_state_and_are_not_public) {
     struct http_scene scene = {.view = NULL};
     struct http_answer answer = ask(&scene, "/");
     assert_int_equal(answer.status, 200);
@@ -44,8 +40,7 @@ static void test_files_need_no_state_and_are_not_public(void **state) {
     assert_false(ask(&scene, "/page/group").polls_page);
 }
 
-static void test_only_a_fresh_document_is_served(void **state) {
-    (void)state;
+TEST(test_only_a_fresh_document_is_served, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     struct view *view = view_build(&facts, NULL, NULL);
@@ -90,8 +85,7 @@ static void expect_withheld(json_t *made) {
     keep(made);
 }
 
-static void test_output_and_arguments_are_withheld(void **state) {
-    (void)state;
+TEST(test_output_and_arguments_are_withheld, SHOWN) {
     static const enum run_phase phases[] = {RUN_ASKS, RUN_STOPPED};
     struct facts facts;
     for (size_t i = 0; i < ARRAY_LENGTH(phases); i++) {
@@ -112,22 +106,11 @@ static void test_output_and_arguments_are_withheld(void **state) {
     expect_withheld(document_event_for_http(group.state, group.state->event_count));
 }
 
-static void test_a_question_keeps_its_colon(void **state) {
-    (void)state;
+TEST(test_a_question_keeps_its_colon, SHOWN) {
     struct run *run = fail_a_program(RUN_OPEN);
     struct event *event = &group.state->events[(group.state->event_count - 1) % EVENT_MAX];
     run->steps[1].what = (struct spec_run_step){.kind = RUN_APPROVE, .text = "Careful: go on?"};
     (void)TEXT_COPY(event->detail, "Careful: go on?");
     keep(document_event_for_http(group.state, group.state->event_count));
     expect_text("detail", "Careful: go on?");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_files_need_no_state_and_are_not_public),
-        SHOWN(test_only_a_fresh_document_is_served),
-        SHOWN(test_output_and_arguments_are_withheld),
-        SHOWN(test_a_question_keeps_its_colon),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

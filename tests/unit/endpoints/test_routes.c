@@ -1,11 +1,8 @@
 /* The routing answers that a node stores, and when it may repeat them after a restart. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "endpoints/routes.h"
 #include "endpoints/view.h"
 #include "base/text.h"
@@ -18,8 +15,7 @@
 
 static const struct routes_record record = {{WALL_MS, BOOTTIME_MS}, 40, IN_EAST};
 
-static void test_a_record_is_read_as_written(void **state) {
-    (void)state;
+TEST(test_a_record_is_read_as_written) {
     struct routes_record read;
     struct buffer bytes;
     buffer_init(&bytes, 0);
@@ -34,8 +30,7 @@ static void test_a_record_is_read_as_written(void **state) {
     buffer_finish(&bytes);
 }
 
-static void test_a_file_that_is_cut_short_repeats_nothing(void **state) {
-    (void)state;
+TEST(test_a_file_that_is_cut_short_repeats_nothing) {
     struct buffer bytes;
     buffer_init(&bytes, 0);
     routes_encode(&record, &bytes);
@@ -49,8 +44,7 @@ static void test_a_file_that_is_cut_short_repeats_nothing(void **state) {
     buffer_finish(&bytes);
 }
 
-static void test_when_answers_are_repeated(void **state) {
-    (void)state;
+TEST(test_when_answers_are_repeated) {
     static const struct {
         struct routes_time started;
         const char *logged, *why; /* NULL: they are repeated */
@@ -74,8 +68,7 @@ static void test_when_answers_are_repeated(void **state) {
     }
 }
 
-static void test_answers_tell_a_return_from_a_stay(void **state) {
-    (void)state;
+TEST(test_answers_tell_a_return_from_a_stay, SHOWN) {
     struct buffer before, after;
     buffer_init(&before, 0);
     buffer_init(&after, 0);
@@ -88,8 +81,7 @@ static void test_answers_tell_a_return_from_a_stay(void **state) {
     buffer_finish(&after);
 }
 
-static void test_a_view_from_the_disk(void **state) {
-    (void)state;
+TEST(test_a_view_from_the_disk, SHOWN) {
     static struct lease_facts leases[SERVICE_MAX] = {
         {.region = "us-east-1", .until_ms = INT64_MAX}};
     static struct facts facts;
@@ -110,8 +102,7 @@ static void test_a_view_from_the_disk(void **state) {
     view_release(repeating);
 }
 
-static void test_a_change_waits_for_the_disk(void **state) {
-    (void)state;
+TEST(test_a_change_waits_for_the_disk, SHOWN) {
     static struct facts facts;
     struct service *service = &group.state->services[0];
     scene_facts(&group, 0, &facts);
@@ -128,16 +119,4 @@ static void test_a_change_waits_for_the_disk(void **state) {
     assert_false(view->caught_up);
     view_release(earlier);
     view_release(view);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_record_is_read_as_written),
-        cmocka_unit_test(test_a_file_that_is_cut_short_repeats_nothing),
-        cmocka_unit_test(test_when_answers_are_repeated),
-        SHOWN(test_answers_tell_a_return_from_a_stay),
-        SHOWN(test_a_view_from_the_disk),
-        SHOWN(test_a_change_waits_for_the_disk),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #ifndef TEST_EXECUTOR_TEST_H
 #define TEST_EXECUTOR_TEST_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "scene.h"
 
@@ -72,6 +67,6 @@ static inline struct played_target *the_target(struct scene *scene) {
     return &scene->targets[0];
 }
 
-#define PLAYED(test) cmocka_unit_test_setup_teardown(test, setup_scene, teardown_scene)
+#define PLAYED setup_scene, teardown_scene
 
 #endif

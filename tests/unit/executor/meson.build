@@ -3,7 +3,7 @@ executor_scene = static_library(
   'scene.c',
   '../driver/records.c',
   include_directories: [driver_private_include, include_directories('../core', '../driver', '../http')],
-  dependencies: [executor_dep, expat_dep],
+  dependencies: [executor_dep, expat_dep, cmocka_dep],
 )
 
 foreach name : [

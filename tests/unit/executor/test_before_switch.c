@@ -83,7 +83,7 @@ static int teardown_leader(void **state) {
     return play_teardown(state);
 }
 
-#define LEADING(test) cmocka_unit_test_setup_teardown(test, setup_leader, teardown_leader)
+#define LEADING setup_leader, teardown_leader
 
 /* Both clocks go on, and the leader looks at its runs once. */
 static void look_after(uint64_t time_ms) {
@@ -101,7 +101,7 @@ static void report_program(const struct run *run, uint32_t step, enum run_step_p
     report->program_count = 1;
 }
 
-static void test_the_time_out_stands_still_under_a_pause(void **state) {
+TEST(test_the_time_out_stands_still_under_a_pause, LEADING) {
     struct group *group = *state;
     play_order(group, EXECUTION_FAILOVER, WEST);
     const struct run *run = play_begin_run(group);
@@ -126,9 +126,8 @@ static void test_the_time_out_stands_still_under_a_pause(void **state) {
     assert_int_equal(run->phase, RUN_STOPPED);
 }
 
-static void test_the_time_out_does_not_wait_for_a_request_that_hangs(void **state) {
+TEST(test_the_time_out_does_not_wait_for_a_request_that_hangs, LEADING) {
     struct group *group = leader.group = play_open(WITH_RUNBOOK | WITH_COPIES);
-    (void)state;
     group->state->spec.services[0].runbooks[0].steps[0] = (struct spec_run_step){
         .kind = RUN_SCALE, .text = "app", .copies = 2, .timeout_ms = 2 * RUNBOOK_TIMEOUT_MS};
     play_order(group, EXECUTION_FAILOVER, WEST);
@@ -162,7 +161,7 @@ static const struct run *go_back_while_the_program_runs(struct group *group) {
     return run;
 }
 
-static void test_a_step_waits_until_a_stopped_program_has_ended(void **state) {
+TEST(test_a_step_waits_until_a_stopped_program_has_ended, LEADING) {
     struct group *group = *state;
     const struct run *run = go_back_while_the_program_runs(group);
     group_report(group, EVERYBODY, all_up);
@@ -171,21 +170,11 @@ static void test_a_step_waits_until_a_stopped_program_has_ended(void **state) {
     assert_int_equal(run->steps[0].phase, RUN_STEP_STARTED);
 }
 
-static void test_a_step_does_not_wait_for_a_program_on_a_silent_node(void **state) {
+TEST(test_a_step_does_not_wait_for_a_program_on_a_silent_node, LEADING) {
     struct group *group = *state;
     const struct run *run = go_back_while_the_program_runs(group);
     group_report(group, EVERYBODY, all_up);
     group->state->nodes[WEST].expired = true;
     look_after(0);
     assert_int_equal(run->steps[0].phase, RUN_STEP_STARTED);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEADING(test_the_time_out_stands_still_under_a_pause),
-        LEADING(test_the_time_out_does_not_wait_for_a_request_that_hangs),
-        LEADING(test_a_step_waits_until_a_stopped_program_has_ended),
-        LEADING(test_a_step_does_not_wait_for_a_program_on_a_silent_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@ static int setup_scaled(void **state) {
     return 0;
 }
 
-#define SCALED(test) cmocka_unit_test_setup_teardown(test, setup_scaled, teardown_scene)
+#define SCALED setup_scaled, teardown_scene
 
 static bool has_decided(const struct group *group) {
     return execution_is_open(group_execution(group));
@@ -41,7 +41,7 @@ static void begin_failover(struct scene *scene) {
     begin(scene);
 }
 
-static void test_an_earlier_leader_has_waited_too(void **state) {
+TEST(test_an_earlier_leader_has_waited_too, SCALED) {
     struct scene *scene = *state;
     begin_failover(scene);
     scene_pass_ms(scene, 1000);
@@ -63,7 +63,7 @@ static void test_an_earlier_leader_has_waited_too(void **state) {
 }
 
 /* After most clocks were ahead, committed time stands still, and tells a new leader nothing. */
-static void test_the_wait_as_a_follower_counts(void **state) {
+TEST(test_the_wait_as_a_follower_counts, SCALED) {
     struct scene *scene = *state;
     begin_failover(scene);
     executor_lead(scene->executor, false, scene->group.term);
@@ -80,7 +80,7 @@ static void test_the_wait_as_a_follower_counts(void **state) {
 }
 
 /* Committed time had stood since yesterday when the move was asked for. */
-static void test_a_persons_move_begins_when_it_is_asked_for(void **state) {
+TEST(test_a_persons_move_begins_when_it_is_asked_for, SCALED) {
     struct scene *scene = *state;
     scene->group.wall_ms += 86400000;
     scene_move(scene, 0);
@@ -98,7 +98,7 @@ static void test_a_persons_move_begins_when_it_is_asked_for(void **state) {
 }
 
 /* The group lost its quorum before it had the move: nobody has raised anything meanwhile. */
-static void test_a_move_that_is_committed_late_waits_too(void **state) {
+TEST(test_a_move_that_is_committed_late_waits_too, SCALED) {
     struct scene *scene = *state;
     scene_move(scene, 0);
     scene->group.wall_ms += 2 * READY_WITHIN_MS;
@@ -145,14 +145,14 @@ static bool waits(const struct scene *scene) {
 }
 
 /* The API says so of the standby's two copies, and doesn't show the raise yet. */
-static void test_an_old_obstacle_is_no_verdict(void **state) {
+TEST(test_an_old_obstacle_is_no_verdict, SCALED) {
     struct scene *scene = *state;
     begin_failover(scene);
     play_api(scene, 20000, &stuck, DRIVER_REPLY_ACCEPTED);
     assert_true(waits(scene));
 }
 
-static void test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere(void **state) {
+TEST(test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere, SCALED) {
     struct scene *scene = *state;
     const struct driver_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
     begin_failover(scene);
@@ -165,7 +165,7 @@ static void test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere(void *
 }
 
 /* A quota has room for 11 of 12. */
-static void test_copies_that_come_are_waited_for(void **state) {
+TEST(test_copies_that_come_are_waited_for, SCALED) {
     struct scene *scene = *state;
     struct driver_seen seen = {.holds = true,
                                .copies = {.asked = 12, .ready = 1, .against = "quota"}};
@@ -186,7 +186,7 @@ static void test_copies_that_come_are_waited_for(void **state) {
 }
 
 /* Enough is asked for already, and only Noctua's mark is refused. */
-static void test_copies_come_without_the_right_to_write(void **state) {
+TEST(test_copies_come_without_the_right_to_write, SCALED) {
     struct scene *scene = *state;
     const struct driver_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
     begin_failover(scene);
@@ -197,7 +197,7 @@ static void test_copies_come_without_the_right_to_write(void **state) {
 }
 
 /* The controller is quicker than any look. Attempts that got no answer don't count. */
-static void test_a_number_is_raised_again_three_times(void **state) {
+TEST(test_a_number_is_raised_again_three_times, SCALED) {
     struct scene *scene = *state;
     const struct driver_seen seen = {.copies = {.asked = 2, .ready = 2, .manager = "argocd"}};
     begin_failover(scene);
@@ -211,7 +211,7 @@ static void test_a_number_is_raised_again_three_times(void **state) {
     assert_string_equal(step->detail, "argocd sets the number back to 2, and wins: raise it there");
 }
 
-static void test_a_target_that_backed_off_is_woken(void **state) {
+TEST(test_a_target_that_backed_off_is_woken, SCALED) {
     struct scene *scene = *state;
     struct driver_seen raised = stuck;
     raised.holds = true;
@@ -227,7 +227,7 @@ static void test_a_target_that_backed_off_is_woken(void **state) {
     assert_int_equal(scene_step(scene, 0, SCALE)->attempts, 5);
 }
 
-static void test_what_is_forbidden_is_asked_for_seldom(void **state) {
+TEST(test_what_is_forbidden_is_asked_for_seldom, SCALED) {
     struct scene *scene = *state;
     begin_failover(scene);
     play_api(scene, 600000, &stuck, DRIVER_REPLY_REFUSED);
@@ -258,7 +258,7 @@ static void tick_after(struct scene *scene, uint64_t ms) {
 static const struct driver_seen all_ready = {
     .holds = true, .copies = {.asked = 12, .ready = 12, .floor = NONE_INDEX}};
 
-static void test_a_cold_standby_is_waited_for_until_its_checks_pass(void **state) {
+TEST(test_a_cold_standby_is_waited_for_until_its_checks_pass, SCALED) {
     struct scene *scene = *state;
     begin_cold_failover(scene);
     play_api(scene, 5000, &all_ready, DRIVER_REPLY_ACCEPTED);
@@ -272,7 +272,7 @@ static void test_a_cold_standby_is_waited_for_until_its_checks_pass(void **state
 }
 
 /* Unlike a warm one, also when its API refuses: nothing would answer users there. */
-static void test_a_cold_standby_takes_over_late_from_a_dead_region(void **state) {
+TEST(test_a_cold_standby_takes_over_late_from_a_dead_region, SCALED) {
     struct scene *scene = *state;
     begin_cold_failover(scene);
     play_api(scene, READY_WITHIN_MS - 2000, &stuck, DRIVER_REPLY_REFUSED);
@@ -283,7 +283,7 @@ static void test_a_cold_standby_takes_over_late_from_a_dead_region(void **state)
     assert_int_equal(group_service(&scene->group)->active, WEST);
 }
 
-static void test_a_cold_standby_that_fails_takes_no_users_from_a_living_region(void **state) {
+TEST(test_a_cold_standby_that_fails_takes_no_users_from_a_living_region, SCALED) {
     struct scene *scene = *state;
     begin_cold_failover(scene);
     survivors_see(scene, EAST, OPINION_UP);
@@ -301,7 +301,7 @@ static void on_watch_closed(void *context) {
 }
 
 /* A rolling update runs 15 for a while, where 12 are asked for. */
-static void test_pods_in_excess_are_no_peak(void **state) {
+TEST(test_pods_in_excess_are_no_peak, SCALED) {
     struct scene *scene = *state;
     bool closed = false;
     const struct driver_seen rolling = {.copies = {.asked = 12, .ready = 15, .floor = NONE_INDEX}};
@@ -323,25 +323,4 @@ static void test_pods_in_excess_are_no_peak(void **state) {
     while (!closed) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SCALED(test_an_earlier_leader_has_waited_too),
-        SCALED(test_the_wait_as_a_follower_counts),
-        SCALED(test_a_persons_move_begins_when_it_is_asked_for),
-        SCALED(test_a_move_that_is_committed_late_waits_too),
-        SCALED(test_an_old_obstacle_is_no_verdict),
-        SCALED(test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere),
-        SCALED(test_copies_that_come_are_waited_for),
-        SCALED(test_copies_come_without_the_right_to_write),
-        SCALED(test_a_number_is_raised_again_three_times),
-        SCALED(test_a_target_that_backed_off_is_woken),
-        SCALED(test_what_is_forbidden_is_asked_for_seldom),
-        SCALED(test_a_cold_standby_is_waited_for_until_its_checks_pass),
-        SCALED(test_a_cold_standby_takes_over_late_from_a_dead_region),
-        SCALED(test_a_cold_standby_that_fails_takes_no_users_from_a_living_region),
-        SCALED(test_pods_in_excess_are_no_peak),
-    };
-    return cmocka_run_group_tests_name("executor capacity", tests, NULL, NULL);
 }

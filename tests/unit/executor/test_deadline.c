@@ -77,13 +77,11 @@ static void expect_attempts(enum step_kind kind, uint64_t look_timeouts) {
     }
 }
 
-static void test_a_forced_config_after_a_look(void **state) {
-    (void)state;
+TEST(test_a_forced_config_after_a_look) {
     expect_attempts(STEP_FORCE, LOOK_TIMEOUTS);
 }
 
-static void test_a_config_after_a_look(void **state) {
-    (void)state;
+TEST(test_a_config_after_a_look) {
     expect_attempts(STEP_PREFER, LOOK_TIMEOUTS);
 }
 
@@ -100,9 +98,8 @@ static void promote_behind_a_config(struct scene *scene) {
     assert_int_equal(scene->request_count, 2);
 }
 
-static void test_no_thaw_spoils_a_handover(void **state) {
+TEST(test_no_thaw_spoils_a_handover) {
     static struct scene scene;
-    (void)state;
     promote_behind_a_config(&scene);
     scene_answer(&scene, scene_read(&scene));
     assert_int_equal(scene_proposal(&scene, COMMAND_OUTCOME)->command.step.outcome, STEP_DONE);
@@ -112,10 +109,9 @@ static void test_no_thaw_spoils_a_handover(void **state) {
 }
 
 /* Each failed handover has stopped the writes. In the pause, `status` keeps the reason. */
-static void test_handovers_that_fail_become_rarer(void **state) {
+TEST(test_handovers_that_fail_become_rarer) {
     static const uint64_t pauses_ms[] = {10000, 20000, 40000, 40000};
     static struct scene scene;
-    (void)state;
     open_intended(&scene, STEP_PROMOTE, 1000);
     scene.asks_step_down = true;
     scene_commit(&scene, COMMAND_ATTEMPT);
@@ -140,10 +136,9 @@ static void test_handovers_that_fail_become_rarer(void **state) {
 
 /* `prefer` ends once the members elsewhere may stand again: the set has no others to elect, should
  * the new region fail. A member that can't be told holds nothing up. */
-static void test_the_others_are_unfrozen_behind_a_config(void **state) {
+TEST(test_the_others_are_unfrozen_behind_a_config) {
     static const enum driver_reply replies[] = {DRIVER_REPLY_ACCEPTED, DRIVER_REPLY_NOT_SENT};
     static struct scene scene;
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(replies); i++) {
         promote_behind_a_config(&scene);
         scene_reply(&scene, scene.requests[1], DRIVER_REPLY_ACCEPTED, "");
@@ -164,24 +159,21 @@ static void test_the_others_are_unfrozen_behind_a_config(void **state) {
     }
 }
 
-static void test_a_promotion_and_a_write_after_a_look(void **state) {
-    (void)state;
+TEST(test_a_promotion_and_a_write_after_a_look) {
     expect_attempts(STEP_PROMOTE, LOOK_TIMEOUTS);
     expect_attempts(STEP_WRITE, LOOK_TIMEOUTS);
 }
 
 /* The service has a set; what goes to its zone has nothing to do with that. */
-static void test_records_without_one(void **state) {
-    (void)state;
+TEST(test_records_without_one) {
     expect_attempts(STEP_DNS, 0);
 }
 
 /* Too late to be sent: of a forced config that was the only attempt, so that it ends here, and
  * nobody waits for what never left. Any other is looked at first. */
-static void test_an_attempt_that_took_too_long_to_commit(void **state) {
+TEST(test_an_attempt_that_took_too_long_to_commit) {
     static const enum step_kind kinds[] = {STEP_FORCE, STEP_PREFER};
     static struct scene scene;
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
         open_intended(&scene, kinds[i], 1000);
         struct played_proposal *attempt = scene_proposal(&scene, COMMAND_ATTEMPT);
@@ -221,23 +213,7 @@ static void expect_burn(enum step_kind kind, uint64_t look_timeouts) {
     }
 }
 
-static void test_burns_alike(void **state) {
-    (void)state;
+TEST(test_burns_alike) {
     expect_burn(STEP_PREFER, LOOK_TIMEOUTS);
     expect_burn(STEP_DNS, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_forced_config_after_a_look),
-        cmocka_unit_test(test_a_config_after_a_look),
-        cmocka_unit_test(test_no_thaw_spoils_a_handover),
-        cmocka_unit_test(test_handovers_that_fail_become_rarer),
-        cmocka_unit_test(test_the_others_are_unfrozen_behind_a_config),
-        cmocka_unit_test(test_a_promotion_and_a_write_after_a_look),
-        cmocka_unit_test(test_records_without_one),
-        cmocka_unit_test(test_burns_alike),
-        cmocka_unit_test(test_an_attempt_that_took_too_long_to_commit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* What the executor takes for a proof, and how the leader behaves when its word isn't taken: the
  * real executor and leader over a core state, with a target and a log that are played here. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "executor/executor.h"
 #include "executor/leader.h"
@@ -214,10 +210,9 @@ static void resolve(struct scene *scene) {
 
 /* Another leader burnt the fence, and its change may still be forgotten by the target: that the
  * attempt's change is in sync says nothing about that. So one more change, of our own, must be. */
-static void test_burn_is_not_proved_by_the_attempt(void **state) {
+TEST(test_burn_is_not_proved_by_the_attempt) {
     struct scene scene;
     char eid[EID_SIZE];
-    (void)state;
     scene_open(&scene);
     open_closing_step(&scene, eid);
     fence_format_void(scene.fence, scene.group.state->cluster, eid);
@@ -239,10 +234,9 @@ static void test_burn_is_not_proved_by_the_attempt(void **state) {
 }
 
 /* The attempt landed in front of the burn, and its own change is in sync: that is enough. */
-static void test_attempt_proves_itself(void **state) {
+TEST(test_attempt_proves_itself) {
     struct scene scene;
     char eid[EID_SIZE];
-    (void)state;
     scene_open(&scene);
     open_closing_step(&scene, eid);
     fence_format(scene.fence, scene.group.state->cluster, eid);
@@ -255,10 +249,9 @@ static void test_attempt_proves_itself(void **state) {
 
 /* A later incarnation of the group owns the target: no intent can ever be taken, and this group
  * must not go on deciding. */
-static void test_fence_of_a_later_incarnation(void **state) {
+TEST(test_fence_of_a_later_incarnation) {
     struct scene scene;
     struct command_step fields = {.step = 0};
-    (void)state;
     scene_open(&scene);
     assert_int_equal(group_move(&scene.group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_step(&scene.group, COMMAND_SWITCH, &fields), CORE_OK);
@@ -299,29 +292,16 @@ static void say_again(struct scene *scene, enum reply reply) {
     run_until(scene, has_closed);
 }
 
-static void test_refused_leader_pauses(void **state) {
+TEST(test_refused_leader_pauses) {
     struct scene scene;
-    (void)state;
     scene_open(&scene);
     say_again(&scene, REPLY_REFUSE);
     scene_close(&scene);
 }
 
-static void test_leader_that_is_not_heard_pauses(void **state) {
+TEST(test_leader_that_is_not_heard_pauses) {
     struct scene scene;
-    (void)state;
     scene_open(&scene);
     say_again(&scene, REPLY_NOT_LEADER);
     scene_close(&scene);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_burn_is_not_proved_by_the_attempt),
-        cmocka_unit_test(test_attempt_proves_itself),
-        cmocka_unit_test(test_fence_of_a_later_incarnation),
-        cmocka_unit_test(test_refused_leader_pauses),
-        cmocka_unit_test(test_leader_that_is_not_heard_pauses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,7 +48,7 @@ static const struct inspection *found(const struct looking *looking) {
     return inspector_find(looking->inspector, "nocturnal", "Z1");
 }
 
-static void test_all_is_right(void **state) {
+TEST(test_all_is_right, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     begin(&looking, scene);
@@ -58,7 +58,7 @@ static void test_all_is_right(void **state) {
     end(&looking);
 }
 
-static void test_what_somebody_else_changed(void **state) {
+TEST(test_what_somebody_else_changed, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_set_address(the_target(scene), "198.51.100.7");
@@ -76,7 +76,7 @@ static uint8_t stray_zones(const struct looking *looking, uint32_t region) {
     return zones[0][region];
 }
 
-static void test_only_records_of_a_region_may_be_repaired(void **state) {
+TEST(test_only_records_of_a_region_may_be_repaired, PLAYED) {
     struct scene *scene = *state;
     static const char *const addresses[] = {"192.0.2.1", "198.51.100.7", "192.0.2.2"};
     for (size_t i = 0; i < ARRAY_LENGTH(addresses); i++) {
@@ -93,7 +93,7 @@ static void test_only_records_of_a_region_may_be_repaired(void **state) {
     }
 }
 
-static void test_records_of_another_region(void **state) {
+TEST(test_records_of_another_region, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_set_address(the_target(scene), "192.0.2.2");
@@ -115,7 +115,7 @@ static void release_the_dns_step(struct scene *scene) {
     scene_reply(scene, scene_send(scene), DRIVER_REPLY_UNKNOWN, "");
 }
 
-static void test_a_released_step_excuses_nothing(void **state) {
+TEST(test_a_released_step_excuses_nothing, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     release_the_dns_step(scene);
@@ -127,7 +127,7 @@ static void test_a_released_step_excuses_nothing(void **state) {
 }
 
 /* Nobody has seen them written, and nobody can look. */
-static void test_a_released_step_of_a_zone_that_cannot_be_read(void **state) {
+TEST(test_a_released_step_of_a_zone_that_cannot_be_read, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     release_the_dns_step(scene);
@@ -139,7 +139,7 @@ static void test_a_released_step_of_a_zone_that_cannot_be_read(void **state) {
     end(&looking);
 }
 
-static void test_elsewhere_without_a_fence(void **state) {
+TEST(test_elsewhere_without_a_fence, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_set_address(the_target(scene), "192.0.2.2");
@@ -154,11 +154,10 @@ static void test_elsewhere_without_a_fence(void **state) {
 }
 
 /* A move that can't end must not hide what befalls the others. */
-static void test_another_service_is_stuck(void **state) {
+TEST(test_another_service_is_stuck) {
     static struct scene scene;
     struct looking looking;
     struct spec *spec = spec_example();
-    (void)state;
     (void)spec_add_service(spec, "reports");
     scene_open_with(&scene, spec);
     free(spec);
@@ -179,7 +178,7 @@ static void test_another_service_is_stuck(void **state) {
     scene_close(&scene);
 }
 
-static void test_a_fence_that_is_gone(void **state) {
+TEST(test_a_fence_that_is_gone, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     the_target(scene)->fence_present = false;
@@ -191,7 +190,7 @@ static void test_a_fence_that_is_gone(void **state) {
 }
 
 /* The group's disks were put back from older copies: its targets know more than it. */
-static void test_a_fence_that_is_newer_than_the_group(void **state) {
+TEST(test_a_fence_that_is_newer_than_the_group, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     uint64_t epochs[SERVICE_MAX];
@@ -210,7 +209,7 @@ static void test_a_fence_that_is_newer_than_the_group(void **state) {
 }
 
 /* Its adoption must go above them; nothing is said of it yet. */
-static void test_fences_of_what_is_not_adopted(void **state) {
+TEST(test_fences_of_what_is_not_adopted, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     uint64_t epochs[SERVICE_MAX];
@@ -245,7 +244,7 @@ static const struct inspection *found_of_set(const struct looking *looking) {
     return inspector_find(looking->inspector, "nocturnal", INSPECTION_SET);
 }
 
-static void test_the_fence_of_a_replica_set(void **state) {
+TEST(test_the_fence_of_a_replica_set, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_answer(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE));
@@ -255,7 +254,7 @@ static void test_the_fence_of_a_replica_set(void **state) {
 }
 
 /* The service was adopted before its spec got the set: every move's `prefer` would be refused. */
-static void test_a_replica_set_without_a_fence(void **state) {
+TEST(test_a_replica_set_without_a_fence, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
@@ -264,7 +263,7 @@ static void test_a_replica_set_without_a_fence(void **state) {
     end(&looking);
 }
 
-static void test_a_new_config_is_read_at_once(void **state) {
+TEST(test_a_new_config_is_read_at_once, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     struct played_request *read = begin_with_a_set(&looking, scene, ADOPTED_FENCE);
@@ -287,7 +286,7 @@ static void test_a_new_config_is_read_at_once(void **state) {
     end(&looking);
 }
 
-static void test_a_fence_that_vanishes_again(void **state) {
+TEST(test_a_fence_that_vanishes_again, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene->group.state->services[0].set_fence_restored = true;
@@ -297,7 +296,7 @@ static void test_a_fence_that_vanishes_again(void **state) {
     end(&looking);
 }
 
-static void test_a_set_with_the_fence_of_another_service(void **state) {
+TEST(test_a_set_with_the_fence_of_another_service, PLAYED) {
     struct scene *scene = *state;
     struct state *s = scene->group.state;
     struct looking looking;
@@ -313,7 +312,7 @@ static void test_a_set_with_the_fence_of_another_service(void **state) {
 }
 
 /* Nothing that Noctua does takes such tags back: a person must look first. */
-static void test_a_replica_set_with_two_fences(void **state) {
+TEST(test_a_replica_set_with_two_fences, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_fail_read(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE), ERROR_CONFLICT,
@@ -325,7 +324,7 @@ static void test_a_replica_set_with_two_fences(void **state) {
 
 /* Whom a forced config had left out are back with the config from before it: no step follows on
  * that one, so people hear of it before a move needs it. */
-static void test_the_old_side_of_a_forced_config(void **state) {
+TEST(test_the_old_side_of_a_forced_config, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene->group.state->services[0].forced_epoch = 2;
@@ -338,7 +337,7 @@ static void test_the_old_side_of_a_forced_config(void **state) {
     end(&looking);
 }
 
-static void test_a_replica_set_that_hangs(void **state) {
+TEST(test_a_replica_set_that_hangs, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     scene_fail_read(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE), ERROR_UNAVAILABLE,
@@ -347,7 +346,7 @@ static void test_a_replica_set_that_hangs(void **state) {
     end(&looking);
 }
 
-static void test_a_zone_that_cannot_be_read(void **state) {
+TEST(test_a_zone_that_cannot_be_read, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     begin(&looking, scene);
@@ -358,7 +357,7 @@ static void test_a_zone_that_cannot_be_read(void **state) {
 
 /* Found by the simulator: a node ends, and the replica with its state goes before the driver has
  * cancelled the reading. */
-static void test_it_ends_while_a_reading_is_under_way(void **state) {
+TEST(test_it_ends_while_a_reading_is_under_way, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     begin(&looking, scene);
@@ -372,7 +371,7 @@ static void test_it_ends_while_a_reading_is_under_way(void **state) {
 }
 
 /* What was read while a move began says nothing of what it leaves behind. */
-static void test_a_move_makes_a_reading_void(void **state) {
+TEST(test_a_move_makes_a_reading_void, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     begin(&looking, scene);
@@ -384,7 +383,7 @@ static void test_a_move_makes_a_reading_void(void **state) {
 }
 
 /* A switchover that waits for capacity has its epoch already, and has changed no record yet. */
-static void test_a_reading_ends_with_the_preparation(void **state) {
+TEST(test_a_reading_ends_with_the_preparation, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
     struct group *group = &scene->group;
@@ -396,33 +395,4 @@ static void test_a_reading_ends_with_the_preparation(void **state) {
     group_carry_out(group);
     assert_false(inspection_is_current(found(&looking), group_service(group)));
     end(&looking);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAYED(test_all_is_right),
-        PLAYED(test_what_somebody_else_changed),
-        PLAYED(test_records_of_another_region),
-        PLAYED(test_only_records_of_a_region_may_be_repaired),
-        PLAYED(test_a_released_step_excuses_nothing),
-        PLAYED(test_a_released_step_of_a_zone_that_cannot_be_read),
-        PLAYED(test_elsewhere_without_a_fence),
-        cmocka_unit_test(test_another_service_is_stuck),
-        PLAYED(test_a_fence_that_is_gone),
-        PLAYED(test_a_fence_that_is_newer_than_the_group),
-        PLAYED(test_fences_of_what_is_not_adopted),
-        PLAYED(test_the_fence_of_a_replica_set),
-        PLAYED(test_a_replica_set_without_a_fence),
-        PLAYED(test_a_new_config_is_read_at_once),
-        PLAYED(test_a_fence_that_vanishes_again),
-        PLAYED(test_a_set_with_the_fence_of_another_service),
-        PLAYED(test_a_replica_set_with_two_fences),
-        PLAYED(test_the_old_side_of_a_forced_config),
-        PLAYED(test_a_replica_set_that_hangs),
-        PLAYED(test_a_zone_that_cannot_be_read),
-        PLAYED(test_it_ends_while_a_reading_is_under_way),
-        PLAYED(test_a_move_makes_a_reading_void),
-        PLAYED(test_a_reading_ends_with_the_preparation),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

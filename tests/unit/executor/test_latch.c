@@ -21,7 +21,7 @@ static int setup_latched(void **state) {
     return 0;
 }
 
-#define LATCHED(test) cmocka_unit_test_setup_teardown(test, setup_latched, teardown_scene)
+#define LATCHED setup_latched, teardown_scene
 
 static struct played_target *zone_of(struct scene *scene) {
     return scene_target(scene, "nocturnal", "Z1");
@@ -47,7 +47,7 @@ static const struct execution *execution_of(const struct scene *scene) {
 }
 
 /* What it is for: the control plane of records is dead, and traffic moves. */
-static void test_a_dead_control_plane(void **state) {
+TEST(test_a_dead_control_plane, LATCHED) {
     struct scene *scene = *state;
     records_make_state(HALVES(HOME, STANDBY), &zone_of(scene)->state);
     zone_of(scene)->dead = true;
@@ -62,7 +62,7 @@ static void test_a_dead_control_plane(void **state) {
     assert_records(scene, HALVES(STANDBY, STANDBY));
 }
 
-static void test_a_latch_that_is_not_there_yet(void **state) {
+TEST(test_a_latch_that_is_not_there_yet, LATCHED) {
     struct scene *scene = *state;
     scene_move(scene, 0);
     scene_turn(scene);
@@ -75,7 +75,7 @@ static void test_a_latch_that_is_not_there_yet(void **state) {
 }
 
 /* ... or of which nobody has the rights yet: that is believed after a while. */
-static void test_a_latch_that_denies(void **state) {
+TEST(test_a_latch_that_denies, LATCHED) {
     struct scene *scene = *state;
     latch_of(scene)->dead = true;
     scene_move(scene, 0);
@@ -88,7 +88,7 @@ static void test_a_latch_that_denies(void **state) {
     assert_int_equal(execution_of(scene)->result, RESULT_DONE);
 }
 
-static void test_preparing(void **state) {
+TEST(test_preparing, LATCHED) {
     struct scene *scene = *state;
     ask(scene, EXECUTION_PREPARE); /* the records aren't pairs yet */
     assert_int_equal(execution_of(scene)->result, RESULT_STOPPED);
@@ -104,7 +104,7 @@ static void test_preparing(void **state) {
 }
 
 /* Armed, it would move traffic at once. */
-static void test_an_object_that_evicts_is_not_armed(void **state) {
+TEST(test_an_object_that_evicts_is_not_armed, LATCHED) {
     struct scene *scene = *state;
     records_make_state(HALVES(HOME, HOME), &zone_of(scene)->state);
     latch_state_write(true, "us-east-1", "1", &latch_of(scene)->state);
@@ -119,7 +119,7 @@ static void test_an_object_that_evicts_is_not_armed(void **state) {
     assert_false(latch_state_evicts(&latch_of(scene)->state));
 }
 
-static void test_the_first_object(void **state) {
+TEST(test_the_first_object, LATCHED) {
     struct scene *scene = *state;
     latch_of(scene)->fence_present = false;
     latch_of(scene)->state.size_bytes = 0;
@@ -174,7 +174,7 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
     }
 }
 
-static void test_what_is_right(void **state) {
+TEST(test_what_is_right, LATCHED) {
     struct scene *scene = *state;
     struct inspection zone, latch;
     inspect(scene, &zone, &latch);
@@ -191,7 +191,7 @@ static void test_what_is_right(void **state) {
     assert_true(zone.are_pairs && zone.is_armed);
 }
 
-static void test_what_is_wrong(void **state) {
+TEST(test_what_is_wrong, LATCHED) {
     struct scene *scene = *state;
     struct inspection zone, latch;
     records_make_state(HALVES(STANDBY, STANDBY), &zone_of(scene)->state);
@@ -235,8 +235,7 @@ static void assert_stage(enum latch_stage stage, const char *words) {
     make_found();
 }
 
-static void test_stages(void **state) {
-    (void)state;
+TEST(test_stages) {
     make_found();
     assert_stage(LATCH_MAY_BE_ARMED, "");
     found.are_armed[0] = true;
@@ -267,19 +266,4 @@ static void test_stages(void **state) {
     assert_stage(LATCH_WAITS, "3 of 16 checkers have looked");
     (void)TEXT_COPY(found.checks.move.wrong, "Disabled");
     assert_stage(LATCH_WAITS, "Disabled of the health check `move` (m) was changed");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LATCHED(test_a_dead_control_plane),
-        LATCHED(test_a_latch_that_is_not_there_yet),
-        LATCHED(test_a_latch_that_denies),
-        LATCHED(test_preparing),
-        LATCHED(test_an_object_that_evicts_is_not_armed),
-        LATCHED(test_the_first_object),
-        LATCHED(test_what_is_right),
-        LATCHED(test_what_is_wrong),
-        cmocka_unit_test(test_stages),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,7 +85,9 @@ static struct report report_of(uint64_t node_id, uint64_t boot, uint64_t sequenc
     return (struct report){.node_id = node_id, .boot = boot, .sequence = sequence};
 }
 
-static void test_only_the_newest_report_is_kept(void **state) {
+#define LED setup_led, teardown_led
+
+TEST(test_only_the_newest_report_is_kept, LED) {
     struct led *led = *state;
     static const struct {
         uint64_t boot, sequence;
@@ -110,7 +112,7 @@ static void test_only_the_newest_report_is_kept(void **state) {
     }
 }
 
-static void test_reports_stand_in_their_nodes_place(void **state) {
+TEST(test_reports_stand_in_their_nodes_place, LED) {
     struct led *led = *state;
     struct report third = report_of(3, 1, 1);
     struct report stranger = report_of(77, 1, 1);
@@ -126,7 +128,7 @@ static void test_reports_stand_in_their_nodes_place(void **state) {
     assert_true(input.self_id == 2 && input.term == led->scene.group.term);
 }
 
-static void test_a_new_term_knows_nothing(void **state) {
+TEST(test_a_new_term_knows_nothing, LED) {
     struct led *led = *state;
     struct policy_input input;
     assert_non_null(await(led, COMMAND_TICK, WITHOUT_EAST, east_is_down, 20));
@@ -152,7 +154,7 @@ static void test_a_new_term_knows_nothing(void **state) {
     assert_true(input.tick_proposed_ms == 0 && leader_tick_proposed_ms(led->leader) == 0);
 }
 
-static void test_silence_expires(void **state) {
+TEST(test_silence_expires, LED) {
     struct led *led = *state;
     report(led, EVERYBODY, up);
     turn(led);
@@ -170,7 +172,7 @@ static void test_silence_expires(void **state) {
 }
 
 /* The next judgement rests on what the last one's entries did. */
-static void test_no_round_while_proposals_are_open(void **state) {
+TEST(test_no_round_while_proposals_are_open, LED) {
     struct led *led = *state;
     report(led, EVERYBODY, east_is_down);
     turn(led);
@@ -195,7 +197,7 @@ static void test_no_round_while_proposals_are_open(void **state) {
     assert_int_equal(led->scene.proposals[0]->command.kind, COMMAND_TICK);
 }
 
-static void test_what_was_lost_is_said_again(void **state) {
+TEST(test_what_was_lost_is_said_again, LED) {
     struct led *led = *state;
     report(led, EVERYBODY, east_is_down);
     turn(led);
@@ -212,7 +214,7 @@ static void test_what_was_lost_is_said_again(void **state) {
     assert_int_equal(led->scene.proposal_count, 3);
 }
 
-static void test_ticks_count_from_their_proposal(void **state) {
+TEST(test_ticks_count_from_their_proposal, LED) {
     struct led *led = *state;
     struct played_proposal *tick = await(led, COMMAND_TICK, WITHOUT_EAST, east_is_down, 20);
     assert_non_null(tick);
@@ -228,7 +230,7 @@ static void test_ticks_count_from_their_proposal(void **state) {
     assert_true(input.tick_proposed_ms == proposed_ms);
 }
 
-static void test_ticks_of_unknown_fate_dont_count(void **state) {
+TEST(test_ticks_of_unknown_fate_dont_count, LED) {
     struct led *led = *state;
     struct played_proposal *tick = await(led, COMMAND_TICK, WITHOUT_EAST, east_is_down, 20);
     assert_non_null(tick);
@@ -237,7 +239,7 @@ static void test_ticks_of_unknown_fate_dont_count(void **state) {
     assert_true(leader_tick_proposed_ms(led->leader) == 0);
 }
 
-static void test_refused_ticks_dont_count(void **state) {
+TEST(test_refused_ticks_dont_count, LED) {
     struct led *led = *state;
     struct played_proposal *tick = await(led, COMMAND_TICK, WITHOUT_EAST, east_is_down, 20);
     assert_non_null(tick);
@@ -248,7 +250,7 @@ static void test_refused_ticks_dont_count(void **state) {
     assert_true(leader_tick_proposed_ms(led->leader) == 0);
 }
 
-static void test_ticks_of_an_earlier_term_dont_count(void **state) {
+TEST(test_ticks_of_an_earlier_term_dont_count, LED) {
     struct led *led = *state;
     struct played_proposal *tick = await(led, COMMAND_TICK, WITHOUT_EAST, east_is_down, 20);
     assert_non_null(tick);
@@ -262,7 +264,7 @@ static void test_ticks_of_an_earlier_term_dont_count(void **state) {
 }
 
 /* From suspicion to the move, by rounds of policy alone, and within what the spec says. */
-static void test_a_dead_region_is_left(void **state) {
+TEST(test_a_dead_region_is_left, LED) {
     struct led *led = *state;
     struct played_proposal *decide = await(led, COMMAND_DECIDE, WITHOUT_EAST, east_is_down, 60);
     assert_non_null(decide);
@@ -294,7 +296,7 @@ static void test_a_dead_region_is_left(void **state) {
 }
 
 /* The timer brings the next round also when nobody pokes. */
-static void test_rounds_come_by_themselves(void **state) {
+TEST(test_rounds_come_by_themselves, LED) {
     struct led *led = *state;
     report(led, EVERYBODY, up);
     turn(led);
@@ -306,7 +308,7 @@ static void test_rounds_come_by_themselves(void **state) {
     (void)scene_proposal(&led->scene, COMMAND_EXPIRE);
 }
 
-static void test_close_waits_for_proposals(void **state) {
+TEST(test_close_waits_for_proposals, LED) {
     struct led *led = *state;
     report(led, EVERYBODY, east_is_down);
     turn(led);
@@ -327,25 +329,4 @@ static void test_close_waits_for_proposals(void **state) {
     }
     assert_true(led->closed);
     assert_int_equal(led->scene.proposal_count, 0);
-}
-
-#define LED(test) cmocka_unit_test_setup_teardown(test, setup_led, teardown_led)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LED(test_only_the_newest_report_is_kept),
-        LED(test_reports_stand_in_their_nodes_place),
-        LED(test_a_new_term_knows_nothing),
-        LED(test_silence_expires),
-        LED(test_no_round_while_proposals_are_open),
-        LED(test_what_was_lost_is_said_again),
-        LED(test_ticks_count_from_their_proposal),
-        LED(test_ticks_of_unknown_fate_dont_count),
-        LED(test_refused_ticks_dont_count),
-        LED(test_ticks_of_an_earlier_term_dont_count),
-        LED(test_a_dead_region_is_left),
-        LED(test_rounds_come_by_themselves),
-        LED(test_close_waits_for_proposals),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,9 +26,8 @@ static void open_with_lease(struct group *group, uint32_t services) {
     leases_lead(&book, true, 1000);
 }
 
-static void test_after_an_election_the_longest(void **state) {
+TEST(test_after_an_election_the_longest) {
     struct group group;
-    (void)state;
     open_with_lease(&group, 1);
     assert_int_equal(leases_wait_ms(&book, group.state, 0, 1000), OUTLASTING_MS);
     assert_int_equal(leases_wait_ms(&book, group.state, 0, 1000 + OUTLASTING_MS - 1), 1);
@@ -39,9 +38,8 @@ static void test_after_an_election_the_longest(void **state) {
     group_close(&group);
 }
 
-static void test_its_own_last_grant(void **state) {
+TEST(test_its_own_last_grant) {
     struct group group;
-    (void)state;
     open_with_lease(&group, 1);
     leases_grant(&book, group.state, UINT64_MAX, 50000, &answer);
     assert_int_equal(answer.grant_count, 1);
@@ -60,9 +58,8 @@ static void test_its_own_last_grant(void **state) {
     group_close(&group);
 }
 
-static void test_none_while_it_moves(void **state) {
+TEST(test_none_while_it_moves) {
     struct group group;
-    (void)state;
     open_with_lease(&group, 2);
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     leases_grant(&book, group.state, UINT64_MAX, 50000, &answer);
@@ -73,9 +70,8 @@ static void test_none_while_it_moves(void **state) {
 }
 
 /* What nobody polls isn't granted, and so isn't waited for. */
-static void test_only_what_is_asked_for(void **state) {
+TEST(test_only_what_is_asked_for) {
     struct group group;
-    (void)state;
     open_with_lease(&group, 3);
     leases_grant(&book, group.state, 2, 50000, &answer);
     assert_int_equal(answer.grant_count, 1);
@@ -85,9 +81,8 @@ static void test_only_what_is_asked_for(void **state) {
     group_close(&group);
 }
 
-static void test_none_by_who_does_not_lead(void **state) {
+TEST(test_none_by_who_does_not_lead) {
     struct group group;
-    (void)state;
     open_with_lease(&group, 1);
     leases_lead(&book, false, 0);
     leases_grant(&book, group.state, UINT64_MAX, 50000, &answer);
@@ -96,9 +91,8 @@ static void test_none_by_who_does_not_lead(void **state) {
     group_close(&group);
 }
 
-static void test_as_many_as_services(void **state) {
+TEST(test_as_many_as_services) {
     struct group group;
-    (void)state;
     open_with_lease(&group, SERVICE_MAX);
     leases_grant(&book, group.state, UINT64_MAX, 50000, &answer);
     assert_int_equal(answer.grant_count, SERVICE_MAX);
@@ -114,10 +108,9 @@ static void test_as_many_as_services(void **state) {
 }
 
 /* The step waits by the leader's stopwatch, says so, and is then done without anything sent. */
-static void test_the_step(void **state) {
+TEST(test_the_step) {
     static struct scene scene;
     struct spec *spec = spec_example();
-    (void)state;
     spec->services[0].policy.lease_ms = LENGTH_MS;
     scene_open_with(&scene, spec);
     free(spec);
@@ -142,9 +135,8 @@ static void test_the_step(void **state) {
 }
 
 /* Storage that refuses older epochs must tell the two regions apart. */
-static void test_an_epoch_is_of_one_region(void **state) {
+TEST(test_an_epoch_is_of_one_region) {
     struct group group;
-    (void)state;
     struct spec *spec = spec_example();
     (void)spec_add_capacity(spec, "app");
     spec->services[0].policy.lease_ms = LENGTH_MS;
@@ -162,18 +154,4 @@ static void test_an_epoch_is_of_one_region(void **state) {
     assert_string_equal(answer.grants[0].region, "us-west-2");
     assert_true(answer.grants[0].epoch > old);
     group_close(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_epoch_is_of_one_region),
-        cmocka_unit_test(test_after_an_election_the_longest),
-        cmocka_unit_test(test_its_own_last_grant),
-        cmocka_unit_test(test_none_while_it_moves),
-        cmocka_unit_test(test_only_what_is_asked_for),
-        cmocka_unit_test(test_none_by_who_does_not_lead),
-        cmocka_unit_test(test_as_many_as_services),
-        cmocka_unit_test(test_the_step),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

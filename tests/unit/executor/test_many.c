@@ -10,9 +10,8 @@ static void open_two(struct scene *scene) {
     free(spec);
 }
 
-static void test_two_services_at_once(void **state) {
+TEST(test_two_services_at_once) {
     static struct scene scene;
-    (void)state;
     open_two(&scene);
     scene_move(&scene, 0);
     scene_move(&scene, 1);
@@ -38,9 +37,8 @@ static void test_two_services_at_once(void **state) {
     scene_close(&scene);
 }
 
-static void test_troubles_are_each_ones_own(void **state) {
+TEST(test_troubles_are_each_ones_own) {
     static struct scene scene;
-    (void)state;
     open_two(&scene);
     scene_target(&scene, "nocturnal", "Z1")->dead = true;
     scene_move(&scene, 0);
@@ -56,10 +54,9 @@ static void test_troubles_are_each_ones_own(void **state) {
 
 /* Every service has every zone, and three of four can't be reached: the others don't wait for
  * them. */
-static void test_the_dead_dont_take_the_living_ones_place(void **state) {
+TEST(test_the_dead_dont_take_the_living_ones_place) {
     static struct scene scene;
     struct spec *spec = spec_example();
-    (void)state;
     struct spec_service *first = &spec->services[0];
     for (uint32_t z = 1; z < ZONE_MAX; z++) {
         (void)snprintf(first->zones[z].id, sizeof first->zones[z].id, "Z%u", z + 1);
@@ -126,11 +123,10 @@ static uint32_t bring_all_to_sent(struct scene *scene) {
 }
 
 /* Route 53 would refuse a second change of a zone: the others wait without an ATTEMPT. */
-static void test_changes_take_turns(void **state) {
+TEST(test_changes_take_turns) {
     static struct scene scene;
     struct spec *spec = spec_example();
     char name[NAME_SIZE];
-    (void)state;
     const uint32_t count = 3 * AT_ONCE;
     for (uint32_t s = 1; s < count; s++) {
         (void)snprintf(name, sizeof name, "s%u", s);
@@ -179,13 +175,13 @@ static void start_closing(struct scene *scene) {
     run_loop(scene);
 }
 
-static void test_close_when_idle(void **state) {
+TEST(test_close_when_idle, PLAYED) {
     struct scene *scene = *state;
     start_closing(scene);
     assert_true(scene->closed);
 }
 
-static void test_close_waits_for_a_read(void **state) {
+TEST(test_close_waits_for_a_read, PLAYED) {
     struct scene *scene = *state;
     begin_move(scene);
     struct played_request *read = scene_read(scene);
@@ -206,7 +202,7 @@ static void test_close_waits_for_a_read(void **state) {
     assert_true(scene_is_quiet(scene));
 }
 
-static void test_close_waits_for_a_send(void **state) {
+TEST(test_close_waits_for_a_send, PLAYED) {
     struct scene *scene = *state;
     struct played_request *sent = bring_to_sent(scene);
     start_closing(scene);
@@ -223,7 +219,7 @@ static void test_close_waits_for_a_send(void **state) {
 }
 
 /* An ATTEMPT that is applied after the close began is not sent. */
-static void test_close_waits_for_a_proposal_and_sends_nothing(void **state) {
+TEST(test_close_waits_for_a_proposal_and_sends_nothing, PLAYED) {
     struct scene *scene = *state;
     bring_to_intended(scene);
     struct played_proposal *attempt = scene_proposal(scene, COMMAND_ATTEMPT);
@@ -237,7 +233,7 @@ static void test_close_waits_for_a_proposal_and_sends_nothing(void **state) {
     assert_int_equal(scene->sends, 0);
 }
 
-static void test_without_leadership_nothing_is_done(void **state) {
+TEST(test_without_leadership_nothing_is_done, PLAYED) {
     struct scene *scene = *state;
     executor_lead(scene->executor, false, scene->group.term);
     scene_move(scene, 0);
@@ -249,19 +245,4 @@ static void test_without_leadership_nothing_is_done(void **state) {
     executor_lead(scene->executor, true, scene->group.term);
     scene_turn(scene);
     (void)scene_proposal(scene, COMMAND_SWITCH);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_two_services_at_once),
-        cmocka_unit_test(test_troubles_are_each_ones_own),
-        cmocka_unit_test(test_the_dead_dont_take_the_living_ones_place),
-        cmocka_unit_test(test_changes_take_turns),
-        PLAYED(test_close_when_idle),
-        PLAYED(test_close_waits_for_a_read),
-        PLAYED(test_close_waits_for_a_send),
-        PLAYED(test_close_waits_for_a_proposal_and_sends_nothing),
-        PLAYED(test_without_leadership_nothing_is_done),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,7 @@
 /* A whole move, an adoption, and what keeps a step from starting, entry by entry. */
 #include "executor_test.h"
 
-static void test_a_move_step_by_step(void **state) {
+TEST(test_a_move_step_by_step, PLAYED) {
     struct scene *scene = *state;
     scene_move(scene, 0);
     scene_turn(scene);
@@ -71,7 +71,7 @@ static void test_a_move_step_by_step(void **state) {
 }
 
 /* A zone's change is asked about again after as long as was waited so far, and each 8 s at last. */
-static void test_questions_become_rare(void **state) {
+TEST(test_questions_become_rare, PLAYED) {
     static const uint32_t waits_ms[] = {250, 250, 500, 1000, 2000, 4000, 8000, 8000};
     struct scene *scene = *state;
     scene_accept(scene, bring_to_sent(scene));
@@ -91,7 +91,7 @@ static void test_questions_become_rare(void **state) {
 }
 
 /* Nothing open: no timer runs, the loop ends by itself. */
-static void test_without_work_nothing_runs(void **state) {
+TEST(test_without_work_nothing_runs, PLAYED) {
     struct scene *scene = *state;
     executor_poke(scene->executor);
     assert_int_equal(uv_run(&scene->loop, UV_RUN_DEFAULT), 0);
@@ -104,7 +104,7 @@ static void test_without_work_nothing_runs(void **state) {
 }
 
 /* While something is open it looks again by itself, also if nobody pokes it. */
-static void test_it_looks_again_by_itself(void **state) {
+TEST(test_it_looks_again_by_itself, PLAYED) {
     struct scene *scene = *state;
     bring_to_sent(scene);
     scene_reply(scene, scene_send(scene), DRIVER_REPLY_UNKNOWN, "");
@@ -116,9 +116,8 @@ static void test_it_looks_again_by_itself(void **state) {
     (void)scene_read(scene);
 }
 
-static void test_an_adoption(void **state) {
+TEST(test_an_adoption) {
     static struct scene scene;
-    (void)state;
     scene_open_bare(&scene);
     assert_int_equal(group_move(&scene.group, "us-east-1", EXECUTION_ADOPT, 0), CORE_OK);
     scene_turn(&scene);
@@ -138,9 +137,8 @@ static void test_an_adoption(void **state) {
     scene_close(&scene);
 }
 
-static void test_an_adoption_must_be_true(void **state) {
+TEST(test_an_adoption_must_be_true) {
     static struct scene scene;
-    (void)state;
     scene_open_bare(&scene);
     scene_set_address(&scene.targets[0], "192.0.2.2");
     assert_int_equal(group_move(&scene.group, "us-east-1", EXECUTION_ADOPT, 0), CORE_OK);
@@ -166,7 +164,7 @@ static enum step_phase adopt_with_records_in_the_west(struct scene *scene, const
 }
 
 /* Where the service is, is known: a repair writes the records then. */
-static void test_a_lost_fence_comes_back(void **state) {
+TEST(test_a_lost_fence_comes_back, PLAYED) {
     struct scene *scene = *state;
     assert_int_equal(adopt_with_records_in_the_west(scene, NULL), STEP_DONE);
     scene_act(scene, EXECUTION_REPAIR);
@@ -176,14 +174,14 @@ static void test_a_lost_fence_comes_back(void **state) {
 }
 
 /* The zone has seen an epoch that the group has forgotten: the records are right, not the group. */
-static void test_an_adoption_by_a_group_from_a_copy(void **state) {
+TEST(test_an_adoption_by_a_group_from_a_copy, PLAYED) {
     struct scene *scene = *state;
     scene->group.state->services[0].epoch = 9; /* an adoption goes above what the targets know */
     assert_int_equal(adopt_with_records_in_the_west(scene, "prod/nocturnal/5.9/1"), STEP_REFUSED);
     assert_non_null(strstr(scene_step(scene, 0, 0)->detail, "doesn't point to us-east-1"));
 }
 
-static void test_a_release(void **state) {
+TEST(test_a_release, PLAYED) {
     struct scene *scene = *state;
     struct driver_blob there = the_target(scene)->state;
     scene_act(scene, EXECUTION_RELEASE);
@@ -212,7 +210,7 @@ static void test_a_release(void **state) {
     assert_int_equal(scene->sends, 1);
 }
 
-static void test_a_release_without_a_fence(void **state) {
+TEST(test_a_release_without_a_fence, PLAYED) {
     struct scene *scene = *state;
     the_target(scene)->fence_present = false;
     scene_act(scene, EXECUTION_RELEASE);
@@ -223,7 +221,7 @@ static void test_a_release_without_a_fence(void **state) {
 }
 
 /* Between the intent and the look, somebody has put one there: it isn't ours to delete. */
-static void test_a_release_that_finds_a_new_fence(void **state) {
+TEST(test_a_release_that_finds_a_new_fence, PLAYED) {
     struct scene *scene = *state;
     the_target(scene)->fence_present = false;
     scene_act(scene, EXECUTION_RELEASE);
@@ -237,7 +235,7 @@ static void test_a_release_that_finds_a_new_fence(void **state) {
     assert_int_equal(scene->sends, 0);
 }
 
-static void test_a_repair(void **state) {
+TEST(test_a_repair, PLAYED) {
     struct scene *scene = *state;
     struct driver_blob right = the_target(scene)->state;
     scene_set_address(the_target(scene), "198.51.100.7"); /* somebody's */
@@ -266,7 +264,7 @@ static void refused_at_intent(struct scene *scene, const char *words) {
     assert_int_equal(scene->sends, 0);
 }
 
-static void test_a_move_never_expects_no_fence(void **state) {
+TEST(test_a_move_never_expects_no_fence, PLAYED) {
     struct scene *scene = *state;
     the_target(scene)->fence_present = false;
     begin_move(scene);
@@ -274,7 +272,7 @@ static void test_a_move_never_expects_no_fence(void **state) {
     refused_at_intent(scene, "run noctuactl adopt nocturnal first");
 }
 
-static void test_another_groups_fence(void **state) {
+TEST(test_another_groups_fence, PLAYED) {
     struct scene *scene = *state;
     (void)TEXT_COPY(the_target(scene)->fence, "staging/nocturnal/5.1/0");
     begin_move(scene);
@@ -282,7 +280,7 @@ static void test_another_groups_fence(void **state) {
     refused_at_intent(scene, "another group's: staging/nocturnal/5.1/0");
 }
 
-static void test_a_group_whose_name_begins_alike(void **state) {
+TEST(test_a_group_whose_name_begins_alike, PLAYED) {
     struct scene *scene = *state;
     (void)TEXT_COPY(the_target(scene)->fence, "void(prod2/nocturnal/5.1/0)");
     begin_move(scene);
@@ -290,14 +288,14 @@ static void test_a_group_whose_name_begins_alike(void **state) {
     refused_at_intent(scene, "another group's");
 }
 
-static void test_a_record_that_is_not_there(void **state) {
+TEST(test_a_record_that_is_not_there, PLAYED) {
     struct scene *scene = *state;
     begin_move(scene);
     scene_fail_read(scene, scene_read(scene), ERROR_NOT_FOUND, "record nocturnal.com A is missing");
     refused_at_intent(scene, "record nocturnal.com A is missing");
 }
 
-static void test_what_can_pass_ends_no_step(void **state) {
+TEST(test_what_can_pass_ends_no_step, PLAYED) {
     static const enum error_code codes[] = {ERROR_NO_CREDENTIALS, ERROR_UNAVAILABLE, ERROR_TIMEOUT,
                                             ERROR_PROTOCOL, ERROR_NO_MEMORY};
     struct scene *scene = *state;
@@ -311,7 +309,7 @@ static void test_what_can_pass_ends_no_step(void **state) {
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
 }
 
-static void test_a_burnt_fence_of_ours_is_a_start(void **state) {
+TEST(test_a_burnt_fence_of_ours_is_a_start, PLAYED) {
     struct scene *scene = *state;
     (void)TEXT_COPY(the_target(scene)->fence, "void(prod/nocturnal/5.1/0)");
     begin_move(scene);
@@ -321,7 +319,7 @@ static void test_a_burnt_fence_of_ours_is_a_start(void **state) {
 }
 
 /* The intent's age is by our own stopwatch since the TICK; without one it can't be young. */
-static void test_the_age_of_the_evidence(void **state) {
+TEST(test_the_age_of_the_evidence, PLAYED) {
     struct scene *scene = *state;
     scene_move(scene, 0);
     scene_turn(scene);
@@ -338,7 +336,7 @@ static void test_the_age_of_the_evidence(void **state) {
     assert_true(scene_proposal(scene, COMMAND_SWITCH)->command.step.begin_age_ms == TIME_MAX_MS);
 }
 
-static void test_a_pause_acts_between_steps(void **state) {
+TEST(test_a_pause_acts_between_steps, PLAYED) {
     struct scene *scene = *state;
     begin_move(scene);
     struct played_request *read = scene_read(scene);
@@ -359,38 +357,11 @@ static void test_a_pause_acts_between_steps(void **state) {
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
 }
 
-static void test_what_was_sent_goes_on_during_a_pause(void **state) {
+TEST(test_what_was_sent_goes_on_during_a_pause, PLAYED) {
     struct scene *scene = *state;
     struct played_request *sent = bring_to_sent(scene);
     assert_int_equal(group_override(&scene->group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     scene_accept(scene, sent);
     scene_settle(scene, 20);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAYED(test_a_move_step_by_step),
-        PLAYED(test_questions_become_rare),
-        PLAYED(test_without_work_nothing_runs),
-        PLAYED(test_it_looks_again_by_itself),
-        cmocka_unit_test(test_an_adoption),
-        cmocka_unit_test(test_an_adoption_must_be_true),
-        PLAYED(test_a_lost_fence_comes_back),
-        PLAYED(test_an_adoption_by_a_group_from_a_copy),
-        PLAYED(test_a_release),
-        PLAYED(test_a_release_without_a_fence),
-        PLAYED(test_a_release_that_finds_a_new_fence),
-        PLAYED(test_a_repair),
-        PLAYED(test_a_move_never_expects_no_fence),
-        PLAYED(test_another_groups_fence),
-        PLAYED(test_a_group_whose_name_begins_alike),
-        PLAYED(test_a_record_that_is_not_there),
-        PLAYED(test_what_can_pass_ends_no_step),
-        PLAYED(test_a_burnt_fence_of_ours_is_a_start),
-        PLAYED(test_the_age_of_the_evidence),
-        PLAYED(test_a_pause_acts_between_steps),
-        PLAYED(test_what_was_sent_goes_on_during_a_pause),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

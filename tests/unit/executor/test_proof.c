@@ -19,7 +19,7 @@ static struct played_request *lose_reply(struct scene *scene, bool landed) {
     return scene_read(scene);
 }
 
-static void test_lost_reply_touch_accepted_done(void **state) {
+TEST(test_lost_reply_touch_accepted_done, PLAYED) {
     struct scene *scene = *state;
     struct played_request *read = lose_reply(scene, true);
     assert_string_equal(read->change_id, "");
@@ -42,7 +42,7 @@ static void test_lost_reply_touch_accepted_done(void **state) {
 }
 
 /* Attempt 2 is refused because attempt 1 arrives late: one effect, and done. */
-static void test_a_late_request_lands_instead(void **state) {
+TEST(test_a_late_request_lands_instead, PLAYED) {
     struct scene *scene = *state;
     struct played_request late = *bring_to_sent(scene);
     scene_reply(scene, scene_send(scene), DRIVER_REPLY_UNKNOWN, "time-out");
@@ -62,7 +62,7 @@ static void test_a_late_request_lands_instead(void **state) {
     assert_false(scene_land(scene, &late));
 }
 
-static void test_an_accepted_change_is_forgotten(void **state) {
+TEST(test_an_accepted_change_is_forgotten, PLAYED) {
     struct scene *scene = *state;
     struct played_request *sent = bring_to_sent(scene);
     struct played_target before = *the_target(scene);
@@ -78,7 +78,7 @@ static void test_an_accepted_change_is_forgotten(void **state) {
     assert_string_equal(the_target(scene)->fence, MOVED_FENCE);
 }
 
-static void test_an_accepted_change_that_nobody_knows_is_touched(void **state) {
+TEST(test_an_accepted_change_that_nobody_knows_is_touched, PLAYED) {
     struct scene *scene = *state;
     scene_accept(scene, bring_to_sent(scene));
     scene_commit(scene, COMMAND_ACCEPTED);
@@ -105,7 +105,7 @@ static struct played_request *bring_to_burn(struct scene *scene) {
     return burn;
 }
 
-static void test_a_foreign_change_is_closed_burnt_refused(void **state) {
+TEST(test_a_foreign_change_is_closed_burnt_refused, PLAYED) {
     struct scene *scene = *state;
     struct played_request late = *bring_to_sent(scene);
     scene_reply(scene, scene_send(scene), DRIVER_REPLY_UNKNOWN, "time-out");
@@ -132,7 +132,7 @@ static void test_a_foreign_change_is_closed_burnt_refused(void **state) {
     assert_false(scene_land(scene, &late));
 }
 
-static void test_a_burn_whose_reply_is_lost(void **state) {
+TEST(test_a_burn_whose_reply_is_lost, PLAYED) {
     struct scene *scene = *state;
     struct played_request *burn = bring_to_burn(scene);
     assert_true(scene_land(scene, burn));
@@ -150,7 +150,7 @@ static void test_a_burn_whose_reply_is_lost(void **state) {
     expect_outcome(scene, STEP_REFUSED);
 }
 
-static void test_a_burn_that_is_forgotten_is_sent_again(void **state) {
+TEST(test_a_burn_that_is_forgotten_is_sent_again, PLAYED) {
     struct scene *scene = *state;
     struct played_request *burn = bring_to_burn(scene);
     struct played_target before = *the_target(scene);
@@ -165,7 +165,7 @@ static void test_a_burn_that_is_forgotten_is_sent_again(void **state) {
 }
 
 /* The attempt wins the race against its burn: done, not refused. */
-static void test_the_late_request_beats_the_burn(void **state) {
+TEST(test_the_late_request_beats_the_burn, PLAYED) {
     struct scene *scene = *state;
     struct played_request late = *bring_to_sent(scene);
     scene_reply(scene, scene_send(scene), DRIVER_REPLY_UNKNOWN, "time-out");
@@ -188,7 +188,7 @@ static void test_the_late_request_beats_the_burn(void **state) {
     expect_outcome(scene, STEP_DONE);
 }
 
-static void test_the_fence_is_gone(void **state) {
+TEST(test_the_fence_is_gone, PLAYED) {
     struct scene *scene = *state;
     struct played_request *read = lose_reply(scene, false);
     the_target(scene)->fence_present = false;
@@ -198,7 +198,7 @@ static void test_the_fence_is_gone(void **state) {
     assert_false(scene->group.state->halted);
 }
 
-static void test_a_later_incarnations_fence_stops_automation(void **state) {
+TEST(test_a_later_incarnations_fence_stops_automation, PLAYED) {
     struct scene *scene = *state;
     struct played_request *read = lose_reply(scene, false);
     (void)TEXT_COPY(the_target(scene)->fence, "prod/nocturnal/6.1/0");
@@ -209,7 +209,7 @@ static void test_a_later_incarnations_fence_stops_automation(void **state) {
 }
 
 /* What can't be read says nothing, however clear the error is. */
-static void test_a_failing_read_decides_nothing(void **state) {
+TEST(test_a_failing_read_decides_nothing, PLAYED) {
     struct scene *scene = *state;
     struct played_request *read = lose_reply(scene, true);
     static const enum error_code codes[] = {ERROR_NOT_FOUND, ERROR_CONFLICT, ERROR_DENIED,
@@ -226,7 +226,7 @@ static void test_a_failing_read_decides_nothing(void **state) {
 }
 
 /* It is gone, and the fence with it: nobody can know what landed, and nobody waits for it. */
-static void test_a_zone_that_is_gone(void **state) {
+TEST(test_a_zone_that_is_gone, PLAYED) {
     struct scene *scene = *state;
     struct played_request *read = lose_reply(scene, true);
     while (scene_step(scene, 0, DNS)->phase == STEP_ATTEMPTED) {
@@ -244,7 +244,7 @@ static void test_a_zone_that_is_gone(void **state) {
 }
 
 /* The same would be refused for ever: the step is closed and burnt, in the target's words. */
-static void test_a_change_that_is_refused_for_good(void **state) {
+TEST(test_a_change_that_is_refused_for_good, PLAYED) {
     struct scene *scene = *state;
     bring_to_intended(scene);
     scene->refuses_for_good = true;
@@ -265,10 +265,9 @@ static void test_a_change_that_is_refused_for_good(void **state) {
 }
 
 /* A new leader knows nothing but the log: it reads, and comes to the same end. */
-static void test_a_new_leader_goes_on(void **state) {
+TEST(test_a_new_leader_goes_on) {
     static const enum command_kind kinds[] = {COMMAND_SWITCH, COMMAND_INTENT, COMMAND_ATTEMPT,
                                               COMMAND_ACCEPTED, COMMAND_OUTCOME};
-    (void)state;
     struct played_proposal *unheard = NULL;
     for (size_t last = 0; last < ARRAY_LENGTH(kinds); last++) {
         static struct scene scene;
@@ -308,7 +307,7 @@ static void test_a_new_leader_goes_on(void **state) {
 
 /* A burn by the leader before is there, and the attempt's own change is in sync: that proves
  * nothing of the burn. */
-static void test_another_leaders_burn_must_be_proved(void **state) {
+TEST(test_another_leaders_burn_must_be_proved, PLAYED) {
     struct scene *scene = *state;
     struct played_request *sent = bring_to_sent(scene);
     struct played_target before = *the_target(scene);
@@ -358,7 +357,7 @@ static void bring_to_debt(struct scene *scene) {
     assert_true(scene_is_quiet(scene));
 }
 
-static void test_a_debt_is_burnt_before_the_next_move(void **state) {
+TEST(test_a_debt_is_burnt_before_the_next_move, PLAYED) {
     struct scene *scene = *state;
     bring_to_debt(scene);
     move_back(scene);
@@ -382,7 +381,7 @@ static void test_a_debt_is_burnt_before_the_next_move(void **state) {
 }
 
 /* The released request arrives after all, before the burn: that settles it as well. */
-static void test_a_debt_that_lands_is_settled(void **state) {
+TEST(test_a_debt_that_lands_is_settled, PLAYED) {
     struct scene *scene = *state;
     struct played_request late = *bring_to_sent(scene);
     scene_reply(scene, scene_send(scene), DRIVER_REPLY_UNKNOWN, "time-out");
@@ -398,7 +397,7 @@ static void test_a_debt_that_lands_is_settled(void **state) {
     assert_false(scene_land(scene, &late));
 }
 
-static void test_a_debt_waits_for_a_dead_provider(void **state) {
+TEST(test_a_debt_waits_for_a_dead_provider, PLAYED) {
     struct scene *scene = *state;
     bring_to_debt(scene);
     move_back(scene);
@@ -409,28 +408,4 @@ static void test_a_debt_waits_for_a_dead_provider(void **state) {
     the_target(scene)->dead = false;
     scene_settle(scene, 80);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAYED(test_lost_reply_touch_accepted_done),
-        PLAYED(test_a_late_request_lands_instead),
-        PLAYED(test_an_accepted_change_is_forgotten),
-        PLAYED(test_an_accepted_change_that_nobody_knows_is_touched),
-        PLAYED(test_a_foreign_change_is_closed_burnt_refused),
-        PLAYED(test_a_burn_whose_reply_is_lost),
-        PLAYED(test_a_burn_that_is_forgotten_is_sent_again),
-        PLAYED(test_the_late_request_beats_the_burn),
-        PLAYED(test_the_fence_is_gone),
-        PLAYED(test_a_later_incarnations_fence_stops_automation),
-        PLAYED(test_a_failing_read_decides_nothing),
-        PLAYED(test_a_zone_that_is_gone),
-        PLAYED(test_a_change_that_is_refused_for_good),
-        cmocka_unit_test(test_a_new_leader_goes_on),
-        PLAYED(test_another_leaders_burn_must_be_proved),
-        PLAYED(test_a_debt_is_burnt_before_the_next_move),
-        PLAYED(test_a_debt_that_lands_is_settled),
-        PLAYED(test_a_debt_waits_for_a_dead_provider),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

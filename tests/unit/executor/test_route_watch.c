@@ -145,8 +145,9 @@ static void read_zone(const char *zone) {
     driver_read(node.watched[KIND_ROUTE53], &target, "", on_passed, NULL);
 }
 
-static void test_services_share_a_test(void **state) {
-    (void)state;
+#define WATCHED NULL, end
+
+TEST(test_services_share_a_test, WATCHED) {
     begin(spec_of_services(SERVICE_MAX, true));
     pass_s(600);
     assert_int_equal(node.reads, 10);
@@ -159,13 +160,12 @@ static void test_services_share_a_test(void **state) {
     assert_int_equal(__builtin_popcountll(node.report.routes[0].services), SERVICE_MAX);
 }
 
-static void test_objects_of_a_namespace_share_a_test(void **state) {
+TEST(test_objects_of_a_namespace_share_a_test, WATCHED) {
     static const char *const settings[] = {"cluster eks/a\nnamespace shop\ndeployment web\n",
                                            "cluster eks/a\nnamespace shop\nstatefulset db\n",
                                            "cluster eks/b\nnamespace shop\ndeployment web\n"};
     static const char *const names[] = {"a", "b", "c"};
     struct spec *spec = spec_of_services(2, true);
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(settings); i++) {
         (void)TEXT_COPY(spec_add_capacity(spec, names[i])->settings, settings[i]);
     }
@@ -192,9 +192,8 @@ static void test_objects_of_a_namespace_share_a_test(void **state) {
     assert_int_equal(node.report.routes[1].services, 3);
 }
 
-static void test_a_latch_that_may_not_be_written(void **state) {
+TEST(test_a_latch_that_may_not_be_written, WATCHED) {
     struct spec *spec = spec_example();
-    (void)state;
     spec_add_latch(spec);
     begin(spec);
     node.may_not_write = true;
@@ -205,8 +204,7 @@ static void test_a_latch_that_may_not_be_written(void **state) {
 }
 
 /* Every service learns of its failure, also beyond the room in a report. */
-static void test_many_zones_keep_to_the_budget(void **state) {
-    (void)state;
+TEST(test_many_zones_keep_to_the_budget, WATCHED) {
     begin(spec_of_services(SERVICE_MAX, false));
     node.group.state->node_count = NODE_MAX;
     fail_with(ERROR_UNAVAILABLE, "no route");
@@ -220,8 +218,7 @@ static void test_many_zones_keep_to_the_budget(void **state) {
     assert_int_equal(__builtin_popcountll(services), SERVICE_MAX);
 }
 
-static void test_one_failure_warns_nobody(void **state) {
-    (void)state;
+TEST(test_one_failure_warns_nobody, WATCHED) {
     begin(spec_example());
     fail_with(ERROR_UNAVAILABLE, "reset");
     pass_s(1);
@@ -235,8 +232,7 @@ static void test_one_failure_warns_nobody(void **state) {
     assert_int_equal(node.report.route_count, 0);
 }
 
-static void test_a_failed_request_starts_a_test(void **state) {
-    (void)state;
+TEST(test_a_failed_request_starts_a_test, WATCHED) {
     begin(spec_example());
     pass_s(10);
     fail_with(ERROR_UNAVAILABLE, "no route");
@@ -253,8 +249,7 @@ static void test_a_failed_request_starts_a_test(void **state) {
     assert_int_equal(node.report.route_count, 0);
 }
 
-static void test_a_hanging_request_starts_a_test(void **state) {
-    (void)state;
+TEST(test_a_hanging_request_starts_a_test, WATCHED) {
     begin(spec_example());
     pass_s(10);
     node.hangs = true;
@@ -268,8 +263,7 @@ static void test_a_hanging_request_starts_a_test(void **state) {
 }
 
 /* In a move of many services, requests wait for Route 53's budget. */
-static void test_waiting_in_line_is_no_failure(void **state) {
-    (void)state;
+TEST(test_waiting_in_line_is_no_failure, WATCHED) {
     begin(spec_of_services(2, false));
     node.hangs = true;
     for (uint32_t second = 0; second < 30; second++) {
@@ -293,9 +287,8 @@ static const struct report *failure_elsewhere(uint64_t since_ms) {
     return &other;
 }
 
-static void test_a_follower_answers_the_leader(void **state) {
+TEST(test_a_follower_answers_the_leader, WATCHED) {
     const struct report *leaders = failure_elsewhere(30000);
-    (void)state;
     begin(spec_example());
     pass_s(10);
     route_watch_hear(node.watch, leaders, true);
@@ -324,9 +317,8 @@ static bool proves_after_s(const struct report *leaders, uint32_t seconds) {
 
 /* When some requests of every node hang, each node has a success now and then. Leadership would go
  * from one node to the next for ever. */
-static void test_a_node_that_has_failed_itself_needs_many_successes(void **state) {
+TEST(test_a_node_that_has_failed_itself_needs_many_successes, WATCHED) {
     const struct report *leaders = failure_elsewhere(3600000);
-    (void)state;
     begin(spec_example());
     for (uint32_t round = 0; round < 3; round++) {
         node.hangs = true;
@@ -344,9 +336,8 @@ static void test_a_node_that_has_failed_itself_needs_many_successes(void **state
     assert_true(proves_after_s(leaders, 3));
 }
 
-static void test_a_leader_tests_again_after_the_answer(void **state) {
+TEST(test_a_leader_tests_again_after_the_answer, WATCHED) {
     static struct report followers;
-    (void)state;
     begin(spec_example());
     fail_with(ERROR_UNAVAILABLE, "no route");
     pass_s(100);
@@ -359,8 +350,7 @@ static void test_a_leader_tests_again_after_the_answer(void **state) {
     assert_int_equal(node.report.routes[0].last_ms, 0);
 }
 
-static void test_another_spec(void **state) {
-    (void)state;
+TEST(test_another_spec, WATCHED) {
     begin(spec_of_services(2, false));
     fail_with(ERROR_UNAVAILABLE, "no route");
     pass_s(10);
@@ -375,24 +365,4 @@ static void test_another_spec(void **state) {
     node.failure.code = ERROR_OK;
     pass_s(5);
     assert_int_equal(node.report.route_count, 0);
-}
-
-#define WATCHED(test) cmocka_unit_test_teardown(test, end)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WATCHED(test_services_share_a_test),
-        WATCHED(test_objects_of_a_namespace_share_a_test),
-        WATCHED(test_a_latch_that_may_not_be_written),
-        WATCHED(test_many_zones_keep_to_the_budget),
-        WATCHED(test_one_failure_warns_nobody),
-        WATCHED(test_a_failed_request_starts_a_test),
-        WATCHED(test_a_hanging_request_starts_a_test),
-        WATCHED(test_waiting_in_line_is_no_failure),
-        WATCHED(test_a_follower_answers_the_leader),
-        WATCHED(test_a_node_that_has_failed_itself_needs_many_successes),
-        WATCHED(test_a_leader_tests_again_after_the_answer),
-        WATCHED(test_another_spec),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

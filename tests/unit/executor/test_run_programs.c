@@ -38,7 +38,7 @@ static enum run_step_phase proposed(const struct group *group) {
     return run_program_judge(group->state, &run, &sight, &said) ? said.phase : RUN_STEP_WAITING;
 }
 
-static void test_a_beginning_is_committed_once(void **state) {
+TEST(test_a_beginning_is_committed_once, ADOPTED) {
     (void)arrange(*state, RUN_STEP_STARTED);
     assert_int_equal(proposed(*state), RUN_STEP_STARTED);
     assert_true(said.has_begun);
@@ -50,7 +50,7 @@ static void test_a_beginning_is_committed_once(void **state) {
     assert_int_equal(proposed(*state), RUN_STEP_WAITING);
 }
 
-static void test_what_never_began_starts_again(void **state) {
+TEST(test_what_never_began_starts_again, ADOPTED) {
     struct group *group = *state;
     struct report *report = arrange(group, RUN_STEP_WAITING);
     assert_int_equal(proposed(group), RUN_STEP_STARTED);
@@ -71,7 +71,7 @@ static void test_what_never_began_starts_again(void **state) {
     assert_int_equal(proposed(group), RUN_STEP_UNKNOWN);
 }
 
-static void test_a_silent_node_is_named(void **state) {
+TEST(test_a_silent_node_is_named, ADOPTED) {
     struct group *group = *state;
     struct report *report = arrange(group, RUN_STEP_STARTED);
     group->state->nodes[0].expired = true;
@@ -86,13 +86,4 @@ static void test_a_silent_node_is_named(void **state) {
     sight = (struct program_sight){.wall_ms = NOW_MS};
     assert_int_equal(proposed(group), RUN_STEP_UNKNOWN);
     assert_string_equal(said.detail, "its node has left the group");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ADOPTED(test_a_beginning_is_committed_once),
-        ADOPTED(test_what_never_began_starts_again),
-        ADOPTED(test_a_silent_node_is_named),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

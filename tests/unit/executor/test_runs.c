@@ -65,10 +65,9 @@ static void on_closed(void *context) {
 }
 
 /* The node ends, and its replica is gone before the last answer is. */
-static void test_ends_while_it_asks(void **unused) {
+TEST(test_ends_while_it_asks) {
     static struct leading leading;
     struct error error;
-    (void)unused;
     group_open(&leading.group);
     leading.state = leading.group.state;
     assert_int_equal(uv_loop_init(&leading.loop), 0);
@@ -145,20 +144,11 @@ static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
     return step_is_done;
 }
 
-static void test_a_move_by_the_latch_lets_the_run_go_on(void **unused) {
-    (void)unused;
+TEST(test_a_move_by_the_latch_lets_the_run_go_on) {
     assert_false(ends_latched_move(0, ANSWERS_RIGHT));
     assert_true(ends_latched_move(180000, ANSWERS_RIGHT));
     assert_true(ends_latched_move(180000, ANSWERS_OFF));
     assert_true(ends_latched_move(180000, ANSWERS_UNVERIFIED));
     assert_false(ends_latched_move(180000, ANSWERS_NOT_YET));
     assert_false(ends_latched_move(180000, ANSWERS_ELSEWHERE));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_move_by_the_latch_lets_the_run_go_on),
-        cmocka_unit_test(test_ends_while_it_asks),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

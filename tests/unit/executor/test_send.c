@@ -17,7 +17,7 @@ static void tell(struct scene *scene, struct played_proposal *proposal, enum err
     scene_turn(scene);
 }
 
-static void test_sent_once_for_each_attempt(void **state) {
+TEST(test_sent_once_for_each_attempt, PLAYED) {
     struct scene *scene = *state;
     tell(scene, applied_attempt(scene), ERROR_OK);
     (void)scene_send(scene);
@@ -30,7 +30,7 @@ static void test_sent_once_for_each_attempt(void **state) {
     assert_int_equal(scene->proposal_count, 0);
 }
 
-static void test_at_the_deadline_it_is_sent(void **state) {
+TEST(test_at_the_deadline_it_is_sent, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);
     scene_pass_ms(scene, 5000);
@@ -38,7 +38,7 @@ static void test_at_the_deadline_it_is_sent(void **state) {
     assert_true(scene_send(scene)->deadline_ms == scene->group.now_ms);
 }
 
-static void test_after_the_deadline_it_reads_instead(void **state) {
+TEST(test_after_the_deadline_it_reads_instead, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);
     scene_pass_ms(scene, 5001);
@@ -49,7 +49,7 @@ static void test_after_the_deadline_it_reads_instead(void **state) {
     assert_int_equal(scene_proposal(scene, COMMAND_ATTEMPT)->command.step.attempt, 2);
 }
 
-static void test_not_sent_when_leadership_went(void **state) {
+TEST(test_not_sent_when_leadership_went, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);
     executor_lead(scene->executor, false, scene->group.term);
@@ -65,7 +65,7 @@ static void test_not_sent_when_leadership_went(void **state) {
     (void)scene_read(scene);
 }
 
-static void test_not_sent_for_an_earlier_term(void **state) {
+TEST(test_not_sent_for_an_earlier_term, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);
     executor_lead(scene->executor, false, scene->group.term);
@@ -83,7 +83,7 @@ static void test_not_sent_for_an_earlier_term(void **state) {
 }
 
 /* An entry of a term that is over is refused by core, also if it was committed. */
-static void test_not_sent_when_core_refuses(void **state) {
+TEST(test_not_sent_when_core_refuses, PLAYED) {
     struct scene *scene = *state;
     bring_to_intended(scene);
     struct played_proposal *attempt = scene_proposal(scene, COMMAND_ATTEMPT);
@@ -96,7 +96,7 @@ static void test_not_sent_when_core_refuses(void **state) {
     (void)scene_proposal(scene, COMMAND_ATTEMPT); /* core refuses it again */
 }
 
-static void test_an_attempt_of_unknown_fate_is_read_for(void **state) {
+TEST(test_an_attempt_of_unknown_fate_is_read_for, PLAYED) {
     struct scene *scene = *state;
     tell(scene, applied_attempt(scene), ERROR_UNKNOWN);
     assert_true(scene_is_quiet(scene));
@@ -105,7 +105,7 @@ static void test_an_attempt_of_unknown_fate_is_read_for(void **state) {
     assert_int_equal(scene->sends, 0);
 }
 
-static void test_an_attempt_that_was_not_applied_is_proposed_again(void **state) {
+TEST(test_an_attempt_that_was_not_applied_is_proposed_again, PLAYED) {
     struct scene *scene = *state;
     bring_to_intended(scene);
     tell(scene, scene_proposal(scene, COMMAND_ATTEMPT), ERROR_UNKNOWN);
@@ -115,7 +115,7 @@ static void test_an_attempt_that_was_not_applied_is_proposed_again(void **state)
 }
 
 /* A person's cancel was committed before a byte left: nothing leaves. */
-static void test_not_sent_when_cancelled_meanwhile(void **state) {
+TEST(test_not_sent_when_cancelled_meanwhile, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);
     assert_int_equal(group_choice(&scene->group, COMMAND_CANCEL, ""), CORE_OK);
@@ -128,7 +128,7 @@ static void test_not_sent_when_cancelled_meanwhile(void **state) {
     assert_int_equal(scene_step(scene, 0, DNS)->phase, STEP_REFUSED);
 }
 
-static void test_a_cancel_before_the_attempt_ends_it(void **state) {
+TEST(test_a_cancel_before_the_attempt_ends_it, PLAYED) {
     struct scene *scene = *state;
     bring_to_intended(scene);
     struct played_proposal *attempt = scene_proposal(scene, COMMAND_ATTEMPT);
@@ -141,7 +141,7 @@ static void test_a_cancel_before_the_attempt_ends_it(void **state) {
     assert_int_equal(group_execution(&scene->group)->phase, EXECUTION_ENDED);
 }
 
-static void test_not_sent_when_released_meanwhile(void **state) {
+TEST(test_not_sent_when_released_meanwhile, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);
     assert_int_equal(group_choice(&scene->group, COMMAND_RELEASE, "dns"), CORE_OK);
@@ -152,7 +152,7 @@ static void test_not_sent_when_released_meanwhile(void **state) {
 }
 
 /* Not a yes: it decides nothing. After the back-off comes a read, whatever the words were. */
-static void test_any_other_reply_is_read_for(void **state) {
+TEST(test_any_other_reply_is_read_for) {
     static const struct {
         enum driver_reply reply;
         bool landed;
@@ -161,7 +161,6 @@ static void test_any_other_reply_is_read_for(void **state) {
         {DRIVER_REPLY_UNKNOWN, false},  {DRIVER_REPLY_UNKNOWN, true},
         {DRIVER_REPLY_NOT_SENT, false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         static struct scene scene;
         scene_open(&scene);
@@ -204,7 +203,7 @@ static uint64_t measured_delay_ms(struct scene *scene) {
     return ms;
 }
 
-static void test_failing_reads_back_off(void **state) {
+TEST(test_failing_reads_back_off, PLAYED) {
     struct scene *scene = *state;
     begin_move(scene);
     uint64_t bound_ms = 100;
@@ -228,7 +227,7 @@ static void test_failing_reads_back_off(void **state) {
 }
 
 /* A target's words go into the log, which takes only UTF-8, cut or not. */
-static void test_a_targets_words_are_made_clean(void **state) {
+TEST(test_a_targets_words_are_made_clean, PLAYED) {
     struct scene *scene = *state;
     char words[256];
     char filling[246];
@@ -250,24 +249,4 @@ static void test_a_targets_words_are_made_clean(void **state) {
     assert_int_equal(step->phase, STEP_REFUSED);
     assert_true(text_is_utf8(step->detail, strlen(step->detail)));
     assert_true(step->detail[0] != '\0');
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        PLAYED(test_sent_once_for_each_attempt),
-        PLAYED(test_at_the_deadline_it_is_sent),
-        PLAYED(test_after_the_deadline_it_reads_instead),
-        PLAYED(test_not_sent_when_leadership_went),
-        PLAYED(test_not_sent_for_an_earlier_term),
-        PLAYED(test_not_sent_when_core_refuses),
-        PLAYED(test_an_attempt_of_unknown_fate_is_read_for),
-        PLAYED(test_an_attempt_that_was_not_applied_is_proposed_again),
-        PLAYED(test_not_sent_when_cancelled_meanwhile),
-        PLAYED(test_a_cancel_before_the_attempt_ends_it),
-        PLAYED(test_not_sent_when_released_meanwhile),
-        cmocka_unit_test(test_any_other_reply_is_read_for),
-        PLAYED(test_failing_reads_back_off),
-        PLAYED(test_a_targets_words_are_made_clean),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,8 +19,8 @@ int set_up(void **state);
 int set_up_with_set(void **state);
 int tear_down(void **state);
 
-#define SHOWN(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-#define SHOWN_WITH_SET(test) cmocka_unit_test_setup_teardown(test, set_up_with_set, tear_down)
+#define SHOWN set_up, tear_down
+#define SHOWN_WITH_SET set_up_with_set, tear_down
 
 /* `made` is the document from now on; the one before is freed. */
 void keep(json_t *made);

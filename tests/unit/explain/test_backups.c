@@ -1,13 +1,9 @@
 /* When a watched backup is late, small or unread, and what people are told. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "explain/backups.h"
 #include "explain/concerns.h"
@@ -68,8 +64,7 @@ static bool can_tell(enum alarm alarm) {
     return concerns_can_tell(&facts, alarm, 0);
 }
 
-static void test_late_is_older_than_every_and_grace_at_the_listing(void **state) {
-    (void)state;
+TEST(test_late_is_older_than_every_and_grace_at_the_listing, SHOWN) {
     list(90 * MINUTE, 100 * MIB);
     group.now_ms += MINUTE;
     assert_string_equal(page(ALARM_BACKUP_LATE), "");
@@ -81,8 +76,7 @@ static void test_late_is_older_than_every_and_grace_at_the_listing(void **state)
     assert_string_equal(page(ALARM_BACKUP_SMALL), "");
 }
 
-static void test_small_is_under_min_size_or_empty(void **state) {
-    (void)state;
+TEST(test_small_is_under_min_size_or_empty, SHOWN) {
     list(0, 50 * MIB);
     assert_string_equal(page(ALARM_BACKUP_SMALL), "");
     list(0, 50 * MIB - 1);
@@ -92,8 +86,7 @@ static void test_small_is_under_min_size_or_empty(void **state) {
     assert_non_null(strstr(page(ALARM_BACKUP_SMALL), "has 0 B"));
 }
 
-static void test_without_a_listing_no_page_ends(void **state) {
-    (void)state;
+TEST(test_without_a_listing_no_page_ends, SHOWN) {
     listed = (struct backup_facts){.key = "", .trouble = ""};
     assert_false(can_tell(ALARM_BACKUP_LATE) || can_tell(ALARM_BACKUP_UNREAD));
     listed.trouble = "timed out";
@@ -103,13 +96,4 @@ static void test_without_a_listing_no_page_ends(void **state) {
     assert_string_equal(page(ALARM_BACKUP_UNREAD), "backup db: can't list s3://safe: timed out");
     list(0, MIB);
     assert_true(can_tell(ALARM_BACKUP_LATE));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_late_is_older_than_every_and_grace_at_the_listing),
-        SHOWN(test_small_is_under_min_size_or_empty),
-        SHOWN(test_without_a_listing_no_page_ends),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

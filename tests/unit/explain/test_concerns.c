@@ -1,12 +1,8 @@
 /* What `status` says first: of each kind one, and their order. Expected texts are what operators
  * read: a change here is a change of the interface. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "shown.h"
 
@@ -37,16 +33,14 @@ static void show_status(uint32_t node) {
     show(document_status, node);
 }
 
-static void test_well(void **state) {
-    (void)state;
+TEST(test_well, SHOWN) {
     set_mode(MODE_OBSERVE); /* its records can't be read here, and nothing needs to be ready */
     show_status(LEADER_PLACE);
     assert_int_equal(json_array_size(at("concerns")), 0);
 }
 
 /* Two of three nodes are gone: nothing that is shown may look well. */
-static void test_no_quorum(void **state) {
-    (void)state;
+TEST(test_no_quorum, SHOWN) {
     struct facts facts;
     scene_facts(&group, 0, &facts);
     facts.leader_id = 0;
@@ -63,8 +57,7 @@ static void test_no_quorum(void **state) {
     expect_text("services.0.if_active_died", "nothing: no quorum");
 }
 
-static void test_approval(void **state) {
-    (void)state;
+TEST(test_approval, SHOWN) {
     set_mode(MODE_ADVISE);
     let_east_die(35000);
     for (uint32_t node = 1; node < 3; node++) { /* a follower sees it, too */
@@ -76,8 +69,7 @@ static void test_approval(void **state) {
 }
 
 /* It is the move of whoever approved it, from feature level 2 on. */
-static void test_an_approved_move(void **state) {
-    (void)state;
+TEST(test_an_approved_move, SHOWN) {
     for (uint32_t level = 1; level <= 2; level++) {
         group_close(&group);
         group_open_adopted(&group);
@@ -101,8 +93,7 @@ static void test_an_approved_move(void **state) {
 
 /* Right behind a TICK the leader has no report that is younger: the votes stand all the same, in
  * `explain` as in `status`, and on every node. */
-static void test_votes_are_the_same_everywhere(void **state) {
-    (void)state;
+TEST(test_votes_are_the_same_everywhere, SHOWN) {
     let_east_die(12000);
     assert_int_equal(group_tick(&group), CORE_OK);
     for (uint32_t node = 1; node < 3; node++) {
@@ -117,8 +108,7 @@ static void test_votes_are_the_same_everywhere(void **state) {
     }
 }
 
-static void test_overrides(void **state) {
-    (void)state;
+TEST(test_overrides, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 60000), CORE_OK);
     (void)TEXT_COPY(group.state->overrides[1].reason, "bad deploy");
@@ -146,8 +136,7 @@ static void target(const void *context, const char *service, const char *zone,
         .result = TARGET_FOREIGN, .words = "is and should be: A 1, A 2", .remedy = context};
 }
 
-static void test_foreign_change(void **state) {
-    (void)state;
+TEST(test_foreign_change, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = target;
@@ -173,8 +162,7 @@ static void refuse_dns(const char *why, struct facts *ret) {
 }
 
 /* Neither `adopt` nor `repair` can write an address back into an alias. */
-static void test_a_record_that_only_a_person_can_correct(void **state) {
-    (void)state;
+TEST(test_a_record_that_only_a_person_can_correct, SHOWN) {
     struct facts facts;
     refuse_dns("record a.com A is no alias", &facts);
     keep(document_status(&facts));
@@ -192,8 +180,7 @@ static void test_a_record_that_only_a_person_can_correct(void **state) {
     assert_null(strstr(json_string_value(at("concerns.0.text")), "Correct"));
 }
 
-static void test_a_zone_that_is_gone(void **state) {
-    (void)state;
+TEST(test_a_zone_that_is_gone, SHOWN) {
     struct facts facts;
     refuse_dns("NoSuchHostedZone", &facts);
     keep(document_status(&facts));
@@ -201,8 +188,7 @@ static void test_a_zone_that_is_gone(void **state) {
     expect_text("concerns.0.command", "noctuactl adopt nocturnal, then noctuactl repair nocturnal");
 }
 
-static void test_a_cure_skips_what_would_refuse_it(void **state) {
-    (void)state;
+TEST(test_a_cure_skips_what_would_refuse_it, SHOWN) {
     struct facts facts;
     refuse_dns("there is no fence f: run noctuactl adopt nocturnal first", &facts);
     keep(document_status(&facts));
@@ -226,8 +212,7 @@ static void immovable(const void *context, const char *service, const char *zone
 }
 
 /* Nobody has changed anything, and only the zone's owner can mend it. */
-static void test_records_that_can_not_be_moved(void **state) {
-    (void)state;
+TEST(test_records_that_can_not_be_moved, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = immovable;
@@ -248,8 +233,7 @@ static void unread(const void *context, const char *service, const char *zone,
 }
 
 /* Right after an adoption, a move or an election. */
-static void test_what_is_not_read_yet_is_no_concern(void **state) {
-    (void)state;
+TEST(test_what_is_not_read_yet_is_no_concern, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.target = unread;
@@ -269,8 +253,7 @@ static const char *trouble(const void *context, const char *service, uint32_t st
     }
 
 /* The region serves, and nobody can write its records: told after 30 s, with the target's words. */
-static void test_a_step_that_waits(void **state) {
-    (void)state;
+TEST(test_a_step_that_waits, SHOWN) {
     struct facts facts;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
@@ -302,8 +285,7 @@ static bool tell_copies(const void *context, uint32_t service, uint32_t capacity
 }
 
 /* The copies never came, and the move has ended. */
-static void test_too_little_capacity(void **state) {
-    (void)state;
+TEST(test_too_little_capacity, SHOWN) {
     struct copies_facts copies = {.known = true, .ready = 5, .read_ms = 1, .words = ""};
     struct facts facts;
     char text[512];
@@ -327,8 +309,7 @@ static void test_too_little_capacity(void **state) {
 }
 
 /* All 13 copies came: the peak of 12, and a tenth to spare. */
-static void test_a_number_that_is_set_back(void **state) {
-    (void)state;
+TEST(test_a_number_that_is_set_back, SHOWN) {
     struct copies_facts copies = {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .manager = "argocd"};
     struct facts facts;
@@ -361,8 +342,7 @@ static void test_a_number_that_is_set_back(void **state) {
     assert_false(document_short_of_capacity(&facts, 0, text, sizeof text));
 }
 
-static void test_an_upgrade_does_not_page_for_an_old_move(void **state) {
-    (void)state;
+TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
     struct copies_facts copies = {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .epoch = UINT64_MAX};
     struct facts facts;
@@ -398,8 +378,7 @@ static struct run *add_run(uint64_t number, enum run_phase phase) {
     return run;
 }
 
-static void test_runs(void **state) {
-    (void)state;
+TEST(test_runs, SHOWN) {
     struct run *run = add_run(7, RUN_OPEN);
     run->asked_wall_ms = group.wall_ms;
     (void)TEXT_COPY(run->steps[0].what.text, "Sure?");
@@ -428,8 +407,7 @@ static void test_runs(void **state) {
 }
 
 /* The leader shows it, and only the node itself pages. */
-static void test_a_certificate_in_its_last_week(void **state) {
-    (void)state;
+TEST(test_a_certificate_in_its_last_week, SHOWN) {
     group.reports[0]->certificate_days = 6;
     show_status(LEADER_PLACE);
     EXPECT_CONCERNS({"CERTIFICATE", "", "of n1: 6 days left: renew it, then send SIGHUP", ""});
@@ -438,8 +416,7 @@ static void test_a_certificate_in_its_last_week(void **state) {
     expect_text("concerns.0.alarm", "certificate");
 }
 
-static void test_clocks(void **state) {
-    (void)state;
+TEST(test_clocks, SHOWN) {
     set_mode(MODE_OBSERVE);
     group.ahead_ms[0] = 3600000;
     group_report(&group, EVERYBODY, all_up);
@@ -449,29 +426,4 @@ static void test_clocks(void **state) {
     group_report(&group, EVERYBODY, all_up);
     show_status(LEADER_PLACE);
     expect_text("concerns.0.word", "CLOCKS DIFFER");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_well),
-        SHOWN(test_no_quorum),
-        SHOWN(test_approval),
-        SHOWN(test_overrides),
-        SHOWN(test_votes_are_the_same_everywhere),
-        SHOWN(test_an_approved_move),
-        SHOWN(test_foreign_change),
-        SHOWN(test_records_that_can_not_be_moved),
-        SHOWN(test_what_is_not_read_yet_is_no_concern),
-        SHOWN(test_a_step_that_waits),
-        SHOWN(test_too_little_capacity),
-        SHOWN(test_a_number_that_is_set_back),
-        SHOWN(test_an_upgrade_does_not_page_for_an_old_move),
-        SHOWN(test_a_record_that_only_a_person_can_correct),
-        SHOWN(test_a_zone_that_is_gone),
-        SHOWN(test_a_cure_skips_what_would_refuse_it),
-        SHOWN(test_runs),
-        SHOWN(test_a_certificate_in_its_last_week),
-        SHOWN(test_clocks),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

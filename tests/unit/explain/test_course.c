@@ -1,13 +1,9 @@
 /* What people are told of a move that waits, or that Noctua ends, undoes or redirects. Expected
  * texts are what operators read. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "core/message.h"
 #include "core/steady.h"
@@ -164,8 +160,7 @@ static void expect_ending(const char *word) {
 
 /* --- no progress --- */
 
-static void test_a_runbook_that_hangs_pages_after_a_minute(void **state) {
-    (void)state;
+TEST(test_a_runbook_that_hangs_pages_after_a_minute, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_failover(east_down);
     uint64_t before = course_progress(group.state, 0);
@@ -185,8 +180,7 @@ static void test_a_runbook_that_hangs_pages_after_a_minute(void **state) {
                   "move goes on without it. The run: noctuactl runs 28");
 }
 
-static void test_a_failover_that_waits_for_copies_pages(void **state) {
-    (void)state;
+TEST(test_a_failover_that_waits_for_copies_pages, SHOWN) {
     open_with(WITH_COPIES);
     begin_failover(east_down);
     begin_step(STEP_CAPACITY);
@@ -199,8 +193,7 @@ static void test_a_failover_that_waits_for_copies_pages(void **state) {
                             "when us-west-2 is ready, or when ready_within is over.");
 }
 
-static void test_a_move_that_only_prepares_pages_nobody(void **state) {
-    (void)state;
+TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
     open_with(WITH_COPIES);
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     begin_step(STEP_CAPACITY);
@@ -227,8 +220,7 @@ static void test_a_move_that_only_prepares_pages_nobody(void **state) {
     assert_int_not_equal(course_progress(group.state, 0), 0);
 }
 
-static void test_a_pause_inside_the_runbook(void **state) {
-    (void)state;
+TEST(test_a_pause_inside_the_runbook, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_switchover(STEP_SWITCH);
     tell_of_program(RUN_STEP_STARTED);
@@ -244,8 +236,7 @@ static void test_a_pause_inside_the_runbook(void **state) {
 
 /* --- a destination in trouble --- */
 
-static void test_a_switchover_waits_and_is_ended(void **state) {
-    (void)state;
+TEST(test_a_switchover_waits_and_is_ended, SHOWN) {
     open_with(0);
     begin_switchover(STEP_SWITCH);
     pass(west_down, 5);
@@ -270,8 +261,7 @@ static void test_a_switchover_waits_and_is_ended(void **state) {
 }
 
 /* The leader's clock was an hour ahead when the move began. */
-static void test_the_end_of_a_move_pages_whenever_the_move_began(void **state) {
-    (void)state;
+TEST(test_the_end_of_a_move_pages_whenever_the_move_began, SHOWN) {
     open_with(0);
     begin_switchover(STEP_SWITCH);
     group.state->services[0].execution.start_wall_ms += 3600000;
@@ -281,8 +271,7 @@ static void test_the_end_of_a_move_pages_whenever_the_move_began(void **state) {
     expect_alarms(0);
 }
 
-static void test_a_cancel_is_no_ending(void **state) {
-    (void)state;
+TEST(test_a_cancel_is_no_ending, SHOWN) {
     open_with(0);
     begin_switchover(STEP_SWITCH);
     assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
@@ -291,8 +280,7 @@ static void test_a_cancel_is_no_ending(void **state) {
 }
 
 /* The runbook may have stopped the application on purpose. */
-static void test_a_destination_may_fail_during_the_runbook(void **state) {
-    (void)state;
+TEST(test_a_destination_may_fail_during_the_runbook, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_switchover(STEP_SWITCH);
     pass(west_down, 5);
@@ -301,8 +289,7 @@ static void test_a_destination_may_fail_during_the_runbook(void **state) {
     expect_alarms(HELP);
 }
 
-static void test_a_destination_that_has_returned_or_is_sick(void **state) {
-    (void)state;
+TEST(test_a_destination_that_has_returned_or_is_sick, SHOWN) {
     open_with(0);
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
@@ -328,8 +315,7 @@ static void test_a_destination_that_has_returned_or_is_sick(void **state) {
                 "than us-east-1. If us-east-1 is up for 30s first, Noctua ends the move.");
 }
 
-static void test_an_undo_asks_nobody_to_mend_the_service(void **state) {
-    (void)state;
+TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_switchover(STEP_SWITCH);
     tell_of_program(RUN_STEP_STARTED);
@@ -356,8 +342,7 @@ static void test_an_undo_asks_nobody_to_mend_the_service(void **state) {
     expect_ending("undone");
 }
 
-static void test_an_undo_waits_for_a_gate_and_for_approval(void **state) {
-    (void)state;
+TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     open_with(WITH_RUNBOOK);
     set_mode(MODE_ADVISE);
     begin_switchover(STEP_SWITCH);
@@ -381,8 +366,7 @@ static void test_an_undo_waits_for_a_gate_and_for_approval(void **state) {
         "any more. To allow it: noctuactl unveto nocturnal");
 }
 
-static void test_a_redirection(void **state) {
-    (void)state;
+TEST(test_a_redirection, SHOWN) {
     const enum opinion_value seen[REGION_MAX] = {OPINION_DOWN, OPINION_UP, [NORTH] = OPINION_UP};
     open_with(WITH_NORTH);
     begin_failover(seen);
@@ -402,8 +386,7 @@ static void test_a_redirection(void **state) {
     expect_ending("redirected");
 }
 
-static void test_messages_continue_in_a_redirection(void **state) {
-    (void)state;
+TEST(test_messages_continue_in_a_redirection, SHOWN) {
     const enum opinion_value seen[REGION_MAX] = {OPINION_DOWN, OPINION_UP, [NORTH] = OPINION_UP};
     open_with(WITH_NORTH);
     begin_failover(seen);
@@ -420,8 +403,7 @@ static void test_messages_continue_in_a_redirection(void **state) {
     assert_in_range(delay_ms, 25000, 30000);
 }
 
-static void test_errors_say_why_a_cold_standby_is_not_tried_again(void **state) {
-    (void)state;
+TEST(test_errors_say_why_a_cold_standby_is_not_tried_again, SHOWN) {
     static const enum opinion_value east_alone[REGION_MAX] = {OPINION_UP};
     open_with(WITH_COPIES);
     group.state->spec.services[0].capacity[0].has_standby = true;
@@ -436,8 +418,7 @@ static void test_errors_say_why_a_cold_standby_is_not_tried_again(void **state) 
                 "start, so errors don't raise it again before 22:43:23Z");
 }
 
-static void test_records_wait_and_give_way(void **state) {
-    (void)state;
+TEST(test_records_wait_and_give_way, SHOWN) {
     open_with(0);
     begin_switchover(STEP_DNS);
     pass(west_down, 8);
@@ -458,8 +439,7 @@ static void test_records_wait_and_give_way(void **state) {
     expect_ending("gave-way");
 }
 
-static void test_a_failover_of_a_person_waits(void **state) {
-    (void)state;
+TEST(test_a_failover_of_a_person_waits, SHOWN) {
     open_with(0);
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     carry_on_until(STEP_SWITCH);
@@ -480,8 +460,7 @@ static void expect_course_part(uint32_t node, const char *part) {
     }
 }
 
-static void test_no_undo_is_promised_for_a_half_moved_service(void **state) {
-    (void)state;
+TEST(test_no_undo_is_promised_for_a_half_moved_service, SHOWN) {
     open_with(0);
     begin_switchover(STEP_SWITCH);
     group_service(&group)->half_moved = true;
@@ -491,8 +470,7 @@ static void test_no_undo_is_promised_for_a_half_moved_service(void **state) {
     expect_course_part(LEADER_PLACE, "us-west-2 is down, and alice paused moves");
 }
 
-static void test_a_step_at_work_does_not_hide_a_dead_destination(void **state) {
-    (void)state;
+TEST(test_a_step_at_work_does_not_hide_a_dead_destination, SHOWN) {
     open_with(0);
     begin_switchover(STEP_DNS);
     for (int i = 0; i < 3; i++) { /* INTENT, ATTEMPT, ACCEPTED */
@@ -502,8 +480,7 @@ static void test_a_step_at_work_does_not_hide_a_dead_destination(void **state) {
     expect_course_part(LEADER_PLACE, "not yet in force everywhere, and us-west-2 is down");
 }
 
-static void test_only_the_leader_knows_the_gates_of_a_replica_set(void **state) {
-    (void)state;
+TEST(test_only_the_leader_knows_the_gates_of_a_replica_set, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_switchover(STEP_SWITCH);
     pass(west_down, 5);
@@ -512,8 +489,7 @@ static void test_only_the_leader_knows_the_gates_of_a_replica_set(void **state) 
     expect_course_part(0, "back to us-east-1, unless a gate of the replica set holds that");
 }
 
-static void test_a_cold_standby_gets_the_users_of_a_dead_region(void **state) {
-    (void)state;
+TEST(test_a_cold_standby_gets_the_users_of_a_dead_region, SHOWN) {
     static const enum opinion_value seen[REGION_MAX] = {OPINION_DOWN};
     open_with(WITH_COPIES);
     group.state->spec.services[0].capacity[0].has_standby = true;
@@ -526,8 +502,7 @@ static void test_a_cold_standby_gets_the_users_of_a_dead_region(void **state) {
                        "After ready_within, the move switches although the checks fail");
 }
 
-static void test_released_records_do_not_play_down_a_later_outage(void **state) {
-    (void)state;
+TEST(test_released_records_do_not_play_down_a_later_outage, SHOWN) {
     open_with(0);
     begin_switchover(STEP_DNS);
     assert_int_equal(group_choice(&group, COMMAND_RELEASE, "dns"), CORE_OK);
@@ -536,8 +511,7 @@ static void test_released_records_do_not_play_down_a_later_outage(void **state) 
     assert_true(text_starts_with(json_string_value(at("summary")), "us-west-2 is down. "));
 }
 
-static void test_a_move_below_level_4(void **state) {
-    (void)state;
+TEST(test_a_move_below_level_4, SHOWN) {
     open_with(0);
     group.state->feature_level = group.supports = 3;
     begin_failover(east_down);
@@ -555,8 +529,7 @@ static void test_a_move_below_level_4(void **state) {
 
 /* --- what stays behind --- */
 
-static void test_a_store_that_may_be_writable(void **state) {
-    (void)state;
+TEST(test_a_store_that_may_be_writable, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
@@ -580,34 +553,4 @@ static void test_a_store_that_may_be_writable(void **state) {
     show(document_status, LEADER_PLACE);
     expect_text("concerns.1.word", "STORE WRITABLE");
     expect_text("concerns.1.command", "noctuactl switchover nocturnal --to us-east-1");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_a_runbook_that_hangs_pages_after_a_minute),
-        SHOWN(test_a_failover_that_waits_for_copies_pages),
-        SHOWN(test_a_move_that_only_prepares_pages_nobody),
-        SHOWN(test_a_pause_inside_the_runbook),
-        SHOWN(test_a_switchover_waits_and_is_ended),
-        SHOWN(test_the_end_of_a_move_pages_whenever_the_move_began),
-        SHOWN(test_a_cancel_is_no_ending),
-        SHOWN(test_a_destination_may_fail_during_the_runbook),
-        SHOWN(test_a_destination_that_has_returned_or_is_sick),
-        SHOWN(test_an_undo_asks_nobody_to_mend_the_service),
-        SHOWN(test_an_undo_waits_for_a_gate_and_for_approval),
-        SHOWN(test_a_redirection),
-        SHOWN(test_messages_continue_in_a_redirection),
-        SHOWN(test_errors_say_why_a_cold_standby_is_not_tried_again),
-        SHOWN(test_records_wait_and_give_way),
-        SHOWN(test_a_failover_of_a_person_waits),
-        SHOWN(test_no_undo_is_promised_for_a_half_moved_service),
-        SHOWN(test_a_step_at_work_does_not_hide_a_dead_destination),
-        SHOWN(test_only_the_leader_knows_the_gates_of_a_replica_set),
-        SHOWN(test_a_cold_standby_gets_the_users_of_a_dead_region),
-        SHOWN(test_released_records_do_not_play_down_a_later_outage),
-        SHOWN(test_a_move_below_level_4),
-
-        SHOWN(test_a_store_that_may_be_writable),
-    };
-    return cmocka_run_group_tests_name("course", tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* What people are told about DNS before a move, and after it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "shown.h"
@@ -79,7 +75,7 @@ static void expect_row(const char *what, const char *result, const char *part) {
     expect_part(json_object_get(row, "value"), part);
 }
 
-static void test_a_preview_warns_of_records_that_cannot_follow(void **state) {
+TEST(test_a_preview_warns_of_records_that_cannot_follow, SHOWN) {
     static const struct {
         struct target_facts zone;
         size_t warnings;
@@ -91,7 +87,6 @@ static void test_a_preview_warns_of_records_that_cannot_follow(void **state) {
         {{.result = TARGET_FOREIGN, .words = "why", .remedy = "repair"}, 0},
         {{.result = TARGET_RIGHT, .words = ""}, 0},
     };
-    (void)state;
     begin();
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         zone = rows[i].zone;
@@ -104,8 +99,7 @@ static void test_a_preview_warns_of_records_that_cannot_follow(void **state) {
     }
 }
 
-static void test_the_policy_makes_it_a_gate_of_switchovers(void **state) {
-    (void)state;
+TEST(test_the_policy_makes_it_a_gate_of_switchovers, SHOWN) {
     begin();
     group.state->spec.services[0].policy.switchover_needs_dns = true;
     show_plan(EXECUTION_SWITCHOVER, 0);
@@ -120,8 +114,7 @@ static void test_the_policy_makes_it_a_gate_of_switchovers(void **state) {
     assert_int_equal(preview.failing, 0);
 }
 
-static void test_an_armed_latch_opens_the_gate(void **state) {
-    (void)state;
+TEST(test_an_armed_latch_opens_the_gate, SHOWN) {
     begin();
     spec_add_latch(&group.state->spec);
     group.state->spec.services[0].policy.switchover_needs_dns = true;
@@ -137,21 +130,19 @@ static void test_an_armed_latch_opens_the_gate(void **state) {
     assert_int_equal(preview.failing, GATE_BIT(GATE_TARGET_READY));
 }
 
-static void test_one_url_for_two_regions(void **state) {
+TEST(test_one_url_for_two_regions, SHOWN) {
     struct spec_check *check = &group.state->spec.services[0].checks[0];
-    (void)state;
     begin();
     assert_null(ready_row("check url"));
     (void)TEXT_COPY(check->url[WEST], "http://east/health");
     expect_row("check url", "warning", "the same URL for us-east-1 and us-west-2");
 }
 
-static void test_health_checks_of_record_sets(void **state) {
+TEST(test_health_checks_of_record_sets, SHOWN) {
     static const char *const results[] = {[SET_CHECK_PASSES] = "pass",
                                           [SET_CHECK_OPAQUE] = "pass",
                                           [SET_CHECK_UNREAD] = "warning",
                                           [SET_CHECK_FAILS] = "warning"};
-    (void)state;
     begin();
     assert_null(ready_row("record health"));
     for (enum set_check_result result = SET_CHECK_PASSES; result <= SET_CHECK_FAILS; result++) {
@@ -179,7 +170,7 @@ static unsigned count_pages(void) {
     return count;
 }
 
-static void test_only_an_answer_for_another_region_pages(void **state) {
+TEST(test_only_an_answer_for_another_region_pages, SHOWN) {
     static const struct {
         const char *result, *words;
     } rows[] = {
@@ -189,7 +180,6 @@ static void test_only_an_answer_for_another_region_pages(void **state) {
         [ANSWERS_UNVERIFIED] = {"warning", "not verified: what"},
         [ANSWERS_ELSEWHERE] = {"warning", "what, but us-east-1 is active"},
     };
-    (void)state;
     begin();
     for (enum answers_result result = ANSWERS_RIGHT; result < ARRAY_LENGTH(rows); result++) {
         answers.result = result;
@@ -210,9 +200,8 @@ static void note_delay(void *context, const struct concern *concern) {
     *(uint32_t *)context = concern->page_after_ms;
 }
 
-static void test_a_cached_answer_pages_only_after_its_ttl(void **state) {
+TEST(test_a_cached_answer_pages_only_after_its_ttl, SHOWN) {
     uint32_t delay_ms = 0;
-    (void)state;
     begin();
     group.state->spec.services[0].records[0].kind = RECORD_VALUES;
     group.state->spec.services[0].records[0].ttl_s = 300;
@@ -225,9 +214,8 @@ static void test_a_cached_answer_pages_only_after_its_ttl(void **state) {
     assert_int_equal(delay_ms, 30000);
 }
 
-static void test_the_latch_has_moved_users_only_if_dns_says_so(void **state) {
+TEST(test_the_latch_has_moved_users_only_if_dns_says_so, SHOWN) {
     struct execution *execution = &group.state->services[0].execution;
-    (void)state;
     begin();
     spec_add_latch(&group.state->spec);
     group.state->services[0].armed = true;
@@ -243,8 +231,7 @@ static void test_the_latch_has_moved_users_only_if_dns_says_so(void **state) {
 }
 
 /* A new leader must not end the page before it has asked. */
-static void test_a_page_outlasts_an_election(void **state) {
-    (void)state;
+TEST(test_a_page_outlasts_an_election, SHOWN) {
     begin();
     facts.now_ms += 60000;
     assert_true(concerns_can_tell(&facts, ALARM_RECORDS_ELSEWHERE, 0));
@@ -252,27 +239,10 @@ static void test_a_page_outlasts_an_election(void **state) {
     assert_false(concerns_can_tell(&facts, ALARM_RECORDS_ELSEWHERE, 0));
 }
 
-static void test_a_foreign_change_stays_paged_while_the_zone_is_unreadable(void **state) {
-    (void)state;
+TEST(test_a_foreign_change_stays_paged_while_the_zone_is_unreadable, SHOWN) {
     begin();
     facts.now_ms += 60000;
     assert_true(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
     zone.result = TARGET_UNREADABLE;
     assert_false(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_a_preview_warns_of_records_that_cannot_follow),
-        SHOWN(test_the_policy_makes_it_a_gate_of_switchovers),
-        SHOWN(test_a_foreign_change_stays_paged_while_the_zone_is_unreadable),
-        SHOWN(test_an_armed_latch_opens_the_gate),
-        SHOWN(test_one_url_for_two_regions),
-        SHOWN(test_health_checks_of_record_sets),
-        SHOWN(test_only_an_answer_for_another_region_pages),
-        SHOWN(test_a_cached_answer_pages_only_after_its_ttl),
-        SHOWN(test_the_latch_has_moved_users_only_if_dns_says_so),
-        SHOWN(test_a_page_outlasts_an_election),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,16 @@
 /* Why a service moved or didn't, what a move would do, what was done; and the words for all that.
  * Expected texts are what operators read: a change here is a change of the interface. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "explain/document_parts.h"
 #include "shown.h"
 
 /* --- explain --- */
 
-static void test_explain_headlines(void **state) {
-    (void)state;
+TEST(test_explain_headlines, SHOWN) {
     explain();
     expect_text("headline", "ADOPTED: epoch 1, us-east-1, done in 0s");
     let_east_die(12000);
@@ -39,8 +35,7 @@ static void test_explain_headlines(void **state) {
     expect_text("sent", "1 request was sent to targets.");
 }
 
-static void test_explain_standby(void **state) {
-    (void)state;
+TEST(test_explain_standby, SHOWN) {
     struct spec_capacity *capacity = spec_add_capacity(&group.state->spec, "app");
     capacity->has_standby = true;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
@@ -54,15 +49,13 @@ static void test_explain_standby(void **state) {
     expect_text("headline", "LOWERED: epoch 2, us-west-2, done in 0s");
 }
 
-static void test_explain_prepared(void **state) {
-    (void)state;
+TEST(test_explain_prepared, SHOWN) {
     group_service(&group)->execution.kind = EXECUTION_PREPARE;
     explain();
     expect_text("headline", "PREPARED: epoch 1, us-east-1, done in 0s");
 }
 
-static void test_explain_both_down(void **state) {
-    (void)state;
+TEST(test_explain_both_down, SHOWN) {
     assert_true(group_run(&group, WITHOUT_EAST, both_down, 20, 1000, is_suspected));
     (void)group_run(&group, WITHOUT_EAST, both_down, 40, 1000, NULL);
     assert_false(is_moving(&group));
@@ -74,16 +67,14 @@ static void test_explain_both_down(void **state) {
     expect_text("services.0.if_active_died", "stays: no target is fit");
 }
 
-static void test_explain_false_alarm(void **state) {
-    (void)state;
+TEST(test_explain_false_alarm, SHOWN) {
     let_east_die(5000);
     (void)group_run(&group, EVERYBODY, all_up, 3, 1000, NULL);
     explain();
     expect_text("headline", "NOT MOVED: the suspicion of us-east-1 ended: it was seen alive");
 }
 
-static void test_explain_lapsed(void **state) {
-    (void)state;
+TEST(test_explain_lapsed, SHOWN) {
     let_east_die(0);
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 40, 1000, is_moving));
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
@@ -94,8 +85,7 @@ static void test_explain_lapsed(void **state) {
 
 /* --- plan --- */
 
-static void test_plan(void **state) {
-    (void)state;
+TEST(test_plan, SHOWN) {
     struct facts facts;
     static struct move_preview move;
     assert_int_equal(preview_failover(WEST, 0, &move), CORE_OK);
@@ -125,8 +115,7 @@ static void test_plan(void **state) {
 }
 
 /* The hash is of everything that a "yes" is about. */
-static void test_plan_hash(void **state) {
-    (void)state;
+TEST(test_plan_hash, SHOWN) {
     static struct move_preview first;
     static struct move_preview second;
     assert_int_equal(preview_failover(WEST, 0, &first), CORE_OK);
@@ -150,8 +139,7 @@ static void test_plan_hash(void **state) {
 
 /* --- history --- */
 
-static void test_history(void **state) {
-    (void)state;
+TEST(test_history, SHOWN) {
     struct facts facts;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     group.wall_ms += 72000;
@@ -177,8 +165,7 @@ static void test_history(void **state) {
     assert_int_equal(json_array_size(at("moves")), 0);
 }
 
-static void test_every_event_has_words(void **state) {
-    (void)state;
+TEST(test_every_event_has_words, SHOWN) {
     for (unsigned kind = 0; kind < EVENT_KIND_COUNT; kind++) {
         struct event event = {.kind = (enum event_kind)kind, .index = 7, .epoch = 3};
         (void)TEXT_COPY(event.region, "us-east-1");
@@ -194,8 +181,7 @@ static void test_every_event_has_words(void **state) {
 
 /* --- small texts --- */
 
-static void test_durations(void **state) {
-    (void)state;
+TEST(test_durations) {
     static const struct {
         uint64_t ms;
         const char *text;
@@ -209,8 +195,7 @@ static void test_durations(void **state) {
     }
 }
 
-static void test_gate_texts(void **state) {
-    (void)state;
+TEST(test_gate_texts) {
     static const struct {
         enum gate gate;
         struct gate_reading reading;
@@ -263,22 +248,4 @@ static void test_gate_texts(void **state) {
         document_gate_limit(rows[i].gate, &rows[i].reading, text);
         assert_string_equal(text, rows[i].limit);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_explain_headlines),
-        SHOWN(test_explain_standby),
-        SHOWN(test_explain_prepared),
-        SHOWN(test_explain_both_down),
-        SHOWN(test_explain_false_alarm),
-        SHOWN(test_explain_lapsed),
-        SHOWN(test_plan),
-        SHOWN(test_plan_hash),
-        SHOWN(test_history),
-        SHOWN(test_every_event_has_words),
-        cmocka_unit_test(test_durations),
-        cmocka_unit_test(test_gate_texts),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

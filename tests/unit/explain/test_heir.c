@@ -1,10 +1,6 @@
 /* A leader whose clock is wrong hands leadership over: to whom, when, and how often. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "explain/heir.h"
 #include "shown.h"
 
@@ -29,24 +25,21 @@ static void begin(uint32_t wrong) {
     assert_int_equal(ask_after(0), NONE_INDEX);
 }
 
-static void test_own_clock(void **state) {
-    (void)state;
+TEST(test_own_clock, SHOWN) {
     begin(LEADER_PLACE);
     assert_int_equal(ask_after(HEIR_STEADY_MS - 1), NONE_INDEX);
     assert_int_equal(ask_after(1), EAST);
 }
 
 /* Who is right goes on; and so does who can't tell. */
-static void test_another_clock(void **state) {
-    (void)state;
+TEST(test_another_clock, SHOWN) {
     begin(EU);
     assert_int_equal(ask_after(HOUR_MS), NONE_INDEX);
     group.ahead_ms[EAST] = 2 * HOUR_MS;
     assert_int_equal(ask_after(HOUR_MS), NONE_INDEX);
 }
 
-static void test_a_late_report(void **state) {
-    (void)state;
+TEST(test_a_late_report, SHOWN) {
     begin(LEADER_PLACE);
     assert_int_equal(ask_after(1000), NONE_INDEX);
     group.ahead_ms[LEADER_PLACE] = 0;
@@ -57,8 +50,7 @@ static void test_a_late_report(void **state) {
 }
 
 /* Each try waits longer than the one before, until it has led with a right clock. */
-static void test_no_ping_pong(void **state) {
-    (void)state;
+TEST(test_no_ping_pong, SHOWN) {
     begin(LEADER_PLACE);
     assert_int_equal(ask_after(HEIR_STEADY_MS), EAST);
     uint32_t tries = 0;
@@ -73,8 +65,7 @@ static void test_no_ping_pong(void **state) {
     assert_int_equal(ask_after(HEIR_STEADY_MS), EAST);
 }
 
-static void test_whom(void **state) {
-    (void)state;
+TEST(test_whom, SHOWN) {
     struct facts facts;
     begin(EU);
     scene_facts(&group, LEADER_PLACE, &facts);
@@ -96,8 +87,7 @@ static void test_whom(void **state) {
 }
 
 /* A decision that hasn't begun would lapse; a request is given time, a forced config all of it. */
-static void test_not_in_the_middle(void **state) {
-    (void)state;
+TEST(test_not_in_the_middle, SHOWN) {
     struct execution *execution = &group.state->services[0].execution;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     begin(LEADER_PLACE);
@@ -115,12 +105,4 @@ static void test_not_in_the_middle(void **state) {
     execution->steps[0].phase = STEP_DONE;
     assert_int_equal(ask_after(0), NONE_INDEX);
     assert_int_equal(ask_after(HEIR_STEADY_MS), EAST);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_own_clock),    SHOWN(test_another_clock), SHOWN(test_a_late_report),
-        SHOWN(test_no_ping_pong), SHOWN(test_whom),          SHOWN(test_not_in_the_middle),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

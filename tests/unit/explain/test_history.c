@@ -1,12 +1,9 @@
 /* What history says a move might lose of its replica set's writes. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "explain/documents.h"
 #include "base/text.h"
 #include "scene.h"
@@ -53,8 +50,7 @@ static const char *lost(enum mongo_case set_case, uint64_t lost_ms, uint64_t los
     return json_is_null(text) ? "null" : json_string_value(text);
 }
 
-static void test_words(void **state) {
-    (void)state;
+TEST(test_words, set_up, tear_down) {
     assert_string_equal(lost(MONGO_CASE_NONE, 0, 0), "null");
     assert_string_equal(lost(MONGO_CASE_NOBODY, 0, 0), "null");
     assert_string_equal(lost(MONGO_CASE_THERE, 0, 0), "0");
@@ -81,8 +77,7 @@ static void expect_number(const char *key, int64_t value) {
     }
 }
 
-static void test_figures(void **state) {
-    (void)state;
+TEST(test_figures, set_up, tear_down) {
     static const struct {
         enum mongo_case set_case;
         uint64_t ms, writes;
@@ -113,8 +108,7 @@ static void test_figures(void **state) {
 }
 
 /* From the decision to the document. */
-static void test_a_move(void **state) {
-    (void)state;
+TEST(test_a_move, set_up, tear_down) {
     static struct mongo_facts set;
     assert_true(json_is_null(field("lost"))); /* an adoption */
     group_add_set(&group);
@@ -141,8 +135,7 @@ static const char *result_of_epoch(uint64_t epoch) {
 }
 
 /* Every version of noctuactl takes the exit status of `repair --wait` from this row. */
-static void test_a_repair_is_done_while_the_raise_continues(void **state) {
-    (void)state;
+TEST(test_a_repair_is_done_while_the_raise_continues, set_up, tear_down) {
     (void)spec_add_capacity(&group.state->spec, "app");
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(&group);
@@ -163,16 +156,4 @@ static void test_a_repair_is_done_while_the_raise_continues(void **state) {
     assert_true(execution_is_open(execution));
     assert_string_equal(result_of_epoch(execution->epoch), "done");
     assert_null(result_of_epoch(execution->epoch + 1));
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        CASE(test_words),
-        CASE(test_figures),
-        CASE(test_a_move),
-        CASE(test_a_repair_is_done_while_the_raise_continues),
-    };
-    return cmocka_run_group_tests_name("history", tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* What people read when a replica set has lost its majority, or has nobody near enough to promote:
  * the choices, the plan of a forced move, and what is left to do afterwards. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "documents/forced.h"
 #include "shown.h"
@@ -75,8 +72,7 @@ static const char by_hand_there[] = "by hand, because the service is there alrea
 
 /* --- choices --- */
 
-static void test_the_command_to_paste(void **state) {
-    (void)state;
+TEST(test_the_command_to_paste, SHOWN_WITH_SET) {
     static const char wanted[] = WAIT DECLARE
         " --reason \"...\"\n"
         "  w1:27017 could be promoted, 0s behind (25s old). May be lost: no known write" SINCE;
@@ -89,8 +85,7 @@ static void test_the_command_to_paste(void **state) {
     assert_string_equal(choices_of_move(LOST), ""); /* every gate passes */
 }
 
-static void test_skips_of_the_command(void **state) {
-    (void)state;
+TEST(test_skips_of_the_command, SHOWN_WITH_SET) {
     lose();
     behind(W1, 94);
     behind(W2, 95);
@@ -108,8 +103,7 @@ static void test_skips_of_the_command(void **state) {
 }
 
 /* The set's own time to elect is waited for, not skipped. */
-static void test_a_command_that_is_early(void **state) {
-    (void)state;
+TEST(test_a_command_that_is_early, SHOWN_WITH_SET) {
     lose();
     set.primary_age_ms = 13000;
     tell();
@@ -119,8 +113,7 @@ static void test_a_command_that_is_early(void **state) {
                            "elect a primary itself\n  w1:27017 could be promoted"));
 }
 
-static void test_single_members_by_name(void **state) {
-    (void)state;
+TEST(test_single_members_by_name, SHOWN_WITH_SET) {
     lose();
     gone(W2);
     tell();
@@ -130,8 +123,7 @@ static void test_single_members_by_name(void **state) {
     assert_non_null(strstr(choices(), "--declare-dead us-east-1,w2:27017,x1:27017 --reason"));
 }
 
-static void test_survivors_that_elect_nobody(void **state) {
-    (void)state;
+TEST(test_survivors_that_elect_nobody, SHOWN_WITH_SET) {
     lose();
     set.members[W2].state = MONGO_STARTUP;
     tell();
@@ -139,8 +131,7 @@ static void test_survivors_that_elect_nobody(void **state) {
     assert_null(strstr(choices(), "declare-dead"));
 }
 
-static void test_nothing_may_be_forced(void **state) {
-    (void)state;
+TEST(test_nothing_may_be_forced, SHOWN_WITH_SET) {
     lose();
     spec_of_set()->on_majority_lost = MONGO_LOST_NEVER;
     const char *text = choices();
@@ -157,8 +148,7 @@ static void test_nothing_may_be_forced(void **state) {
 }
 
 /* Both other regions are gone, and the service is where the survivors are. */
-static void test_the_active_region_is_left(void **state) {
-    (void)state;
+TEST(test_the_active_region_is_left, SHOWN_WITH_SET) {
     set.members[E1].writable = false;
     set.members[E1].state = MONGO_SECONDARY;
     gone(W1);
@@ -175,8 +165,7 @@ static void test_the_active_region_is_left(void **state) {
 }
 
 /* Case d: a majority answers, and the target has nobody near enough. */
-static void test_nobody_to_promote(void **state) {
-    (void)state;
+TEST(test_nobody_to_promote, SHOWN_WITH_SET) {
     gone(E1);
     gone(W1);
     set.members[W2].state = MONGO_RECOVERING;
@@ -191,8 +180,7 @@ static void test_nobody_to_promote(void **state) {
                         "us-west-2 has no member to promote: none of its members can be elected");
 }
 
-static void test_every_region_is_listed(void **state) {
-    (void)state;
+TEST(test_every_region_is_listed, SHOWN_WITH_SET) {
     uint32_t south = spec_add_region(&group.state->spec, "us-south-1");
     set.members[X1].region = south;
     gone(E1);
@@ -215,8 +203,7 @@ static void test_every_region_is_listed(void **state) {
 }
 
 /* No target passes: policy names none, and the regions are listed all the same. */
-static void test_in_a_window(void **state) {
-    (void)state;
+TEST(test_in_a_window, SHOWN_WITH_SET) {
     gone(E1);
     behind(W1, 94);
     behind(W2, 95);
@@ -229,8 +216,7 @@ static void test_in_a_window(void **state) {
                                  "94s behind"));
 }
 
-static void test_never_read(void **state) {
-    (void)state;
+TEST(test_never_read, SHOWN_WITH_SET) {
     memset(&set, 0, sizeof set);
     set.primary = NONE_INDEX;
     tell();
@@ -260,8 +246,7 @@ static const char *sentence(void) {
     return json_string_value(json_object_get(document, "sentence"));
 }
 
-static void test_after_an_unknown_force(void **state) {
-    (void)state;
+TEST(test_after_an_unknown_force, SHOWN_WITH_SET) {
     lose();
     struct step *force = force_until(STEP_ATTEMPTED);
     assert_null(strstr(choices(), "rs.conf()"));
@@ -285,8 +270,7 @@ static void test_after_an_unknown_force(void **state) {
 }
 
 /* One that was known not to be sent is no riddle. */
-static void test_after_another_half_move(void **state) {
-    (void)state;
+TEST(test_after_another_half_move, SHOWN_WITH_SET) {
     lose();
     (void)force_until(STEP_DONE);
     assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
@@ -307,8 +291,7 @@ static void test_after_another_half_move(void **state) {
 }
 
 /* Which move left it so, that repair's two regions can't tell. */
-static void test_after_a_repair_of_a_half_move(void **state) {
-    (void)state;
+TEST(test_after_a_repair_of_a_half_move, SHOWN_WITH_SET) {
     lose();
     (void)force_until(STEP_DONE);
     assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
@@ -344,10 +327,9 @@ static void old_side_answers(const void *context, const char *service, const cha
 }
 
 /* It would roll back what was acknowledged meanwhile, by members that may only be away. */
-static void test_an_old_side_is_not_adopted_unwarned(void **state) {
+TEST(test_an_old_side_is_not_adopted_unwarned, SHOWN_WITH_SET) {
     static struct move_preview preview;
     struct facts facts;
-    (void)state;
     group_service(&group)->forced_epoch = 2;
     scene_facts(&group, LEADER_PLACE, &facts);
     assert_int_equal(preview_move(&facts, 0, EXECUTION_ADOPT, EAST, 0, &preview), CORE_OK);
@@ -371,7 +353,7 @@ static void set_with_concern(const void *context, const char *service, const cha
 }
 
 /* With no primary left nobody can set it any more. */
-static void test_a_forced_config_needs_a_write_concern(void **state) {
+TEST(test_a_forced_config_needs_a_write_concern, SHOWN_WITH_SET) {
     static const struct {
         enum mongo_concern concern;
         bool arbiter, east_is_the_majority;
@@ -385,7 +367,6 @@ static void test_a_forced_config_needs_a_write_concern(void **state) {
          "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: 1}})"},
         {MONGO_CONCERN_UNKNOWN, true, true, "warning", "the action getDefaultRWConcern"},
     };
-    (void)state;
     for (size_t r = 0; r < ARRAY_LENGTH(rows); r++) {
         struct facts facts;
         struct move_preview preview;
@@ -417,8 +398,7 @@ static void test_a_forced_config_needs_a_write_concern(void **state) {
     }
 }
 
-static void test_what_makes_a_person_stop(void **state) {
-    (void)state;
+TEST(test_what_makes_a_person_stop, SHOWN_WITH_SET) {
     assert_string_equal(forced_plan(0), "");
     assert_true(json_is_null(json_object_get(document, "forced")));
     lose();
@@ -439,8 +419,7 @@ static void test_what_makes_a_person_stop(void **state) {
                                               "takes writes, rs0 will have two primaries"));
 }
 
-static void test_the_loss_line(void **state) {
-    (void)state;
+TEST(test_the_loss_line, SHOWN_WITH_SET) {
     struct mongo_verdict verdict;
     struct mongo_view seen;
     struct buffer line;
@@ -469,8 +448,7 @@ static const char *page(size_t size) {
     return document_majority_line(&facts, 0, text, size) ? text : "none";
 }
 
-static void test_one_line_for_a_page(void **state) {
-    (void)state;
+TEST(test_one_line_for_a_page, SHOWN_WITH_SET) {
     assert_string_equal(page(256), "none");
     lose();
     assert_string_equal(page(256),
@@ -495,8 +473,7 @@ static void test_one_line_for_a_page(void **state) {
 
 /* --- afterwards --- */
 
-static void test_members_without_their_vote(void **state) {
-    (void)state;
+TEST(test_members_without_their_vote, SHOWN_WITH_SET) {
     struct facts facts;
     struct move_preview preview;
     bool ready = false;
@@ -564,9 +541,8 @@ static uint32_t imposing(char *words, size_t size) {
 }
 
 /* Its config would be ordered before the set's: from 4.4 on, by the term. */
-static void test_an_old_side_of_a_newer_term(void **state) {
+TEST(test_an_old_side_of_a_newer_term, SHOWN_WITH_SET) {
     char words[160] = "";
-    (void)state;
     struct service *service = &group.state->services[0];
     (void)TEXT_COPY(service->left_out[0].host, "y1:27017");
     service->left_out_count = 1;
@@ -584,40 +560,11 @@ static void test_an_old_side_of_a_newer_term(void **state) {
     assert_int_equal(imposing(words, sizeof words), 0);
 }
 
-static void test_status_of_a_minority(void **state) {
-    (void)state;
+TEST(test_status_of_a_minority, SHOWN_WITH_SET) {
     lose();
     (void)status_choices();
     const json_t *mongo = json_object_get(document, "mongo");
     assert_true(json_is_false(json_object_get(mongo, "majority")));
     assert_int_equal(json_integer_value(json_object_get(mongo, "voters")), 5);
     assert_int_equal(json_integer_value(json_object_get(mongo, "voters_answering")), 2);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN_WITH_SET(test_the_command_to_paste),
-        SHOWN_WITH_SET(test_skips_of_the_command),
-        SHOWN_WITH_SET(test_a_command_that_is_early),
-        SHOWN_WITH_SET(test_single_members_by_name),
-        SHOWN_WITH_SET(test_survivors_that_elect_nobody),
-        SHOWN_WITH_SET(test_nothing_may_be_forced),
-        SHOWN_WITH_SET(test_the_active_region_is_left),
-        SHOWN_WITH_SET(test_nobody_to_promote),
-        SHOWN_WITH_SET(test_every_region_is_listed),
-        SHOWN_WITH_SET(test_in_a_window),
-        SHOWN_WITH_SET(test_never_read),
-        SHOWN_WITH_SET(test_after_an_unknown_force),
-        SHOWN_WITH_SET(test_after_another_half_move),
-        SHOWN_WITH_SET(test_after_a_repair_of_a_half_move),
-        SHOWN_WITH_SET(test_a_forced_config_needs_a_write_concern),
-        SHOWN_WITH_SET(test_what_makes_a_person_stop),
-        SHOWN_WITH_SET(test_an_old_side_is_not_adopted_unwarned),
-        SHOWN_WITH_SET(test_the_loss_line),
-        SHOWN_WITH_SET(test_one_line_for_a_page),
-        SHOWN_WITH_SET(test_members_without_their_vote),
-        SHOWN_WITH_SET(test_an_old_side_of_a_newer_term),
-        SHOWN_WITH_SET(test_status_of_a_minority),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* No outage is silent: for each reason that keeps a service in a dead region, what `status` says
  * and which alarms hold. Expected texts are what operators read. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "explain/concerns.h"
 #include "base/text.h"
 #include "shown.h"
@@ -59,8 +55,7 @@ static void pass_seconds(uint32_t living, const enum opinion_value *seen, uint32
     (void)group_run(&group, living, seen, seconds, 1000, NULL);
 }
 
-static void test_all_is_well(void **state) {
-    (void)state;
+TEST(test_all_is_well, SHOWN) {
     expect_alarms(EU, 0);
     expect_text("summary", "All is well: nocturnal serves from us-east-1.");
     expect_null("level");
@@ -68,8 +63,7 @@ static void test_all_is_well(void **state) {
 }
 
 /* The wait for `down` runs from the start, or the page would come a minute after the suspicion. */
-static void test_slow_probes_draw_the_window_out(void **state) {
-    (void)state;
+TEST(test_slow_probes_draw_the_window_out, SHOWN) {
     group.state->spec.services[0].checks[0].timeout_ms = 30000;
     let_east_die(12000);
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_DOWN));
@@ -77,16 +71,14 @@ static void test_slow_probes_draw_the_window_out(void **state) {
 
 /* Otherwise each window would restart the wait, and a quorum that comes and goes could put the page
  * off without end. */
-static void test_the_wait_for_down_goes_on_during_a_window(void **state) {
+TEST(test_the_wait_for_down_goes_on_during_a_window, SHOWN) {
     struct facts facts;
-    (void)state;
     let_east_die(12000);
     scene_facts(&group, EU, &facts);
     assert_int_equal(heard_of(&facts).down_after_ms, 55000);
 }
 
-static void test_the_window_runs(void **state) {
-    (void)state;
+TEST(test_the_window_runs, SHOWN) {
     let_east_die(12000);
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT));
     expect_text("summary", "us-east-1 is down. nocturnal moves to us-west-2 in 18s. To stop it: "
@@ -100,8 +92,7 @@ static void test_the_window_runs(void **state) {
 
 /* A short move is told for some seconds after its end. A clock that is behind must not tell of it
  * again, however long ago the move was. */
-static void test_a_clock_that_is_behind_pages_no_old_move(void **state) {
-    (void)state;
+TEST(test_a_clock_that_is_behind_pages_no_old_move, SHOWN) {
     struct facts facts;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group_carry_out(&group);
@@ -115,8 +106,7 @@ static void test_a_clock_that_is_behind_pages_no_old_move(void **state) {
     assert_false(heard_of(&facts).alarms & ALARM_BIT(ALARM_MOVING));
 }
 
-static void test_a_move_after_a_half_move(void **state) {
-    (void)state;
+TEST(test_a_move_after_a_half_move, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group.state->services[0].half_moved = true;
     show(document_status, LEADER_PLACE);
@@ -124,8 +114,7 @@ static void test_a_move_after_a_half_move(void **state) {
                 "epoch 2 is open, and an earlier move ended between two regions");
 }
 
-static void test_the_witness_is_away(void **state) {
-    (void)state;
+TEST(test_the_witness_is_away, SHOWN) {
     pass_seconds(WITHOUT_WITNESS, all_up, 12);
     expect_alarms(EAST, 0);
     expect_text("concerns.0.word", "too few observers");
@@ -143,8 +132,7 @@ static void test_the_witness_is_away(void **state) {
     expect_text("choices.0", FAILOVER);
 }
 
-static void test_the_witness_leaves_during_the_window(void **state) {
-    (void)state;
+TEST(test_the_witness_leaves_during_the_window, SHOWN) {
     assert_true(group_run(&group, EVERYBODY, east_down, 20, 1000, is_suspected));
     pass_seconds(WITHOUT_WITNESS, east_down, 60);
     expect_alarms(EAST, ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_SUSPECT));
@@ -152,8 +140,7 @@ static void test_the_witness_leaves_during_the_window(void **state) {
 }
 
 /* Leaders come and go, and none lasts long enough to commit an opinion. */
-static void test_nothing_is_committed(void **state) {
-    (void)state;
+TEST(test_nothing_is_committed, SHOWN) {
     struct facts facts;
     struct report_opinion *own = &group.reports[EU]->opinions[0][EAST];
     *own = (struct report_opinion){.value = OPINION_DOWN, .failing_ms = 3000};
@@ -164,8 +151,7 @@ static void test_nothing_is_committed(void **state) {
 }
 
 /* One node's path to the region is broken. A majority contradicts it, or nobody can tell. */
-static void test_nodes_disagree(void **state) {
-    (void)state;
+TEST(test_nodes_disagree, SHOWN) {
     group_report(&group, BIT(WEST), east_down);
     (void)group_policy(&group);
     expect_alarms(EU, 0);
@@ -180,8 +166,7 @@ static void test_nodes_disagree(void **state) {
     expect_text("concerns.0.command", "noctuactl explain nocturnal");
 }
 
-static void test_without_a_quorum(void **state) {
-    (void)state;
+TEST(test_without_a_quorum, SHOWN) {
     struct facts facts;
     group_report(&group, BIT(EU), east_down);
     scene_facts(&group, EU, &facts);
@@ -198,8 +183,7 @@ static void test_without_a_quorum(void **state) {
 }
 
 /* The service has switched to the west, but the records still name the east. */
-static void test_without_a_quorum_the_region_of_the_users_counts(void **state) {
-    (void)state;
+TEST(test_without_a_quorum_the_region_of_the_users_counts, SHOWN) {
     struct facts facts;
     group_service(&group)->active = WEST;
     group_service(&group)->users_behind = BIT(EAST);
@@ -210,8 +194,7 @@ static void test_without_a_quorum_the_region_of_the_users_counts(void **state) {
     assert_int_not_equal(heard_of(&facts).alarms & ALARM_BIT(ALARM_DOWN), 0);
 }
 
-static void test_an_old_veto_silences_nothing(void **state) {
-    (void)state;
+TEST(test_an_old_veto_silences_nothing, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     group.state->overrides[0].wall_ms -= UINT64_C(7) * 86400000;
     let_east_die(35000);
@@ -220,8 +203,7 @@ static void test_an_old_veto_silences_nothing(void **state) {
     expect_within("concerns.0.command", "failover nocturnal --to us-west-2 --skip vetoed");
 }
 
-static void test_a_veto_of_tonight_is_told_once(void **state) {
-    (void)state;
+TEST(test_a_veto_of_tonight_is_told_once, SHOWN) {
     struct facts facts;
     let_east_die(5000);
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
@@ -237,8 +219,7 @@ static void test_a_veto_of_tonight_is_told_once(void **state) {
 }
 
 /* A run with `moves: hold` sets a veto, but nobody has decided about the outage. */
-static void test_the_veto_of_a_run_silences_nothing(void **state) {
-    (void)state;
+TEST(test_the_veto_of_a_run_silences_nothing, SHOWN) {
     let_east_die(5000);
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     pass_seconds(WITHOUT_EAST, east_down, 40);
@@ -254,16 +235,14 @@ static void test_the_veto_of_a_run_silences_nothing(void **state) {
 }
 
 /* The veto makes the decided move lapse, and a new window opens. */
-static void test_a_veto_in_the_last_moment(void **state) {
-    (void)state;
+TEST(test_a_veto_in_the_last_moment, SHOWN) {
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 60, 1000, is_moving));
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     let_east_die(35000);
     expect_alarms(EU, 0);
 }
 
-static void test_a_pause(void **state) {
-    (void)state;
+TEST(test_a_pause, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     let_east_die(35000);
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_BLOCKED));
@@ -273,8 +252,7 @@ static void test_a_pause(void **state) {
                           ALARM_BIT(ALARM_PAUSE_FORGOTTEN));
 }
 
-static void test_a_forgotten_maintenance(void **state) {
-    (void)state;
+TEST(test_a_forgotten_maintenance, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
     pass_seconds(WITHOUT_EAST, east_down, 40);
     expect_alarms(EU, ALARM_BIT(ALARM_DOWN));
@@ -285,8 +263,7 @@ static void test_a_forgotten_maintenance(void **state) {
     expect_within("choices.0", "noctuactl unmaintenance us-east-1");
 }
 
-static void test_cooldown(void **state) {
-    (void)state;
+TEST(test_cooldown, SHOWN) {
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 60, 1000, is_moving));
     group_carry_out(&group);
     pass_seconds(EVERYBODY, all_up, 10);
@@ -296,8 +273,7 @@ static void test_cooldown(void **state) {
     expect_within("concerns.0.command", "failover nocturnal --to us-east-1 --reason");
 }
 
-static void test_clocks_differ(void **state) {
-    (void)state;
+TEST(test_clocks_differ, SHOWN) {
     struct facts facts;
     group.ahead_ms[EAST] = 7200000;
     group.ahead_ms[EU] = 3600000;
@@ -309,8 +285,7 @@ static void test_clocks_differ(void **state) {
     expect_within("summary", "the nodes' clocks differ. To move it: " FAILOVER);
 }
 
-static void test_an_open_repair(void **state) {
-    (void)state;
+TEST(test_an_open_repair, SHOWN) {
     assert_int_equal(group_move(&group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
     pass_seconds(WITHOUT_EAST, east_down, 40);
     expect_alarms(EU, ALARM_BIT(ALARM_DOWN));
@@ -318,8 +293,7 @@ static void test_an_open_repair(void **state) {
 }
 
 /* A firewall answers the probes of both regions. */
-static void test_both_regions_are_down(void **state) {
-    (void)state;
+TEST(test_both_regions_are_down, SHOWN) {
     pass_seconds(EVERYBODY, both_down, 40);
     for (uint32_t region = EAST; region <= WEST; region++) {
         struct report_opinion *opinion = &group.reports[EU]->opinions[0][region];
@@ -338,8 +312,7 @@ static void test_both_regions_are_down(void **state) {
     expect_within("choices.2", "every region of the service looks down");
 }
 
-static void test_mode_observe_pages_nobody(void **state) {
-    (void)state;
+TEST(test_mode_observe_pages_nobody, SHOWN) {
     set_mode(MODE_OBSERVE);
     let_east_die(35000);
     expect_alarms(EU, 0);
@@ -348,8 +321,7 @@ static void test_mode_observe_pages_nobody(void **state) {
     expect_text("choices.0", FAILOVER);
 }
 
-static void test_nobody_can_probe(void **state) {
-    (void)state;
+TEST(test_nobody_can_probe, SHOWN) {
     struct facts facts;
     pass_seconds(EVERYBODY, nothing_known, 20);
     scene_facts(&group, LEADER_PLACE, &facts);
@@ -364,8 +336,7 @@ static void test_nobody_can_probe(void **state) {
 }
 
 /* Right after an adoption, or a restart. */
-static void test_first_probes_are_no_concern(void **state) {
-    (void)state;
+TEST(test_first_probes_are_no_concern, SHOWN) {
     pass_seconds(EVERYBODY, nothing_known, 20);
     for (uint32_t n = 0; n < 3; n++) {
         (void)TEXT_COPY(group.reports[n]->opinions[0][EAST].worst_check, "api");
@@ -376,8 +347,7 @@ static void test_first_probes_are_no_concern(void **state) {
     expect_number("spare_observers", 0);
 }
 
-static void test_the_sentence_names_every_service(void **state) {
-    (void)state;
+TEST(test_the_sentence_names_every_service, SHOWN) {
     uint32_t shop = spec_add_service(&group.state->spec, "shop");
     group.state->services[shop] = group.state->services[0];
     (void)TEXT_COPY(group.state->services[shop].name, "shop");
@@ -386,8 +356,7 @@ static void test_the_sentence_names_every_service(void **state) {
     expect_within("summary", "nocturnal, shop need attention. us-east-1 is down.");
 }
 
-static void test_a_page_keeps_its_command_whole(void **state) {
-    (void)state;
+TEST(test_a_page_keeps_its_command_whole, SHOWN) {
     struct facts facts;
     struct concern concern = {.text = "a text that is too long", .command = "noctuactl nodes"};
     char line[40];
@@ -404,8 +373,7 @@ static void let_fail(uint32_t region, enum opinion_errors errors, uint32_t perce
     }
 }
 
-static void test_errors_without_the_key(void **state) {
-    (void)state;
+TEST(test_errors_without_the_key, SHOWN) {
     let_fail(EAST, ERRORS_MANY, 32);
     group.is_better[WEST] = true;
     pass_seconds(EVERYBODY, all_up, 2);
@@ -419,8 +387,7 @@ static void test_errors_without_the_key(void **state) {
     expect_alarms(EU, ALARM_BIT(ALARM_ERRORS));
 }
 
-static void test_errors_everywhere(void **state) {
-    (void)state;
+TEST(test_errors_everywhere, SHOWN) {
     let_fail(EAST, ERRORS_TOO_MANY, 40);
     let_fail(WEST, ERRORS_TOO_MANY, 38);
     pass_seconds(EVERYBODY, all_up, 60);
@@ -428,8 +395,7 @@ static void test_errors_everywhere(void **state) {
     expect_within("summary", "moving won't help: us-west-2 fails 39% of its probes");
 }
 
-static void test_errors_that_will_move_the_service(void **state) {
-    (void)state;
+TEST(test_errors_that_will_move_the_service, SHOWN) {
     let_fail(EAST, ERRORS_TOO_MANY, 40);
     group.is_better[WEST] = true;
     pass_seconds(EVERYBODY, all_up, 10);
@@ -439,47 +405,9 @@ static void test_errors_that_will_move_the_service(void **state) {
     expect_within("summary", "nocturnal moves to us-west-2 in ");
 }
 
-static void test_errors_of_a_standby_page_nobody(void **state) {
-    (void)state;
+TEST(test_errors_of_a_standby_page_nobody, SHOWN) {
     let_fail(WEST, ERRORS_MANY, 30);
     pass_seconds(EVERYBODY, all_up, 2);
     expect_alarms(EU, 0);
     expect_text("concerns.0.word", "standby errors");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_all_is_well),
-        SHOWN(test_the_window_runs),
-        SHOWN(test_the_wait_for_down_goes_on_during_a_window),
-        SHOWN(test_slow_probes_draw_the_window_out),
-        SHOWN(test_a_clock_that_is_behind_pages_no_old_move),
-        SHOWN(test_a_move_after_a_half_move),
-        SHOWN(test_the_witness_is_away),
-        SHOWN(test_the_witness_leaves_during_the_window),
-        SHOWN(test_nothing_is_committed),
-        SHOWN(test_nodes_disagree),
-        SHOWN(test_without_a_quorum),
-        SHOWN(test_without_a_quorum_the_region_of_the_users_counts),
-        SHOWN(test_an_old_veto_silences_nothing),
-        SHOWN(test_a_veto_of_tonight_is_told_once),
-        SHOWN(test_the_veto_of_a_run_silences_nothing),
-        SHOWN(test_a_veto_in_the_last_moment),
-        SHOWN(test_a_pause),
-        SHOWN(test_a_forgotten_maintenance),
-        SHOWN(test_cooldown),
-        SHOWN(test_clocks_differ),
-        SHOWN(test_an_open_repair),
-        SHOWN(test_both_regions_are_down),
-        SHOWN(test_mode_observe_pages_nobody),
-        SHOWN(test_nobody_can_probe),
-        SHOWN(test_first_probes_are_no_concern),
-        SHOWN(test_the_sentence_names_every_service),
-        SHOWN(test_a_page_keeps_its_command_whole),
-        SHOWN(test_errors_without_the_key),
-        SHOWN(test_errors_everywhere),
-        SHOWN(test_errors_that_will_move_the_service),
-        SHOWN(test_errors_of_a_standby_page_nobody),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

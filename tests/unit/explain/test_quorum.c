@@ -1,13 +1,10 @@
 /* Who belongs to the group, and which changes of that would put it at risk: only nodes with a vote
  * count. Four nodes; the last one joins, or has its vote. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "explain/document_parts.h"
 #include "shown.h"
@@ -32,8 +29,7 @@ static void expect_quorum(uint32_t without, uint32_t total, uint32_t need) {
     assert_int_equal(quorum.need, need);
 }
 
-static void test_who_joins_has_no_vote(void **state) {
-    (void)state;
+TEST(test_who_joins_has_no_vote, SHOWN) {
     open_four(true);
     expect_quorum(NONE_INDEX, 3, 2);
     expect_quorum(0, 2, 2);
@@ -43,8 +39,7 @@ static void test_who_joins_has_no_vote(void **state) {
     expect_quorum(0, 3, 2);
 }
 
-static void test_nodes_counts_votes(void **state) {
-    (void)state;
+TEST(test_nodes_counts_votes, SHOWN) {
     open_four(true);
     keep(document_nodes(&facts));
     expect_number("quorum.total", 3);
@@ -52,12 +47,4 @@ static void test_nodes_counts_votes(void **state) {
     expect_number("quorum.seen", 3);
     expect_text("sentence", "Quorum 2 of 3. 1 can be lost.");
     expect_text("nodes.3.name", "n4");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_who_joins_has_no_vote),
-        SHOWN(test_nodes_counts_votes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

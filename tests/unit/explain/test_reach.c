@@ -1,13 +1,9 @@
 /* What the nodes report of their reach: the rows of `ready`, and who takes leadership over. n1
  * stands in the active region, and n2 leads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "explain/heir.h"
 #include "explain/reach.h"
 #include "base/text.h"
@@ -105,8 +101,7 @@ static void expect_doubts(const char *expected) {
     assert_int_equal(ready, strstr(expected, "FAIL") == NULL);
 }
 
-static void test_ready_fails_when_no_survivor_has_the_zone(void **state) {
-    (void)state;
+TEST(test_ready_fails_when_no_survivor_has_the_zone, SHOWN) {
     begin();
     expect_doubts("");
     lose_route(EU, ROUTE_ZONE, NONE_INDEX);
@@ -121,8 +116,7 @@ static void test_ready_fails_when_no_survivor_has_the_zone(void **state) {
     expect_doubts("warning reach: n3 can't use zone Z1: no route\n");
 }
 
-static void test_ready_warns_of_a_worse_or_untold_move(void **state) {
-    (void)state;
+TEST(test_ready_warns_of_a_worse_or_untold_move, SHOWN) {
     begin();
     for (uint32_t n = WEST; n <= EU; n++) {
         lose_route(n, ROUTE_CAPACITY, EAST); /* a failover doesn't need it */
@@ -139,8 +133,7 @@ static void test_ready_warns_of_a_worse_or_untold_move(void **state) {
                   "noctuad.yaml there\n");
 }
 
-static void test_ready_is_quiet_about_new_and_older_nodes(void **state) {
-    (void)state;
+TEST(test_ready_is_quiet_about_new_and_older_nodes, SHOWN) {
     begin();
     group.reports[EAST]->pages = true;
     group.reports[WEST]->pages = true;
@@ -153,9 +146,8 @@ static void test_ready_is_quiet_about_new_and_older_nodes(void **state) {
         "warning links: n1 and n3 have no link: check `peers`, routes and firewalls on both\n");
 }
 
-static void test_ready_names_who_lacks_members(void **state) {
+TEST(test_ready_names_who_lacks_members, SHOWN_WITH_SET) {
     char expected[512];
-    (void)state;
     begin();
     unanswered[EU] = BIT(E1) | BIT(E2);
     expect_doubts("");
@@ -201,8 +193,7 @@ static uint32_t seconds_until(uint32_t heir) {
     return NEVER;
 }
 
-static void test_a_leader_that_lacks_a_voter(void **state) {
-    (void)state;
+TEST(test_a_leader_that_lacks_a_voter, SHOWN) {
     begin();
     assert_int_equal(seconds_until(EAST), NEVER);
     lose_link(WEST, EU, 0);
@@ -215,8 +206,7 @@ static void test_a_leader_that_lacks_a_voter(void **state) {
     assert_int_equal(seconds_until(EAST), NEVER);
 }
 
-static void test_a_route_needs_proof_between_two_failures(void **state) {
-    (void)state;
+TEST(test_a_route_needs_proof_between_two_failures, SHOWN) {
     begin();
     struct report_route *failure = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
     assert_int_equal(seconds_until(EU), NEVER);
@@ -233,8 +223,7 @@ static void test_a_route_needs_proof_between_two_failures(void **state) {
     assert_int_not_equal(seconds_until(EU), 0);
 }
 
-static void test_the_heir_has_a_right_clock(void **state) {
-    (void)state;
+TEST(test_the_heir_has_a_right_clock, SHOWN) {
     begin();
     lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
     prove_route(EU, ROUTE_ZONE, NONE_INDEX);
@@ -244,8 +233,7 @@ static void test_the_heir_has_a_right_clock(void **state) {
     assert_int_equal(seconds_until(EAST), 0);
 }
 
-static void test_the_heir_reaches_strictly_more(void **state) {
-    (void)state;
+TEST(test_the_heir_reaches_strictly_more, SHOWN) {
     begin();
     lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
     prove_route(EU, ROUTE_ZONE, NONE_INDEX);
@@ -270,8 +258,7 @@ static void test_the_heir_reaches_strictly_more(void **state) {
 }
 
 /* The node in the sick region is the last to reach the cluster there. */
-static void test_a_lost_region_draws_no_leader(void **state) {
-    (void)state;
+TEST(test_a_lost_region_draws_no_leader, SHOWN) {
     begin();
     lose_route(WEST, ROUTE_CAPACITY, EAST);
     prove_route(EAST, ROUTE_CAPACITY, EAST);
@@ -280,8 +267,7 @@ static void test_a_lost_region_draws_no_leader(void **state) {
     assert_int_equal(seconds_until(EAST), NEVER);
 }
 
-static void test_a_leader_that_lacks_members(void **state) {
-    (void)state;
+TEST(test_a_leader_that_lacks_members, SHOWN_WITH_SET) {
     begin();
     unanswered[WEST] = BIT(W1) | BIT(W2);
     unanswered[EAST] = BIT(X1);
@@ -290,9 +276,8 @@ static void test_a_leader_that_lacks_members(void **state) {
     assert_int_equal(seconds_until(EU), NEVER);
 }
 
-static void test_not_in_the_middle_of_a_step(void **state) {
+TEST(test_not_in_the_middle_of_a_step, SHOWN) {
     struct execution *execution = &group.state->services[0].execution;
-    (void)state;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     begin();
     struct report_route *failure = lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
@@ -309,9 +294,8 @@ static void test_not_in_the_middle_of_a_step(void **state) {
 }
 
 /* A route that fails now here, now there, makes each leader wait longer. */
-static void test_leadership_does_not_circle(void **state) {
+TEST(test_leadership_does_not_circle, SHOWN) {
     uint32_t tries = 0;
-    (void)state;
     begin();
     lose_route(WEST, ROUTE_ZONE, NONE_INDEX);
     struct report_route *proof = prove_route(EU, ROUTE_ZONE, NONE_INDEX);
@@ -323,22 +307,4 @@ static void test_leadership_does_not_circle(void **state) {
     proof->works = true;
     assert_int_equal(ask_after(2 * HEIR_LONGEST_WAIT_MS), EU);
     assert_int_equal(ask_after(HEIR_FIRST_WAIT_MS), EU);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_ready_fails_when_no_survivor_has_the_zone),
-        SHOWN(test_ready_warns_of_a_worse_or_untold_move),
-        SHOWN(test_ready_is_quiet_about_new_and_older_nodes),
-        SHOWN_WITH_SET(test_ready_names_who_lacks_members),
-        SHOWN(test_a_leader_that_lacks_a_voter),
-        SHOWN(test_a_route_needs_proof_between_two_failures),
-        SHOWN(test_the_heir_has_a_right_clock),
-        SHOWN(test_the_heir_reaches_strictly_more),
-        SHOWN(test_a_lost_region_draws_no_leader),
-        SHOWN_WITH_SET(test_a_leader_that_lacks_members),
-        SHOWN(test_not_in_the_middle_of_a_step),
-        SHOWN(test_leadership_does_not_circle),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

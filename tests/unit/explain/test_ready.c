@@ -1,11 +1,7 @@
 /* `ready`, against what happens then: what it passes, an automatic failover does. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "shown.h"
 
@@ -122,7 +118,7 @@ static void no_value(struct service *s) {
     group.state->spec.services[0].records[0].value[WEST].text[0] = '\0';
 }
 
-static void test_what_passes_is_done(void **state) {
+TEST(test_what_passes_is_done) {
     static const struct {
         void (*change)(struct service *s);
         const char *what, *result, *value; /* a row, and words in it */
@@ -149,7 +145,6 @@ static void test_what_passes_is_done(void **state) {
         {clock_of_the_active_region, "clock", "pass", "", true},
         {no_value, "target_ready", "FAIL", "no value", false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         const char *value;
         assert_int_equal(set_up(NULL), 0);
@@ -169,8 +164,7 @@ static void test_what_passes_is_done(void **state) {
 }
 
 /* Nobody is asked whether a gate has a row: a new one gets it. */
-static void test_every_gate_has_a_row(void **state) {
-    (void)state;
+TEST(test_every_gate_has_a_row, SHOWN) {
     add_set(&group);
     (void)is_ready();
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
@@ -183,8 +177,7 @@ static void test_every_gate_has_a_row(void **state) {
     }
 }
 
-static void test_no_majority_of_clocks(void **state) {
-    (void)state;
+TEST(test_no_majority_of_clocks, SHOWN) {
     const char *value;
     group.ahead_ms[EU] = HOUR_MS;
     group.ahead_ms[EAST] = 2 * HOUR_MS;
@@ -194,8 +187,7 @@ static void test_no_majority_of_clocks(void **state) {
                                "n3's clock is 1h ahead of n2's: mend their NTP");
 }
 
-static void test_an_unread_secret_is_named(void **state) {
-    (void)state;
+TEST(test_an_unread_secret_is_named, SHOWN) {
     const char *value;
     assert_true(is_ready());
     assert_string_equal(result_of("secrets", &value), "pass");
@@ -228,8 +220,7 @@ static const char *latch_row(const char *what, const char *words) {
     return result;
 }
 
-static void test_rows_of_a_latch(void **state) {
-    (void)state;
+TEST(test_rows_of_a_latch, SHOWN) {
     spec_add_latch(&group.state->spec);
     latch = (struct latch_facts){.write = "", .checks = "", .silence = "nobody answers"};
     assert_string_equal(latch_row("latch object", "as it should be"), "pass");
@@ -252,13 +243,4 @@ static void test_rows_of_a_latch(void **state) {
     latch.is_armed = false;
     group_service(&group)->active = WEST;
     assert_string_equal(latch_row("latch records", "away from home"), "pass");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_passes_is_done), SHOWN(test_every_gate_has_a_row),
-        SHOWN(test_no_majority_of_clocks),          SHOWN(test_rows_of_a_latch),
-        SHOWN(test_an_unread_secret_is_named),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

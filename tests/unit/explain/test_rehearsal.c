@@ -1,12 +1,8 @@
 /* The rehearsal, as `ready` and `status` show it: the active region is taken out of the facts. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "explain/rehearsal.h"
 #include "base/text.h"
 #include "shown.h"
@@ -111,8 +107,9 @@ static void reopen(const struct spec *spec, const char *const *regions) {
 
 static const char *const three_regions[] = {"us-east-1", "us-west-2", "eu-west-1", NULL};
 
-static void test_a_good_group_gets_no_warning(void **state) {
-    (void)state;
+#define WELL set_up_well, tear_down
+
+TEST(test_a_good_group_gets_no_warning, WELL) {
     expect_no_doubt();
     add_good_set();
     expect_no_doubt();
@@ -121,10 +118,9 @@ static void test_a_good_group_gets_no_warning(void **state) {
     expect_if_active_died("moves in ~40s");
 }
 
-static void test_the_plan_is_that_of_the_disaster(void **state) {
+TEST(test_the_plan_is_that_of_the_disaster, WELL) {
     static struct rehearsal rehearsal;
     struct facts facts;
-    (void)state;
     add_good_set();
     leaders_facts(&facts);
     rehearse(&facts, 0, NONE_INDEX, &rehearsal);
@@ -135,8 +131,7 @@ static void test_the_plan_is_that_of_the_disaster(void **state) {
     assert_int_equal(rehearsal.plan.steps[0].kind, STEP_PROMOTE);
 }
 
-static void test_the_dying_vote_does_not_count(void **state) {
-    (void)state;
+TEST(test_the_dying_vote_does_not_count, WELL) {
     assert_int_equal(group_opinion(&group, EU, WEST, OPINION_DOWN), CORE_OK);
     (void)TEXT_COPY(group.reports[EU]->opinions[0][WEST].worst_check, "api");
     (void)TEXT_COPY(group.reports[EU]->opinions[0][WEST].worst_code, "status");
@@ -147,14 +142,12 @@ static void test_the_dying_vote_does_not_count(void **state) {
     expect_if_active_died("blocked: target_healthy");
 }
 
-static void test_the_dying_node_is_not_needed(void **state) {
-    (void)state;
+TEST(test_the_dying_node_is_not_needed, WELL) {
     assert_int_equal(group_opinion(&group, EAST, WEST, OPINION_DOWN), CORE_OK);
     expect_no_doubt();
 }
 
-static void test_a_survivor_that_cannot_judge(void **state) {
-    (void)state;
+TEST(test_a_survivor_that_cannot_judge, WELL) {
     assert_int_equal(group_opinion(&group, EU, EAST, OPINION_UNKNOWN), CORE_OK);
     assert_false(is_ready());
     expect_row("observers", "FAIL", "too few without us-east-1; n3 can't judge us-east-1");
@@ -163,10 +156,9 @@ static void test_a_survivor_that_cannot_judge(void **state) {
         "nocturnal could not be moved to us-west-2 now by itself; a person still can move it.");
 }
 
-static void test_the_survivors_choose_the_target(void **state) {
+TEST(test_the_survivors_choose_the_target, WELL) {
     struct spec *spec = spec_example();
     uint32_t third = spec_add_region(spec, "us-east-2");
-    (void)state;
     reopen(spec, three_regions);
     free(spec);
     assert_int_equal(group_opinion(&group, EU, WEST, OPINION_DOWN), CORE_OK);
@@ -174,8 +166,7 @@ static void test_the_survivors_choose_the_target(void **state) {
     expect_text("to", group.state->spec.regions[third].name);
 }
 
-static void test_too_few_survivors(void **state) {
-    (void)state;
+TEST(test_too_few_survivors, WELL) {
     (void)group_run(&group, BIT(EAST) | BIT(WEST), all_up, 7, 1000, NULL);
     assert_false(is_ready());
     expect_row("quorum", "FAIL", "1 without us-east-1");
@@ -183,17 +174,15 @@ static void test_too_few_survivors(void **state) {
     expect_text("services.0.if_active_died", "blocked: quorum");
 }
 
-static void test_every_node_stands_in_the_active_region(void **state) {
+TEST(test_every_node_stands_in_the_active_region, WELL) {
     struct spec *spec = spec_example();
-    (void)state;
     reopen(spec, (const char *const[]){"us-east-1", "us-east-1", "us-east-1", NULL});
     free(spec);
     assert_false(is_ready());
     expect_row("quorum", "FAIL", "0 without us-east-1");
 }
 
-static void test_a_voter_that_is_dead_already(void **state) {
-    (void)state;
+TEST(test_a_voter_that_is_dead_already, WELL) {
     add_good_set();
     gone(X1);
     tell();
@@ -203,8 +192,7 @@ static void test_a_voter_that_is_dead_already(void **state) {
     expect_if_active_died("blocked: mongo_majority");
 }
 
-static void test_a_voter_that_only_the_dying_node_reaches(void **state) {
-    (void)state;
+TEST(test_a_voter_that_only_the_dying_node_reaches, WELL) {
     add_good_set();
     mongo_lose(&group.reports[WEST]->mongo[0], X1, 25000);
     expect_no_doubt();
@@ -214,16 +202,14 @@ static void test_a_voter_that_only_the_dying_node_reaches(void **state) {
                "2 without us-east-1; no survivor gets an answer from x1:27017");
 }
 
-static void test_a_primary_that_only_the_dying_node_reaches(void **state) {
-    (void)state;
+TEST(test_a_primary_that_only_the_dying_node_reaches, WELL) {
     add_good_set();
     mongo_lose(&group.reports[WEST]->mongo[0], E1, 600000);
     mongo_lose(&group.reports[EU]->mongo[0], E1, 600000);
     assert_true(is_ready());
 }
 
-static void test_members_that_are_cut_apart(void **state) {
-    (void)state;
+TEST(test_members_that_are_cut_apart, WELL) {
     add_good_set();
     set.members[E2].unheard = BIT(W1);
     set.members[W1].unheard = BIT(E2);
@@ -264,8 +250,7 @@ static const char *obstacle(void) {
     return word == NULL ? "none" : word;
 }
 
-static void test_survivors_that_are_cut_apart(void **state) {
-    (void)state;
+TEST(test_survivors_that_are_cut_apart, WELL) {
     cut_link(EAST, EU);
     assert_string_equal(obstacle(), "none");
     cut_link(WEST, EU);
@@ -274,11 +259,10 @@ static void test_survivors_that_are_cut_apart(void **state) {
 }
 
 /* Of five nodes three survive, and only the one in the middle hears both others. */
-static void test_the_survivor_in_the_middle_leads(void **state) {
+TEST(test_the_survivor_in_the_middle_leads, WELL) {
     static struct rehearsal rehearsal;
     struct spec *spec = spec_example();
     struct facts facts;
-    (void)state;
     reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-east-1",
                                        "us-west-2", NULL});
     free(spec);
@@ -296,8 +280,7 @@ static void lose_zone(uint32_t node) {
         (struct report_route){.id = 1, .kind = ROUTE_ZONE, .services = 1, .region = NONE_INDEX};
 }
 
-static void test_one_survivor_must_reach_the_zone(void **state) {
-    (void)state;
+TEST(test_one_survivor_must_reach_the_zone, WELL) {
     lose_zone(WEST);
     assert_string_equal(obstacle(), "none");
     lose_zone(EU);
@@ -305,8 +288,7 @@ static void test_one_survivor_must_reach_the_zone(void **state) {
 }
 
 /* Two voters at home and one in the standby: the operator has chosen to approve such a move. */
-static void test_a_layout_only_warns(void **state) {
-    (void)state;
+TEST(test_a_layout_only_warns, WELL) {
     add_good_set();
     set.members[W2].votes = false;
     set.members[X1].votes = false;
@@ -321,8 +303,7 @@ static void test_a_layout_only_warns(void **state) {
     expect_row("mongo_majority", "FAIL", "1");
 }
 
-static void test_a_voter_without_a_region(void **state) {
-    (void)state;
+TEST(test_a_voter_without_a_region, WELL) {
     add_good_set();
     set.members[E2].region = NONE_INDEX;
     tell();
@@ -335,9 +316,8 @@ static void test_a_voter_without_a_region(void **state) {
                "region of the spec");
 }
 
-static void test_services_compete_for_room(void **state) {
+TEST(test_services_compete_for_room, WELL) {
     struct spec *spec = spec_example();
-    (void)state;
     (void)spec_add_service(spec, "shop");
     (void)TEXT_COPY(spec->services[1].records[0].name, "shop.nocturnal.com");
     spec->regions[WEST].max_active = 2;
@@ -354,9 +334,8 @@ static void test_services_compete_for_room(void **state) {
     free(spec);
 }
 
-static void test_a_peak_that_was_never_read(void **state) {
+TEST(test_a_peak_that_was_never_read, WELL) {
     struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
-    (void)state;
     copies[EAST] = (struct copies_facts){.words = "Forbidden"};
     copies[WEST] = (struct copies_facts){.known = true, .asked = 2, .ready = 2, .words = ""};
     assert_true(is_ready());
@@ -380,12 +359,11 @@ static void test_a_peak_that_was_never_read(void **state) {
     expect_row("capacity app", "warning", "us-west-2 would serve with ? of today's 13: no answer");
 }
 
-static void test_a_restart_that_would_be_refused(void **state) {
+TEST(test_a_restart_that_would_be_refused, WELL) {
     struct spec_service *service = &group.state->spec.services[0];
     struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
     const struct copies_facts single = {
         .known = true, .asked = 1, .ready = 1, .words = "", .restart = {.at_once = 3}};
-    (void)state;
     app->replicas = 1;
     service->runbook_count = 1;
     service->runbooks[0] =
@@ -413,16 +391,14 @@ static void test_a_restart_that_would_be_refused(void **state) {
                "again, step 2: restart app would fail in us-west-2: OnDelete");
 }
 
-static void test_the_last_week_of_a_certificate(void **state) {
-    (void)state;
+TEST(test_the_last_week_of_a_certificate, WELL) {
     group.reports[EU]->certificate_days = 3;
     assert_true(is_ready());
     expect_row("certificates", "warning", "3 days left, n3");
     expect_text("summary", "nocturnal could be moved to us-west-2 now.");
 }
 
-static void test_a_survivor_with_a_full_disk(void **state) {
-    (void)state;
+TEST(test_a_survivor_with_a_full_disk, WELL) {
     group.reports[EAST]->disk_is_full = true;
     expect_no_doubt();
     group.reports[EU]->disk_is_full = true;
@@ -432,8 +408,7 @@ static void test_a_survivor_with_a_full_disk(void **state) {
                "data directory");
 }
 
-static void test_control_hosts_that_die_with_the_region(void **state) {
-    (void)state;
+TEST(test_control_hosts_that_die_with_the_region, WELL) {
     group.reports[EAST]->abstains_without = BIT(EAST);
     group.reports[EU]->abstains_without = BIT(WEST);
     expect_no_doubt();
@@ -445,11 +420,10 @@ static void test_control_hosts_that_die_with_the_region(void **state) {
 }
 
 /* The west has two nodes, and its vote needs both. */
-static void test_a_joining_node_has_an_opinion_and_no_vote(void **state) {
+TEST(test_a_joining_node_has_an_opinion_and_no_vote, WELL) {
     static struct rehearsal rehearsal;
     struct spec *spec = spec_example();
     struct facts facts;
-    (void)state;
     reopen(spec, (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-west-2", NULL});
     free(spec);
     leaders_facts(&facts);
@@ -457,36 +431,4 @@ static void test_a_joining_node_has_an_opinion_and_no_vote(void **state) {
     rehearse(&facts, 0, NONE_INDEX, &rehearsal);
     assert_int_equal(rehearsal.leaders, WITHOUT_EAST);
     assert_null(rehearsal_obstacle(&rehearsal));
-}
-
-#define WELL(test) cmocka_unit_test_setup_teardown(test, set_up_well, tear_down)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WELL(test_a_good_group_gets_no_warning),
-        WELL(test_the_plan_is_that_of_the_disaster),
-        WELL(test_the_dying_vote_does_not_count),
-        WELL(test_the_dying_node_is_not_needed),
-        WELL(test_a_survivor_that_cannot_judge),
-        WELL(test_the_survivors_choose_the_target),
-        WELL(test_too_few_survivors),
-        WELL(test_every_node_stands_in_the_active_region),
-        WELL(test_a_voter_that_is_dead_already),
-        WELL(test_a_voter_that_only_the_dying_node_reaches),
-        WELL(test_a_primary_that_only_the_dying_node_reaches),
-        WELL(test_members_that_are_cut_apart),
-        WELL(test_survivors_that_are_cut_apart),
-        WELL(test_the_survivor_in_the_middle_leads),
-        WELL(test_one_survivor_must_reach_the_zone),
-        WELL(test_a_layout_only_warns),
-        WELL(test_a_voter_without_a_region),
-        WELL(test_services_compete_for_room),
-        WELL(test_a_peak_that_was_never_read),
-        WELL(test_a_restart_that_would_be_refused),
-        WELL(test_a_survivor_with_a_full_disk),
-        WELL(test_control_hosts_that_die_with_the_region),
-        WELL(test_a_joining_node_has_an_opinion_and_no_vote),
-        WELL(test_the_last_week_of_a_certificate),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* The figures of `report`, held against outages of known length. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "core/schedule.h"
 #include "explain/report.h"
@@ -45,8 +41,7 @@ static void live_through_two_outages(void) {
     see_after(6 * HOUR, all_up);
 }
 
-static void test_figures(void **state) {
-    (void)state;
+TEST(test_figures, SHOWN) {
     live_through_two_outages();
     group.state->spec.services[0].rto_ms = 27 * SECOND;
     report(0);
@@ -66,8 +61,7 @@ static void test_figures(void **state) {
     expect_text("services.0.objectives.0.result", "MISSED");
 }
 
-static void test_since_and_how_far_the_data_reach(void **state) {
-    (void)state;
+TEST(test_since_and_how_far_the_data_reach, SHOWN) {
     live_through_two_outages();
     report(6 * HOUR + 7 * SECOND);
     assert_int_equal(json_array_size(at("outages")), 1);
@@ -91,8 +85,7 @@ static void test_since_and_how_far_the_data_reach(void **state) {
     expect_null("services.0.outages");
 }
 
-static void test_an_outage_that_lasts(void **state) {
-    (void)state;
+TEST(test_an_outage_that_lasts, SHOWN) {
     group.state->spec.services[0].rto_ms = HOUR;
     see_after(HOUR, east_down);
     see_after(9 * SECOND, east_down);
@@ -103,8 +96,7 @@ static void test_an_outage_that_lasts(void **state) {
     expect_text("services.0.objectives.0.result", "unknown");
 }
 
-static void test_the_database_against_its_objectives(void **state) {
-    (void)state;
+TEST(test_the_database_against_its_objectives, SHOWN_WITH_SET) {
     group.state->spec.services[0].database_rpo_ms = 4 * SECOND;
     see_after(HOUR, east_down);
     move_west_after(SECOND);
@@ -121,10 +113,9 @@ static void test_the_database_against_its_objectives(void **state) {
     expect_text("services.0.objectives.2.result", "unknown");
 }
 
-static void test_success_rates(void **state) {
+TEST(test_success_rates, SHOWN) {
     uint64_t today = group.wall_ms / DAY_MS;
     struct run_day *days = group.state->run_days;
-    (void)state;
     days[0] = (struct run_day){today - 40, .backups = {.bad = 500}, .drills = {.good = 1},
                                .service = "nocturnal"};
     days[1] = (struct run_day){today, .backups = {.bad = 7}, .service = "other"};
@@ -139,9 +130,8 @@ static void test_success_rates(void **state) {
     expect_number("services.0.drills.percent", 100);
 }
 
-static void test_post_mortem(void **state) {
+TEST(test_post_mortem, SHOWN) {
     struct facts facts;
-    (void)state;
     live_through_two_outages();
     scene_facts(&group, LEADER_PLACE, &facts);
     assert_null(document_find_move(group.state, "nocturnal", 99));
@@ -156,16 +146,4 @@ static void test_post_mortem(void **state) {
     assert_int_equal(json_integer_value(json_object_get(end, "wall_ms")) -
                          json_integer_value(at("timeline.0.wall_ms")),
                      17 * SECOND);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_figures),
-        SHOWN(test_since_and_how_far_the_data_reach),
-        SHOWN(test_an_outage_that_lasts),
-        SHOWN_WITH_SET(test_the_database_against_its_objectives),
-        SHOWN(test_success_rates),
-        SHOWN(test_post_mortem),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

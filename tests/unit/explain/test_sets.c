@@ -1,20 +1,16 @@
 /* What people read of a service's replica set: its members, whether it is ready, and what a move
  * would lose. Expected texts are what operators read: a change here is a change of the interface.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "shown.h"
 
 /* --- service --- */
 
-static void test_service_with_a_set(void **state) {
-    (void)state;
+TEST(test_service_with_a_set, SHOWN_WITH_SET) {
     struct mongo_member *west = &set.members[W1];
     west->optime = (struct mongo_optime){7, 998, 1, 998000};
     set.members[W2].answers = false;
@@ -49,8 +45,7 @@ static void test_service_with_a_set(void **state) {
     expect_text("mongo.primary", "e1:27017");
 }
 
-static void test_service_without_a_config(void **state) {
-    (void)state;
+TEST(test_service_without_a_config, SHOWN_WITH_SET) {
     memset(&set, 0, sizeof set);
     set.member_count = 1; /* a seed */
     set.primary = NONE_INDEX;
@@ -94,8 +89,7 @@ static const char *ready_row(const char *what, const char *result) {
     return NULL;
 }
 
-static void test_ready_warns_of_priorities(void **state) {
-    (void)state;
+TEST(test_ready_warns_of_priorities, SHOWN_WITH_SET) {
     assert_null(ready_row("mongo priorities", "warning")); /* a move would change them */
     spec_of_set()->steer = MONGO_STEER_PRIMARY;
     assert_null(ready_row("mongo fence", "pass"));
@@ -112,8 +106,7 @@ static void test_ready_warns_of_priorities(void **state) {
     assert_null(ready_row("mongo priorities", "warning"));
 }
 
-static void test_ready_warns_of_a_lag_that_prevents_the_step_down(void **state) {
-    (void)state;
+TEST(test_ready_warns_of_a_lag_that_prevents_the_step_down, SHOWN_WITH_SET) {
     assert_null(ready_row("mongo lag", "warning"));
     spec_of_set()->max_lag_ms = 30000;
     set.members[W1].optime = set.members[W2].optime = (struct mongo_optime){7, 986, 1, 986000};
@@ -127,8 +120,7 @@ static void test_ready_warns_of_a_lag_that_prevents_the_step_down(void **state) 
     assert_non_null(ready_row("mongo lag", "warning"));
 }
 
-static void test_ready_needs_no_member_with_steer_none(void **state) {
-    (void)state;
+TEST(test_ready_needs_no_member_with_steer_none, SHOWN_WITH_SET) {
     set.members[W1].priority_milli = set.members[W2].priority_milli = 0;
     tell();
     assert_non_null(ready_row("mongo members", "FAIL"));
@@ -139,8 +131,7 @@ static void test_ready_needs_no_member_with_steer_none(void **state) {
     assert_non_null(ready_row("mongo_majority", "pass"));
 }
 
-static void test_ready_wants_a_check_of_its_own_with_steer_none(void **state) {
-    (void)state;
+TEST(test_ready_wants_a_check_of_its_own_with_steer_none, SHOWN_WITH_SET) {
     group.state->spec.services[0].checks[0].critical = false;
     assert_null(ready_row("checks", "warning"));
     spec_of_set()->steer = MONGO_STEER_NONE;
@@ -151,9 +142,8 @@ static void test_ready_wants_a_check_of_its_own_with_steer_none(void **state) {
     assert_null(ready_row("checks", "warning"));
 }
 
-static void test_ready_names_a_second_service_that_steers(void **state) {
+TEST(test_ready_names_a_second_service_that_steers, SHOWN_WITH_SET) {
     struct state *s = group.state;
-    (void)state;
     uint32_t admin = spec_add_service(&s->spec, "admin");
     s->services[0].roster = (struct roster){.hosts = {"e1:27017"}};
     s->services[admin] = s->services[0];
@@ -165,8 +155,7 @@ static void test_ready_names_a_second_service_that_steers(void **state) {
     assert_null(ready_row("mongo steer", "warning"));
 }
 
-static void test_ready_with_a_set(void **state) {
-    (void)state;
+TEST(test_ready_with_a_set, SHOWN) {
     assert_null(ready_row("mongo config", "pass"));
     add_set(&group);
     assert_string_equal(ready_row("mongo config", "pass"), "rs0, 5 members");
@@ -231,8 +220,7 @@ static const char *loss_text(void) {
     return planned_loss();
 }
 
-static void test_losses(void **state) {
-    (void)state;
+TEST(test_losses, SHOWN) {
     assert_null(planned_loss()); /* there is no set */
     add_set(&group);
     assert_string_equal(loss_text(), "none acked w:majority; w:1 none known");
@@ -279,8 +267,7 @@ static void test_losses(void **state) {
     assert_null(loss_text());
 }
 
-static void test_no_loss(void **state) {
-    (void)state;
+TEST(test_no_loss, SHOWN_WITH_SET) {
     set.members[E1].writable = false;
     set.members[E1].state = MONGO_SECONDARY;
     set.members[W1].writable = true;
@@ -295,10 +282,9 @@ static void test_no_loss(void **state) {
     expect_null("loss");
 }
 
-static void test_explain_tells_losses(void **state) {
+TEST(test_explain_tells_losses, SHOWN) {
     struct facts facts;
     static struct move_preview move;
-    (void)state;
     explain();
     expect_null("loss");
     add_set(&group);
@@ -328,21 +314,4 @@ static void test_explain_tells_losses(void **state) {
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 40, 1000, is_moving));
     explain();
     expect_null("loss"); /* decided */
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN_WITH_SET(test_service_with_a_set),
-        SHOWN_WITH_SET(test_service_without_a_config),
-        SHOWN(test_ready_with_a_set),
-        SHOWN_WITH_SET(test_ready_warns_of_priorities),
-        SHOWN_WITH_SET(test_ready_warns_of_a_lag_that_prevents_the_step_down),
-        SHOWN_WITH_SET(test_ready_needs_no_member_with_steer_none),
-        SHOWN_WITH_SET(test_ready_wants_a_check_of_its_own_with_steer_none),
-        SHOWN_WITH_SET(test_ready_names_a_second_service_that_steers),
-        SHOWN(test_losses),
-        SHOWN_WITH_SET(test_no_loss),
-        SHOWN(test_explain_tells_losses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

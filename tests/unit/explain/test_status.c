@@ -1,19 +1,14 @@
 /* What is so now: status, services, nodes. Expected texts are what operators read: a change here is
  * a change of the interface. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "shown.h"
 
 /* --- status --- */
 
-static void test_status_well(void **state) {
-    (void)state;
+TEST(test_status_well, SHOWN) {
     show(document_status, LEADER_PLACE);
     expect_text("cluster", "prod");
     expect_text("leader", "n2");
@@ -36,8 +31,7 @@ static void test_status_well(void **state) {
 }
 
 /* What `evacuate` goes by. */
-static void test_status_of_moves(void **state) {
-    (void)state;
+TEST(test_status_of_moves, SHOWN) {
     (void)spec_add_capacity(&group.state->spec, "app");
     group.state->spec.services[0].rto_ms = 900000;
     show(document_status, LEADER_PLACE);
@@ -81,8 +75,7 @@ static void expect_state(const char *word) {
     expect_text("services.0.state", word);
 }
 
-static void test_status_words(void **state) {
-    (void)state;
+TEST(test_status_words, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-west-2", 0), CORE_OK);
     expect_state("ok"); /* the target's maintenance isn't the service's state */
     expect_text("services.0.if_active_died", "stays: no target is fit");
@@ -107,8 +100,7 @@ static void test_status_words(void **state) {
 }
 
 /* The active region fails while a switchover waits for copies: that one gives way. */
-static void test_a_suspicion_comes_before_a_preparation(void **state) {
-    (void)state;
+TEST(test_a_suspicion_comes_before_a_preparation, SHOWN) {
     (void)spec_add_capacity(&group.state->spec, "app");
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(group_step(&group, COMMAND_INTENT, &(const struct command_step){.step = 1}),
@@ -124,8 +116,7 @@ static void test_a_suspicion_comes_before_a_preparation(void **state) {
     expect_text("choices.0", "noctuactl approve nocturnal --to us-west-2");
 }
 
-static void test_status_of_a_suspicion(void **state) {
-    (void)state;
+TEST(test_status_of_a_suspicion, SHOWN) {
     let_east_die(12000);
     expect_state("confirming");
     expect_text("services.0.suspect_region", "us-east-1");
@@ -137,8 +128,7 @@ static void test_status_of_a_suspicion(void **state) {
 }
 
 /* Probes that hang outlast `confirm`; refused ones don't. */
-static void test_status_of_slow_probes(void **state) {
-    (void)state;
+TEST(test_status_of_slow_probes, SHOWN) {
     group.state->spec.services[0].checks[0].timeout_ms = 10000;
     show(document_status, LEADER_PLACE);
     expect_text("services.0.if_active_died", "moves in ~85s");
@@ -154,8 +144,7 @@ static void test_status_of_slow_probes(void **state) {
     assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 within 28s."));
 }
 
-static void test_status_not_adopted(void **state) {
-    (void)state;
+TEST(test_status_not_adopted, SHOWN) {
     group_close(&group);
     group_open(&group);
     expect_state("not-adopted");
@@ -171,8 +160,7 @@ static void test_status_not_adopted(void **state) {
 
 /* --- service --- */
 
-static void test_service(void **state) {
-    (void)state;
+TEST(test_service, SHOWN) {
     let_east_die(12000);
     for (uint32_t n = 1; n < 3; n++) {
         struct report_opinion *opinion = &group.reports[n]->opinions[0][EAST];
@@ -212,8 +200,7 @@ static void test_service(void **state) {
     expect_text("overrides.0.until_at", "2023-11-14T22:14:36.000Z");
 }
 
-static void test_modes(void **state) {
-    (void)state;
+TEST(test_modes, SHOWN) {
     set_mode(MODE_OBSERVE);
     show(document_status, LEADER_PLACE);
     expect_text("services.0.if_active_died", "nothing: observe");
@@ -241,8 +228,7 @@ static void test_modes(void **state) {
 
 /* --- nodes --- */
 
-static void test_nodes(void **state) {
-    (void)state;
+TEST(test_nodes, SHOWN) {
     (void)group_run(&group, WITHOUT_EAST, all_up, 8, 1000, NULL);
     (void)TEXT_COPY(group.reports[2]->version, "0.3.0");
     group.reports[2]->control_total = 2;
@@ -260,11 +246,10 @@ static void test_nodes(void **state) {
 }
 
 /* A check that some nodes can't make counts neither way; what a region fails by goes before it. */
-static void test_unmade_checks(void **state) {
+TEST(test_unmade_checks, SHOWN) {
     struct spec_check *check = &group.state->spec.services[0].checks[0];
     struct report_opinion *first = &group.reports[0]->opinions[0][EAST];
     struct report_opinion *third = &group.reports[2]->opinions[0][EAST];
-    (void)state;
     show_service(document_service, LEADER_PLACE);
     assert_int_equal(json_array_size(at("concerns")), 0);
     (void)TEXT_COPY(check->ca_file, "/etc/ca.pem");
@@ -297,21 +282,4 @@ static void test_unmade_checks(void **state) {
     show_service(document_service, LEADER_PLACE);
     expect_text("regions.0.worst.code", "timeout");
     assert_int_equal(json_array_size(at("concerns")), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN(test_status_well),
-        SHOWN(test_status_of_moves),
-        SHOWN(test_status_words),
-        SHOWN(test_status_of_a_suspicion),
-        SHOWN(test_a_suspicion_comes_before_a_preparation),
-        SHOWN(test_status_of_slow_probes),
-        SHOWN(test_status_not_adopted),
-        SHOWN(test_service),
-        SHOWN(test_unmade_checks),
-        SHOWN(test_modes),
-        SHOWN(test_nodes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* What `status` and `ready` say of failing writes, silent sources and certificates that end. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "shown.h"
@@ -36,8 +32,7 @@ static void fail_writes(const char *trouble, uint32_t age_ms) {
     tell();
 }
 
-static void test_failing_writes_page(void **state) {
-    (void)state;
+TEST(test_failing_writes_page, SHOWN_WITH_SET) {
     fail_writes("timeout", 20000);
     assert_string_equal(paged().text,
                         "the primary e1:27017 answers, but write_check fails (timeout). Stop that "
@@ -58,8 +53,7 @@ static void test_failing_writes_page(void **state) {
     assert_int_equal(paged().alarm, ALARM_NONE);
 }
 
-static void test_what_is_no_failure_of_writes(void **state) {
-    (void)state;
+TEST(test_what_is_no_failure_of_writes, SHOWN_WITH_SET) {
     fail_writes("timeout", 9000); /* a follower has written */
     assert_int_equal(paged().alarm, ALARM_NONE);
     show_service(document_service, LEADER_PLACE);
@@ -75,16 +69,14 @@ static void test_what_is_no_failure_of_writes(void **state) {
     assert_int_equal(paged().alarm, ALARM_NONE);
 }
 
-static void test_writes_may_fail_in_a_move(void **state) {
-    (void)state;
+TEST(test_writes_may_fail_in_a_move, SHOWN_WITH_SET) {
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 90, 1000, is_moving));
     fail_writes("not_primary", 20000);
     assert_int_equal(paged().alarm, ALARM_NONE);
 }
 
-static void test_an_unsteered_set_without_a_primary_pages(void **state) {
+TEST(test_an_unsteered_set_without_a_primary_pages, SHOWN_WITH_SET) {
     struct opinion *opinion = &group.state->services[0].opinions[EAST][WEST];
-    (void)state;
     spec_of_set()->steer = MONGO_STEER_NONE;
     opinion->value = OPINION_DEGRADED; /* one node is cut off from the primary */
     assert_int_equal(paged().alarm, ALARM_NONE);
@@ -131,10 +123,9 @@ static struct report_checks *checks_of(uint32_t node, uint32_t region) {
     return &group.reports[node]->opinions[0][region].checks;
 }
 
-static void test_ready_warns_of_silent_sources(void **state) {
+TEST(test_ready_warns_of_silent_sources, SHOWN) {
     struct spec_service *service = &group.state->spec.services[0];
     uint32_t place = service->check_count++;
-    (void)state;
     service->checks[place] = (struct spec_check){.name = "5xx", .type = CHECK_CLOUDWATCH};
     checks_of(0, WEST)->silences[place] = SILENCE_NO_DATA; /* an idle standby */
     assert_string_equal(warning("sources"), "");
@@ -148,8 +139,7 @@ static void test_ready_warns_of_silent_sources(void **state) {
                         "check 5xx of us-west-2 is left out on n2: CloudWatch doesn't answer");
 }
 
-static void test_ready_warns_of_certificates(void **state) {
-    (void)state;
+TEST(test_ready_warns_of_certificates, SHOWN) {
     assert_string_equal(warning("check certificate"), "");
     checks_of(0, WEST)->certificate_end_wall_ms = group.wall_ms + 3 * DAY_MS;
     assert_non_null(strstr(warning("check certificate"),
@@ -158,16 +148,4 @@ static void test_ready_warns_of_certificates(void **state) {
                                                  .certificate_is_own = true};
     assert_non_null(
         strstr(warning("check certificate"), "the client certificate on n3 has expired"));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SHOWN_WITH_SET(test_failing_writes_page),
-        SHOWN_WITH_SET(test_what_is_no_failure_of_writes),
-        SHOWN_WITH_SET(test_writes_may_fail_in_a_move),
-        SHOWN_WITH_SET(test_an_unsteered_set_without_a_primary_pages),
-        SHOWN(test_ready_warns_of_silent_sources),
-        SHOWN(test_ready_warns_of_certificates),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

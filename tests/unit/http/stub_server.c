@@ -1,14 +1,11 @@
 #include "stub_server.h"
 
 #include <assert.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 
 struct stub_connection {
     uv_tcp_t tcp;

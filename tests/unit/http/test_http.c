@@ -3,15 +3,11 @@
 #include <dlfcn.h>
 #include <netdb.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "http/client.h"
 #include "base/text.h"
 #include "stub_server.h"
@@ -187,8 +183,7 @@ static void call(struct outcome *outcome, const char *path, struct http_request 
     assert_int_equal(outcome->count, 1);
 }
 
-static void test_reply(void **state) {
-    (void)state;
+TEST(test_reply, set_up, tear_down) {
     struct outcome o;
     call(&o, "/ok", (struct http_request){.method = "GET"});
     assert_int_equal(o.code, ERROR_OK);
@@ -208,8 +203,7 @@ static void test_reply(void **state) {
     assert_int_equal(test.server.requests, 5);
 }
 
-static void test_reads_reuse_and_effects_do_not(void **state) {
-    (void)state;
+TEST(test_reads_reuse_and_effects_do_not, set_up, tear_down) {
     struct outcome o;
     for (int i = 0; i < 3; i++) {
         call(&o, "/ok", (struct http_request){.method = "GET"});
@@ -227,8 +221,7 @@ static void test_reads_reuse_and_effects_do_not(void **state) {
 }
 
 /* A connection that is cut after the request: an effect arrives once, whatever libcurl does. */
-static void test_an_effect_is_sent_once(void **state) {
-    (void)state;
+TEST(test_an_effect_is_sent_once, set_up, tear_down) {
     struct outcome o;
     call(&o, "/ok", (struct http_request){.method = "GET"});
     call(
@@ -239,8 +232,7 @@ static void test_an_effect_is_sent_once(void **state) {
     assert_int_equal(test.server.requests, 2);
 }
 
-static void test_refused_connection(void **state) {
-    (void)state;
+TEST(test_refused_connection, set_up, tear_down) {
     struct outcome o;
     call(&o, "http://127.0.0.1:1/", (struct http_request){.effect = true});
     assert_int_equal(o.code, ERROR_UNAVAILABLE);
@@ -248,16 +240,14 @@ static void test_refused_connection(void **state) {
     assert_true(o.message[0] != '\0');
 }
 
-static void test_timeout(void **state) {
-    (void)state;
+TEST(test_timeout, set_up, tear_down) {
     struct outcome o;
     call(&o, "/hang", (struct http_request){.timeout_ms = 50});
     assert_int_equal(o.code, ERROR_TIMEOUT);
     assert_true(o.sent);
 }
 
-static void test_broken_replies(void **state) {
-    (void)state;
+TEST(test_broken_replies, set_up, tear_down) {
     struct outcome o;
     call(&o, "/half", (struct http_request){.timeout_ms = 100});
     assert_int_not_equal(o.code, ERROR_OK);
@@ -267,8 +257,7 @@ static void test_broken_replies(void **state) {
     assert_true(o.sent);
 }
 
-static void test_reply_at_the_limit_and_beyond(void **state) {
-    (void)state;
+TEST(test_reply_at_the_limit_and_beyond, set_up, tear_down) {
     struct outcome o;
     call(&o, "/huge", (struct http_request){.method = "GET"});
     assert_int_equal(o.code, ERROR_OK);
@@ -282,8 +271,7 @@ static void test_reply_at_the_limit_and_beyond(void **state) {
     assert_int_equal(o.code, ERROR_LIMIT);
 }
 
-static void test_retry_after(void **state) {
-    (void)state;
+TEST(test_retry_after, set_up, tear_down) {
     static const struct {
         int status;
         uint32_t wanted_ms;
@@ -308,8 +296,7 @@ static void test_retry_after(void **state) {
     }
 }
 
-static void test_deadline(void **state) {
-    (void)state;
+TEST(test_deadline, set_up, tear_down) {
     struct outcome o;
     test.boottime_ms = 1000;
     call(&o, "/ok", (struct http_request){.effect = true, .deadline_boottime_ms = 1001});
@@ -322,8 +309,7 @@ static void test_deadline(void **state) {
     assert_true(test.server.connections >= 1);
 }
 
-static void test_other_schemes_and_nonsense(void **state) {
-    (void)state;
+TEST(test_other_schemes_and_nonsense, set_up, tear_down) {
     struct outcome o;
     call(&o, "file:///etc/passwd", (struct http_request){.method = "GET"});
     assert_int_equal(o.code, ERROR_INVALID);
@@ -333,8 +319,7 @@ static void test_other_schemes_and_nonsense(void **state) {
     assert_false(o.sent);
 }
 
-static void test_proxy_is_for_the_public_only(void **state) {
-    (void)state;
+TEST(test_proxy_is_for_the_public_only, set_up, tear_down) {
     struct outcome o;
     setenv("http_proxy", "http://127.0.0.1:1", 1);
     call(&o, "/ok", (struct http_request){.direct = true});
@@ -344,8 +329,7 @@ static void test_proxy_is_for_the_public_only(void **state) {
     assert_false(o.sent);
 }
 
-static void test_too_many_at_once(void **state) {
-    (void)state;
+TEST(test_too_many_at_once, set_up, tear_down) {
     static struct outcome outcomes[HTTP_CLIENT_CALL_MAX + 1];
     for (int i = 0; i < HTTP_CLIENT_CALL_MAX + 1; i++) {
         send_request(&outcomes[i], "/hang", (struct http_request){.method = "GET"});
@@ -370,8 +354,7 @@ static void on_cancelled(void *context, const struct http_response *response) {
     *(bool *)context = true;
 }
 
-static void test_close_cancels_also_what_comes_then(void **state) {
-    (void)state;
+TEST(test_close_cancels_also_what_comes_then, set_up, tear_down) {
     bool cancelled = false;
     struct http_request request = {
         .method = "GET", .url = "http://127.0.0.1:1/", .timeout_ms = 1000, .connect_timeout_ms = 1};
@@ -385,8 +368,7 @@ static void test_close_cancels_also_what_comes_then(void **state) {
 }
 
 /* Dead name servers stop neither the loop nor the end of the process. */
-static void test_a_resolver_that_hangs(void **state) {
-    (void)state;
+TEST(test_a_resolver_that_hangs, set_up, tear_down) {
     struct outcome hung, forever, other;
     send_request(&forever, "http://hang.test:1/", (struct http_request){.timeout_ms = 60000});
     send_request(&hung, "http://hang2.test:1/", (struct http_request){.timeout_ms = 50});
@@ -401,25 +383,4 @@ static void test_a_resolver_that_hangs(void **state) {
     assert_int_equal(forever.code, ERROR_CANCELLED);
     assert_true(clock_boottime_ms(&clock_system) - start_ms < 5000);
     release_resolver();
-}
-
-int main(void) {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_reply),
-        TEST(test_reads_reuse_and_effects_do_not),
-        TEST(test_an_effect_is_sent_once),
-        TEST(test_refused_connection),
-        TEST(test_timeout),
-        TEST(test_broken_replies),
-        TEST(test_reply_at_the_limit_and_beyond),
-        TEST(test_retry_after),
-        TEST(test_deadline),
-        TEST(test_other_schemes_and_nonsense),
-        TEST(test_proxy_is_for_the_public_only),
-        TEST(test_too_many_at_once),
-        TEST(test_close_cancels_also_what_comes_then),
-        TEST(test_a_resolver_that_hangs),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

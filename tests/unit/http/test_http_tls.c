@@ -1,15 +1,12 @@
 /* A request's own TLS: whom it trusts, what it presents, what name it asks for, and by which way it
  * goes. */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <openssl/pem.h>
 
 #include "../probe/tls_server.h"
@@ -154,8 +151,7 @@ static void assert_fails(const struct http_tls *tls, enum error_code code, const
     }
 }
 
-static void test_names_and_authorities(void **state) {
-    (void)state;
+TEST(test_names_and_authorities, set_up, tear_down) {
     char name[256], request[1024], host[64];
     start_server(NULL);
     test.ca = load("ca.pem");
@@ -181,8 +177,7 @@ static void test_names_and_authorities(void **state) {
     tls_server_stop(&test.server);
 }
 
-static void test_client_certificate(void **state) {
-    (void)state;
+TEST(test_client_certificate, set_up, tear_down) {
     FILE *file = fopen("ca.pem", "w");
     assert_true(file != NULL && fputs(test.ca, file) >= 0 && fclose(file) == 0);
     start_server("ca.pem");
@@ -201,8 +196,7 @@ static void test_client_certificate(void **state) {
     assert_int_equal(unlink("ca.pem"), 0);
 }
 
-static void test_proxy(void **state) {
-    (void)state;
+TEST(test_proxy, set_up, tear_down) {
     start_server(NULL);
     struct http_tls tls = {.ca = test.ca, .server_name = "api.test"};
     setenv("https_proxy", "http://127.0.0.1:1", 1);
@@ -215,11 +209,5 @@ static void test_proxy(void **state) {
 }
 
 int main(void) {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_names_and_authorities),
-        TEST(test_client_certificate),
-        TEST(test_proxy),
-    };
-    return cmocka_run_group_tests(tests, make_files, remove_files);
+    return test_run_all(make_files, remove_files);
 }

@@ -1,13 +1,9 @@
 /* From causes to what a webhook gets, on a clock that the test moves. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <jansson.h>
 
 #include "base/text.h"
@@ -158,8 +154,7 @@ static void inherit(enum alarm alarm, const char *subject, enum incident_known k
 
 /* --- one service --- */
 
-static void a_second_outage_has_its_own_incident(void **state) {
-    (void)state;
+TEST(a_second_outage_has_its_own_incident, set_up, tear_down) {
     struct incident_cause *staging = add(ALARM_APPROVAL_WANTED, "staging");
     pass(60000);
     assert_got("+approval_wanted/staging ");
@@ -174,8 +169,7 @@ static void a_second_outage_has_its_own_incident(void **state) {
     assert_int_equal(incidents_alarms(&scene.incidents, "staging"), 0);
 }
 
-static void a_cause_pages_after_its_time_without_a_break(void **state) {
-    (void)state;
+TEST(a_cause_pages_after_its_time_without_a_break, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_NOT_READY, "shop");
     cause->page_after_ms = 10000;
     pass(9000);
@@ -190,8 +184,7 @@ static void a_cause_pages_after_its_time_without_a_break(void **state) {
     assert_got("+not_ready/shop ");
 }
 
-static void a_vetoed_outage_that_was_paged_pages_no_more(void **state) {
-    (void)state;
+TEST(a_vetoed_outage_that_was_paged_pages_no_more, set_up, tear_down) {
     pass(60000);
     struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
     pass(2000);
@@ -204,8 +197,7 @@ static void a_vetoed_outage_that_was_paged_pages_no_more(void **state) {
     assert_got("+down/shop ");
 }
 
-static void a_vetoed_outage_that_was_not_paged_pages_once(void **state) {
-    (void)state;
+TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
     pass(60000);
     add(ALARM_DOWN, "shop")->told_once = true;
     pass(600000);
@@ -213,8 +205,7 @@ static void a_vetoed_outage_that_was_not_paged_pages_once(void **state) {
 }
 
 /* The node saw errors when the window opened, so it never paged `suspect`. */
-static void a_vetoed_outage_that_paged_errors_pages_no_more(void **state) {
-    (void)state;
+TEST(a_vetoed_outage_that_paged_errors_pages_no_more, set_up, tear_down) {
     pass(60000);
     struct incident_cause *down = add(ALARM_DOWN, "shop");
     down->told_once = true;
@@ -231,8 +222,7 @@ static void a_vetoed_outage_that_paged_errors_pages_no_more(void **state) {
     assert_got("+down/shop ");
 }
 
-static void errors_that_were_not_paged_silence_nothing(void **state) {
-    (void)state;
+TEST(errors_that_were_not_paged_silence_nothing, set_up, tear_down) {
     pass(60000);
     struct incident_cause *down = add(ALARM_DOWN, "shop");
     down->told_once = true;
@@ -246,8 +236,7 @@ static void errors_that_were_not_paged_silence_nothing(void **state) {
     assert_got("+down/shop ");
 }
 
-static void a_restart_does_not_page_a_vetoed_outage_again(void **state) {
-    (void)state;
+TEST(a_restart_does_not_page_a_vetoed_outage_again, set_up, tear_down) {
     add(ALARM_DOWN, "shop")->told_once = true;
     pass(600000);
     assert_got("");
@@ -255,15 +244,13 @@ static void a_restart_does_not_page_a_vetoed_outage_again(void **state) {
 
 /* --- a region --- */
 
-static void five_services_have_five_incidents(void **state) {
-    (void)state;
+TEST(five_services_have_five_incidents, set_up, tear_down) {
     add_many(ALARM_BLOCKED, 1, 5);
     pass(INCIDENTS_GATHER_MS + LOOK_MS);
     assert_got("+blocked/s1 +blocked/s2 +blocked/s3 +blocked/s4 +blocked/s5 ");
 }
 
-static void six_services_one_after_the_other_have_one(void **state) {
-    (void)state;
+TEST(six_services_one_after_the_other_have_one, set_up, tear_down) {
     for (unsigned i = 1; i <= 6; i++) {
         add_many(ALARM_SUSPECT, i, 1);
         pass(1000);
@@ -281,8 +268,7 @@ static void six_services_one_after_the_other_have_one(void **state) {
     assert_got("-suspect/region:" EAST " ");
 }
 
-static void a_later_outage_is_not_hidden_in_the_regions(void **state) {
-    (void)state;
+TEST(a_later_outage_is_not_hidden_in_the_regions, set_up, tear_down) {
     add_many(ALARM_APPROVAL_WANTED, 1, 6);
     pass(600000);
     add(ALARM_APPROVAL_WANTED, "shop")->is_crowded = true;
@@ -290,8 +276,7 @@ static void a_later_outage_is_not_hidden_in_the_regions(void **state) {
     assert_got("+approval_wanted/region:" EAST " +approval_wanted/shop ");
 }
 
-static void a_service_that_stays_behind_gets_its_own(void **state) {
-    (void)state;
+TEST(a_service_that_stays_behind_gets_its_own, set_up, tear_down) {
     add_many(ALARM_APPROVAL_WANTED, 1, 8);
     pass(60000);
     scene.cause_count = 1;
@@ -302,8 +287,7 @@ static void a_service_that_stays_behind_gets_its_own(void **state) {
     assert_non_null(strstr(scene.got, "-approval_wanted/region:" EAST " "));
 }
 
-static void a_short_move_among_many_services_is_paged(void **state) {
-    (void)state;
+TEST(a_short_move_among_many_services_is_paged, set_up, tear_down) {
     add_many(ALARM_MOVING, 1, 1);
     pass(LOOK_MS);
     scene.cause_count = 0;
@@ -311,8 +295,7 @@ static void a_short_move_among_many_services_is_paged(void **state) {
     assert_got("+moving/s1 -moving/s1 ");
 }
 
-static void the_longest_names_are_all_listed(void **state) {
-    (void)state;
+TEST(the_longest_names_are_all_listed, set_up, tear_down) {
     for (unsigned i = 0; i < 64; i++) {
         char name[NAME_SIZE];
         (void)snprintf(name, sizeof name, "%063u", i);
@@ -325,8 +308,7 @@ static void the_longest_names_are_all_listed(void **state) {
 
 /* --- restarts and receivers --- */
 
-static void an_inherited_incident_ends_once_the_node_can_tell(void **state) {
-    (void)state;
+TEST(an_inherited_incident_ends_once_the_node_can_tell, set_up, tear_down) {
     inherit(ALARM_FOREIGN_CHANGE, "shop", INCIDENT_TOLD);
     inherit(ALARM_CAPACITY, "shop", INCIDENT_UNTOLD);
     scene.can_tell = false;
@@ -337,8 +319,7 @@ static void an_inherited_incident_ends_once_the_node_can_tell(void **state) {
     assert_got("-foreign_change/shop ");
 }
 
-static void an_inherited_incident_that_holds_is_not_repeated_at_once(void **state) {
-    (void)state;
+TEST(an_inherited_incident_that_holds_is_not_repeated_at_once, set_up, tear_down) {
     inherit(ALARM_NOT_READY, "shop", INCIDENT_TOLD);
     inherit(ALARM_BLOCKED, "region:" EAST, INCIDENT_TOLD);
     add(ALARM_NOT_READY, "shop")->page_after_ms = 900000;
@@ -349,8 +330,7 @@ static void an_inherited_incident_that_holds_is_not_repeated_at_once(void **stat
     assert_got("+not_ready/shop +blocked/region:" EAST " ");
 }
 
-static void an_end_follows_only_a_beginning_that_may_have_arrived(void **state) {
-    (void)state;
+TEST(an_end_follows_only_a_beginning_that_may_have_arrived, set_up, tear_down) {
     const struct http_response accepted = scene.answer;
     for (int sent = 0; sent < 2; sent++) {
         scene.answer = (struct http_response){.error.code = ERROR_TIMEOUT, .sent = sent};
@@ -364,8 +344,7 @@ static void an_end_follows_only_a_beginning_that_may_have_arrived(void **state) 
     }
 }
 
-static void a_new_receiver_gets_what_is_open(void **state) {
-    (void)state;
+TEST(a_new_receiver_gets_what_is_open, set_up, tear_down) {
     add(ALARM_DOWN, "shop");
     pass(LOOK_MS);
     configure("http://127.0.0.1/hook");
@@ -382,8 +361,7 @@ static enum error_code decode(const char *text, struct incident_list *ret) {
     return codec_decode_incidents(text, strlen(text), ret, NULL);
 }
 
-static void a_list_leaves_out_the_alarms_of_later_versions(void **state) {
-    (void)state;
+TEST(a_list_leaves_out_the_alarms_of_later_versions) {
     struct incident_list list;
     assert_int_equal(decode("noctua-incidents 1\nlater a holds told told\n"
                             "suspect region:r ends maybe untold\nno_quorum - holds untold told\n"
@@ -400,7 +378,7 @@ static void a_list_leaves_out_the_alarms_of_later_versions(void **state) {
     free(list.items);
 }
 
-static void a_damaged_list_is_refused(void **state) {
+TEST(a_damaged_list_is_refused) {
     static const char *const texts[] = {
         "",
         "noctua-incidents 2\nend\n",
@@ -411,35 +389,8 @@ static void a_damaged_list_is_refused(void **state) {
         "noctua-incidents 1\ndown a open told told\nend\n",
         "noctua-incidents 1\ndown a holds told yes\nend\n",
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         struct incident_list list;
         assert_int_equal(decode(texts[i], &list), ERROR_CORRUPT);
     }
-}
-
-int main(void) {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(a_second_outage_has_its_own_incident),
-        TEST(a_cause_pages_after_its_time_without_a_break),
-        TEST(a_vetoed_outage_that_was_paged_pages_no_more),
-        TEST(a_vetoed_outage_that_was_not_paged_pages_once),
-        TEST(a_vetoed_outage_that_paged_errors_pages_no_more),
-        TEST(errors_that_were_not_paged_silence_nothing),
-        TEST(a_restart_does_not_page_a_vetoed_outage_again),
-        TEST(five_services_have_five_incidents),
-        TEST(six_services_one_after_the_other_have_one),
-        TEST(a_later_outage_is_not_hidden_in_the_regions),
-        TEST(a_service_that_stays_behind_gets_its_own),
-        TEST(a_short_move_among_many_services_is_paged),
-        TEST(the_longest_names_are_all_listed),
-        TEST(an_inherited_incident_ends_once_the_node_can_tell),
-        TEST(an_inherited_incident_that_holds_is_not_repeated_at_once),
-        TEST(an_end_follows_only_a_beginning_that_may_have_arrived),
-        TEST(a_new_receiver_gets_what_is_open),
-        cmocka_unit_test(a_list_leaves_out_the_alarms_of_later_versions),
-        cmocka_unit_test(a_damaged_list_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* What a node stores of its routing answers, and what its next process makes of that. The test
  * plays the replica and the file. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "endpoints/routes.h"
 #include "facts.h"
 #include "replica/background_file.h"
@@ -116,23 +112,13 @@ static bool repeats_after(uint64_t ending_ms, uint64_t off_ms) {
     return repeats;
 }
 
-static void test_a_node_repeats_its_answers_for_a_minute(void **state) {
-    (void)state;
+TEST(test_a_node_repeats_its_answers_for_a_minute) {
     assert_true(repeats_after(0, ROUTES_AWAY_MAX_MS - 1));
     assert_false(repeats_after(0, ROUTES_AWAY_MAX_MS));
 }
 
 /* A process may be stopped, or wait for its disk, after it has left the group. */
-static void test_a_slow_end_counts_as_time_away(void **state) {
-    (void)state;
+TEST(test_a_slow_end_counts_as_time_away) {
     assert_true(repeats_after(30000, 20000));
     assert_false(repeats_after(55000, 20000));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_repeats_its_answers_for_a_minute),
-        cmocka_unit_test(test_a_slow_end_counts_as_time_away),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

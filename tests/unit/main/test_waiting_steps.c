@@ -1,26 +1,22 @@
 /* For how long a move has made no progress, as a node that starts without a quorum measures it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "waiting_steps.h"
 
 #define STARTED_MS 1000
 #define ALONE_MS 90000
 
-static struct state state;
+static struct state group_state;
 static struct waiting_steps waiting_steps;
 static struct noctuad node = {.waiting_steps = &waiting_steps};
 
 /* The disk holds a failover that has switched, and has sent its changes to two zones. */
 static int start_alone(void **context) {
     (void)context;
-    struct execution *execution = &state.services[0].execution;
-    state.spec.service_count = 1;
-    state.spec.region_count = 2;
-    state.services[0].active = 1;
+    struct execution *execution = &group_state.services[0].execution;
+    group_state.spec.service_count = 1;
+    group_state.spec.region_count = 2;
+    group_state.services[0].active = 1;
     *execution = (struct execution){.epoch = 2,
                                     .kind = EXECUTION_FAILOVER,
                                     .phase = EXECUTION_RUNNING,
@@ -30,41 +26,29 @@ static int start_alone(void **context) {
         execution->steps[i] = (struct step){.kind = STEP_DNS, .phase = STEP_ATTEMPTED, .zone = i};
     }
     waiting_steps = (struct waiting_steps){0};
-    node_note_waiting_steps(&node, &(struct facts){.state = &state, .now_ms = STARTED_MS});
+    node_note_waiting_steps(&node, &(struct facts){.state = &group_state, .now_ms = STARTED_MS});
     return 0;
 }
 
 static struct waiting_facts look_later(bool was_caught_up) {
     const struct facts facts = {
-        .state = &state, .now_ms = STARTED_MS + ALONE_MS, .was_caught_up = was_caught_up};
+        .state = &group_state, .now_ms = STARTED_MS + ALONE_MS, .was_caught_up = was_caught_up};
     return node_waiting_facts(&node, &facts, 0);
 }
 
-static void test_the_time_without_a_quorum_counts(void **context) {
-    (void)context;
+TEST(test_the_time_without_a_quorum_counts, start_alone) {
     assert_int_equal(look_later(true).for_ms, ALONE_MS);
     assert_int_equal(look_later(true).stalled_ms, ALONE_MS);
 }
 
 /* The other nodes may have ended the move long ago. */
-static void test_no_time_counts_before_the_node_has_caught_up(void **context) {
-    (void)context;
+TEST(test_no_time_counts_before_the_node_has_caught_up, start_alone) {
     assert_int_equal(look_later(false).for_ms, 0);
     assert_int_equal(look_later(false).stalled_ms, 0);
 }
 
-static void test_the_time_begins_anew_if_the_move_has_gone_on(void **context) {
-    (void)context;
-    state.services[0].execution.steps[0].phase = STEP_DONE;
+TEST(test_the_time_begins_anew_if_the_move_has_gone_on, start_alone) {
+    group_state.services[0].execution.steps[0].phase = STEP_DONE;
     assert_int_equal(look_later(true).for_ms, 1);
     assert_int_equal(look_later(true).stalled_ms, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_the_time_without_a_quorum_counts, start_alone),
-        cmocka_unit_test_setup(test_no_time_counts_before_the_node_has_caught_up, start_alone),
-        cmocka_unit_test_setup(test_the_time_begins_anew_if_the_move_has_gone_on, start_alone),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

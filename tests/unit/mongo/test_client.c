@@ -2,16 +2,12 @@
  * server is in tests/integration/test_mongo_watch.py. */
 #include <arpa/inet.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <openssl/pem.h>
 
 #include "base/text.h"
@@ -96,10 +92,9 @@ static int teardown(void **state) {
     return uv_loop_close(&loop);
 }
 
-static void a_refused_connection_is_told_at_once(void **state) {
+TEST(a_refused_connection_is_told_at_once, setup, teardown) {
     char host[MONGO_HOST_SIZE];
     struct answer answer = {0};
-    (void)state;
     (void)close(open_silent(host)); /* a port that nobody listens on any more */
     struct mongo_link *link = open_link(host, 20000);
     ask(link, 20000, &answer);
@@ -110,12 +105,11 @@ static void a_refused_connection_is_told_at_once(void **state) {
 }
 
 /* libmongoc has one text for a closed port and for a server that hangs up in the TLS handshake. */
-static void a_refusal_is_told_under_tls_too(void **state) {
+TEST(a_refusal_is_told_under_tls_too, setup, teardown) {
     struct mongo_target target = {.uri = "mongodb://a/?replicaSet=rs0&tls=true",
                                   .timeout_ms = 20000};
     struct answer hung_up = {0};
     struct answer refused = {0};
-    (void)state;
     int listener = open_silent(target.host);
     struct mongo_link *link = mongo_link_create(client, &target);
     assert_non_null(link);
@@ -179,12 +173,11 @@ static void *answer_slowly(void *context) {
 }
 
 /* A reconfiguration takes two seconds where all is well, and a check is to end within one. */
-static void what_is_sent_once_has_its_own_time(void **state) {
+TEST(what_is_sent_once_has_its_own_time, setup, teardown) {
     static const struct {
         enum mongo_manner manner;
         enum mongo_result result;
     } rows[] = {{MONGO_ONCE, MONGO_RESULT_OK}, {MONGO_REPEATABLE, MONGO_RESULT_TIMEOUT}};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char host[MONGO_HOST_SIZE];
         struct answer answer = {0};
@@ -204,12 +197,11 @@ static void what_is_sent_once_has_its_own_time(void **state) {
     }
 }
 
-static void a_server_that_is_too_old_is_told(void **state) {
+TEST(a_server_that_is_too_old_is_told, setup, teardown) {
     char host[MONGO_HOST_SIZE];
     struct answer answer = {0};
     pthread_t server;
     int fd = open_silent(host);
-    (void)state;
     assert_int_equal(pthread_create(&server, NULL, answer_as_26, &fd), 0);
     struct mongo_link *link = open_link(host, 5000);
     ask(link, 20000, &answer);
@@ -221,13 +213,12 @@ static void a_server_that_is_too_old_is_told(void **state) {
 }
 
 /* The link's own steps may take for ever: the deadline holds, and nobody else waits. */
-static void who_hangs_delays_nobody(void **state) {
+TEST(who_hangs_delays_nobody, setup, teardown) {
     char silent[MONGO_HOST_SIZE];
     char refused[MONGO_HOST_SIZE];
     struct answer hung = {0};
     struct answer other = {0};
     int fd = open_silent(silent);
-    (void)state;
     (void)close(open_silent(refused));
     struct mongo_link *slow = open_link(silent, 2000);
     struct mongo_link *quick = open_link(refused, 2000);
@@ -254,11 +245,10 @@ static void who_hangs_delays_nobody(void **state) {
     (void)close(fd);
 }
 
-static void who_gives_up_is_told_so_once(void **state) {
+TEST(who_gives_up_is_told_so_once, setup, teardown) {
     char host[MONGO_HOST_SIZE];
     struct answer answers[3] = {{0}};
     int fd = open_silent(host);
-    (void)state;
     struct mongo_link *link = open_link(host, 500);
     for (int i = 0; i < 3; i++) {
         ask(link, 20000, &answers[i]);
@@ -272,13 +262,12 @@ static void who_gives_up_is_told_so_once(void **state) {
 }
 
 /* Two of the four threads are for those that failed last: two more don't wait for them. */
-static void members_that_are_gone_get_half_of_the_threads(void **state) {
+TEST(members_that_are_gone_get_half_of_the_threads, setup, teardown) {
     char silent[MONGO_HOST_SIZE];
     char refused[MONGO_HOST_SIZE];
     struct mongo_link *gone[6];
     struct answer other = {0};
     int fd = open_silent(silent);
-    (void)state;
     (void)close(open_silent(refused));
     struct answer again[6] = {{0}};
     for (int i = 0; i < 6; i++) {
@@ -320,9 +309,8 @@ static void on_seeds(void *context, const struct mongo_reply *reply) {
     assert_string_equal(bson_iter_utf8(&iter, NULL), "rs0");
 }
 
-static void seeds_come_from_the_uri(void **state) {
+TEST(seeds_come_from_the_uri, setup, teardown) {
     struct answer answer = {0};
-    (void)state;
     struct mongo_link *link = open_link("", 1000);
     mongo_link_look_up(link, 20000, on_seeds, &answer);
     wait_for(&answer);
@@ -330,11 +318,10 @@ static void seeds_come_from_the_uri(void **state) {
 }
 
 /* A name that can't be a file: nothing is sent, and the reason is ours. */
-static void credentials_must_be_readable(void **state) {
+TEST(credentials_must_be_readable, setup, teardown) {
     char host[MONGO_HOST_SIZE];
     struct answer answer = {0};
     int fd = open_silent(host);
-    (void)state;
     struct mongo_target target = {.timeout_ms = 1000};
     (void)TEXT_COPY(target.uri, "mongodb://a/?replicaSet=rs0");
     (void)TEXT_COPY(target.host, host);
@@ -386,7 +373,7 @@ static void on_told(void *context, const struct mongo_reply *reply) {
 }
 
 /* Nobody is asked for the passphrase: the URI names it, or the key counts as not there. */
-static void a_passphrase_is_named_or_missing(void **state) {
+TEST(a_passphrase_is_named_or_missing, setup, teardown) {
 #define PASSWORD "&tlsCertificateKeyFilePassword=file:"
     static const struct {
         const char *options, *words; /* "": the member is asked, and hangs */
@@ -404,7 +391,6 @@ static void a_passphrase_is_named_or_missing(void **state) {
     char directory[] = "/tmp/noctua-mongo-XXXXXX";
     struct mongo_target target = {.timeout_ms = TIMEOUT_MS};
     int fd = open_silent(target.host);
-    (void)state;
     assert_true(mkdtemp(directory) != NULL && chdir(directory) == 0);
     write_client("client.pem");
     write_text("right", "secret\n");
@@ -460,7 +446,7 @@ static void hear_first(const char *options, char *heard, size_t size) {
     (void)close(fd);
 }
 
-static void a_member_is_spoken_to_as_the_uri_says(void **state) {
+TEST(a_member_is_spoken_to_as_the_uri_says, setup, teardown) {
     static const struct {
         const char *options, *words; /* NULL: TLS */
     } rows[] = {
@@ -472,7 +458,6 @@ static void a_member_is_spoken_to_as_the_uri_says(void **state) {
         {"?replicaSet=rs0&tlsInsecure=true", NULL},
     };
     char heard[4096];
-    (void)state;
     assert_int_equal(setenv("NOCTUA_TEST_LOGIN", "noctua:secret", 1), 0);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         hear_first(rows[i].options, heard, sizeof heard);
@@ -482,23 +467,4 @@ static void a_member_is_spoken_to_as_the_uri_says(void **state) {
             fail_msg("%s: %s", rows[i].options, is_tls ? "TLS" : heard);
         }
     }
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(a_refused_connection_is_told_at_once),
-        TEST(a_refusal_is_told_under_tls_too),
-        TEST(a_server_that_is_too_old_is_told),
-        TEST(what_is_sent_once_has_its_own_time),
-        TEST(who_hangs_delays_nobody),
-        TEST(who_gives_up_is_told_so_once),
-        TEST(members_that_are_gone_get_half_of_the_threads),
-        TEST(seeds_come_from_the_uri),
-        TEST(credentials_must_be_readable),
-        TEST(a_passphrase_is_named_or_missing),
-        TEST(a_member_is_spoken_to_as_the_uri_says),
-    };
-    return cmocka_run_group_tests_name("mongo client", tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* Replies as real servers gave them (replies.jsonl: MongoDB 3.6.8 and 4.4.6, reduced) and, for
  * versions that no server was at hand of, as their documentation shows them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "mongo/reply.h"
 
@@ -72,8 +67,7 @@ static bool read_config(bson_t *reply) {
     return good;
 }
 
-static void who_a_member_is(void **state) {
-    (void)state;
+TEST(who_a_member_is) {
     read_hello(recorded("3.6-primary-isMaster"));
     assert_true(hello.writable);
     assert_false(hello.secondary);
@@ -104,8 +98,7 @@ static void who_a_member_is(void **state) {
     assert_false(hello.writable || hello.secondary);
 }
 
-static void what_a_member_knows(void **state) {
-    (void)state;
+TEST(what_a_member_knows) {
     read_status(recorded("3.6-status-killed"));
     assert_string_equal(status.set_name, "nocturnal");
     assert_int_equal(status.my_state, MONGO_PRIMARY);
@@ -144,8 +137,7 @@ static void what_a_member_knows(void **state) {
     assert_int_equal(status.term, 0);
 }
 
-static void how_a_set_is_configured(void **state) {
-    (void)state;
+TEST(how_a_set_is_configured) {
     assert_true(read_config(recorded("3.6-secondary-config")));
     assert_string_equal(config.set_name, "nocturnal");
     assert_int_equal(config.version, 1);
@@ -169,8 +161,7 @@ static void how_a_set_is_configured(void **state) {
 }
 
 /* 5.0 to 8.0: renamed fields, and the same number in each of its types. */
-static void newer_servers(void **state) {
-    (void)state;
+TEST(newer_servers) {
     read_hello(from_json("{\"helloOk\": true, \"isWritablePrimary\": true, \"setName\": \"rs0\","
                          " \"topologyVersion\": {\"counter\": {\"$numberLong\": \"6\"}},"
                          " \"maxWireVersion\": 21, \"hosts\": [\"a:1\", 7, \"b:1\"],"
@@ -216,8 +207,7 @@ static void newer_servers(void **state) {
     assert_true(config.members[1].arbiter);
 }
 
-static void the_end_of_an_oplog(void **state) {
-    (void)state;
+TEST(the_end_of_an_oplog) {
     static const struct {
         const char *reply;
         bool told;
@@ -245,8 +235,7 @@ static void the_end_of_an_oplog(void **state) {
     }
 }
 
-static void what_makes_no_sense_is_unknown(void **state) {
-    (void)state;
+TEST(what_makes_no_sense_is_unknown) {
     read_hello(from_json("{\"ismaster\": \"yes\", \"setName\": 5, \"hosts\": \"a\", "
                          "\"maxWireVersion\": -1, \"electionId\": 3}"));
     assert_false(hello.writable);
@@ -267,11 +256,10 @@ static void what_makes_no_sense_is_unknown(void **state) {
 }
 
 /* Over what MongoDB allows, a peer could send anything. */
-static void the_limit_of_members_holds(void **state) {
+TEST(the_limit_of_members_holds) {
     bson_t reply = BSON_INITIALIZER;
     bson_t inner;
     bson_t members;
-    (void)state;
     BSON_APPEND_DOCUMENT_BEGIN(&reply, "config", &inner);
     BSON_APPEND_INT32(&inner, "version", 1);
     BSON_APPEND_ARRAY_BEGIN(&inner, "members", &members);
@@ -298,8 +286,7 @@ static void assert_write(bson_t *reply, const char *trouble) {
     bson_destroy(reply);
 }
 
-static void only_a_majority_counts_as_written(void **state) {
-    (void)state;
+TEST(only_a_majority_counts_as_written) {
     assert_write(recorded("4.4-write"), "");
     assert_write(recorded("4.4-secondary-insert"), "not_primary");
     assert_write(recorded("3.6-write-wtimeout"), "wtimeout");
@@ -312,7 +299,7 @@ static void only_a_majority_counts_as_written(void **state) {
     assert_write(from_json("{}"), "write_error");
 }
 
-static void writes_are_counted(void **state) {
+TEST(writes_are_counted) {
     static const struct {
         const char *json;
         bool known;
@@ -328,7 +315,6 @@ static void writes_are_counted(void **state) {
         {"{\"opcounters\": {\"insert\": -5, \"update\": 2, \"delete\": 1}}", false, 0},
         {"{\"ok\": 1}", false, 0},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         uint64_t count = 77;
         bson_t *reply = from_json(rows[i].json);
@@ -338,14 +324,13 @@ static void writes_are_counted(void **state) {
     }
 }
 
-static void where_a_write_concern_comes_from(void **state) {
+TEST(where_a_write_concern_comes_from) {
     static const struct {
         const char *source;
         enum mongo_concern concern;
     } rows[] = {{"global", MONGO_CONCERN_SET},
                 {"implicit", MONGO_CONCERN_UNSET},
                 {"elsewhere", MONGO_CONCERN_UNKNOWN}};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         bson_t *reply = BCON_NEW("defaultWriteConcernSource", BCON_UTF8(rows[i].source));
         assert_int_equal(mongo_read_concern(reply), rows[i].concern);
@@ -354,21 +339,9 @@ static void where_a_write_concern_comes_from(void **state) {
 }
 
 int main(int count, char **arguments) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_a_member_is),
-        cmocka_unit_test(what_a_member_knows),
-        cmocka_unit_test(how_a_set_is_configured),
-        cmocka_unit_test(newer_servers),
-        cmocka_unit_test(the_end_of_an_oplog),
-        cmocka_unit_test(what_makes_no_sense_is_unknown),
-        cmocka_unit_test(the_limit_of_members_holds),
-        cmocka_unit_test(only_a_majority_counts_as_written),
-        cmocka_unit_test(writes_are_counted),
-        cmocka_unit_test(where_a_write_concern_comes_from),
-    };
     if (count != 2) {
         return EXIT_FAILURE;
     }
     recorded_path = arguments[1];
-    return cmocka_run_group_tests_name("mongo reply", tests, NULL, NULL);
+    return test_run_all(NULL, NULL);
 }

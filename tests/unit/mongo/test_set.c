@@ -1,13 +1,9 @@
 /* What answers of members come to: who votes, who holds no users, and who is no member at all. The
  * replies are those of MongoDB 8.0, cut to the fields that count. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "mongo/address_book.h"
 #include "mongo/replica_set.h"
@@ -79,8 +75,7 @@ static const char *voters(void) {
     return letters;
 }
 
-static void test_a_member_that_was_just_added_has_no_vote(void **state) {
-    (void)state;
+TEST(test_a_member_that_was_just_added_has_no_vote) {
     tell("'z:1'", 5, 2);
     assert_string_equal(voters(), "psanz");
     tell("'n:1', 'z:1'", 4, 2);
@@ -98,7 +93,7 @@ static void test_a_member_that_was_just_added_has_no_vote(void **state) {
     assert_string_equal(voters(), "psanz");
 }
 
-static void test_members_without_users(void **state) {
+TEST(test_members_without_users) {
     static const struct {
         const char *host, *hello;
         enum mongo_state state;
@@ -110,7 +105,6 @@ static void test_members_without_users(void **state) {
         {"s:1", "{" NO_CONFIG ", 'topologyVersion': {'counter': 1}}", MONGO_REMOVED},
         {"s:1", "{'isreplicaset': true, 'maxWireVersion': 8}", MONGO_REMOVED},
     };
-    (void)state;
     tell("", 5, 2);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         say_hello(rows[i].hello, true);
@@ -124,13 +118,12 @@ static void test_members_without_users(void **state) {
 }
 
 /* A member that runs without --replSet for maintenance calls itself writable, and has no vote. */
-static void test_strangers(void **state) {
+TEST(test_strangers) {
     static const char *const rows[][2] = {
         {"{'isWritablePrimary': true}", "no_replica_set"},
         {"{'isWritablePrimary': true, 'msg': 'isdbgrid'}", "mongos"},
         {"{'secondary': true, 'setName': 'other'}", "other_set"},
     };
-    (void)state;
     tell("", 5, 2);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         say_hello(rows[i][0], false);
@@ -142,9 +135,8 @@ static void test_strangers(void **state) {
     }
 }
 
-static void test_the_fence_and_the_default_concern_are_told(void **state) {
+TEST(test_the_fence_and_the_default_concern_are_told) {
     struct mongo_facts facts;
-    (void)state;
     tell("", 5, 2);
     replica_set_facts(&set, 1000, &facts);
     assert_int_equal(facts.fence_epoch, 6);
@@ -157,8 +149,7 @@ static void test_the_fence_and_the_default_concern_are_told(void **state) {
     assert_int_equal(mongo_read_default_w(document_of("{}")), 0);
 }
 
-static void test_a_newer_server_counts_as_the_newest_known(void **state) {
-    (void)state;
+TEST(test_a_newer_server_counts_as_the_newest_known) {
     assert_int_equal(mongo_version_of_wire(5), 0);
     assert_int_equal(mongo_version_of_wire(25), 800);
     assert_true(mongo_version_of_wire(99) >= 803);
@@ -171,9 +162,8 @@ static void learn(struct address_book *book, const char *members) {
     address_book_learn(book, &answer.config);
 }
 
-static void test_a_name_belongs_to_one_member(void **state) {
+TEST(test_a_name_belongs_to_one_member) {
     static struct address_book book;
-    (void)state;
     learn(&book,
           "{'_id': 0, 'host': 'a:1', 'horizons': {'w': 'w:1', 'x': 'x:1', 'y': 'y:1', 'z': 'z:1'}},"
           "{'_id': 1, 'host': 'b:1', 'horizons': {'w': 'w:2', 'x': 'x:2'}}");
@@ -202,16 +192,4 @@ static void test_a_name_belongs_to_one_member(void **state) {
     }
     assert_null(address_book_find(&book, "c:1"));
     assert_string_equal(address_book_host(&book, "o:0"), "m:0");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_member_that_was_just_added_has_no_vote),
-        cmocka_unit_test(test_members_without_users),
-        cmocka_unit_test(test_strangers),
-        cmocka_unit_test(test_a_name_belongs_to_one_member),
-        cmocka_unit_test(test_the_fence_and_the_default_concern_are_told),
-        cmocka_unit_test(test_a_newer_server_counts_as_the_newest_known),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

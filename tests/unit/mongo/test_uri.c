@@ -1,13 +1,8 @@
 /* Connection strings, held against MongoDB's driver specifications "Connection String", "URI
  * Options", "Authentication" and "Initial DNS Seedlist Discovery". */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "yaml/mongo_uri.h"
 
@@ -29,7 +24,7 @@ static void read_good(const char *text) {
 #define PLAIN "mongodb://a/?replicaSet=rs0"
 #define BY_SRV "mongodb+srv://db.example.com/"
 
-static void tls_is_on_when_anything_of_it_is_set(void **state) {
+TEST(tls_is_on_when_anything_of_it_is_set) {
     static const struct {
         const char *text;
         bool tls, any_certificate, any_host;
@@ -50,7 +45,6 @@ static void tls_is_on_when_anything_of_it_is_set(void **state) {
         {BY_SRV "?replicaSet=rs0", true, false, false},
         {BY_SRV "?replicaSet=rs0&tls=false", false, false, false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         read_good(rows[i].text);
         if (uri.tls != rows[i].tls || uri.tls_any_certificate != rows[i].any_certificate ||
@@ -61,7 +55,7 @@ static void tls_is_on_when_anything_of_it_is_set(void **state) {
     }
 }
 
-static void the_parts_are_read(void **state) {
+TEST(the_parts_are_read) {
     static const struct {
         const char *text, *seed, *set, *source, *database, *service, *ignored;
     } rows[] = {
@@ -83,7 +77,6 @@ static void the_parts_are_read(void **state) {
         {BY_SRV "?srvServiceName=shop-db&replicaSet=rs0&srvMaxHosts=0", "db.example.com", "rs0", "",
          "", "shop-db", "srvMaxHosts"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         read_good(rows[i].text);
         assert_string_equal(uri.seeds[0], rows[i].seed);
@@ -96,8 +89,7 @@ static void the_parts_are_read(void **state) {
 }
 
 /* As Compass copies it, and as the Node driver's manual has it. */
-static void the_default_login_can_be_named(void **state) {
-    (void)state;
+TEST(the_default_login_can_be_named) {
     read_good(PLAIN "&authMechanism=DEFAULT&authSource=admin");
     assert_int_equal(uri.login, MONGO_LOGIN_SCRAM);
     assert_string_equal(uri.auth_source, "admin");
@@ -106,7 +98,7 @@ static void the_default_login_can_be_named(void **state) {
 }
 
 /* `reads`: a spec that has it already goes on. */
-static void what_drivers_refuse_is_refused(void **state) {
+TEST(what_drivers_refuse_is_refused) {
     static const struct {
         const char *text, *words;
         bool reads;
@@ -157,7 +149,6 @@ static void what_drivers_refuse_is_refused(void **state) {
         {PLAIN "&appName=%zz", "isn't name=value", false},
         {"MONGODB://a/?replicaSet=rs0", "must begin with", false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         bool reads = mongo_uri_parse(rows[i].text, &uri) == NULL;
         const char *words = judge(rows[i].text);
@@ -168,7 +159,7 @@ static void what_drivers_refuse_is_refused(void **state) {
     }
 }
 
-static void atlas_is_known_by_its_hosts(void **state) {
+TEST(atlas_is_known_by_its_hosts) {
     static const struct {
         const char *text;
         bool atlas;
@@ -177,20 +168,8 @@ static void atlas_is_known_by_its_hosts(void **state) {
         {"mongodb://a,shop-shard-00-01.ab1cd.MongoDB.net:27017/?replicaSet=rs0", true},
         {"mongodb://mongodb.net.example.com,notmongodb.net/?replicaSet=rs0", false},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         read_good(rows[i].text);
         assert_int_equal(uri.is_of_atlas, rows[i].atlas);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tls_is_on_when_anything_of_it_is_set),
-        cmocka_unit_test(the_parts_are_read),
-        cmocka_unit_test(the_default_login_can_be_named),
-        cmocka_unit_test(what_drivers_refuse_is_refused),
-        cmocka_unit_test(atlas_is_known_by_its_hosts),
-    };
-    return cmocka_run_group_tests_name("mongo uri", tests, NULL, NULL);
 }

@@ -3,13 +3,9 @@
 #ifndef TEST_NET_KIT_H
 #define TEST_NET_KIT_H
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <uv.h>
 
 #include "net/peers.h"

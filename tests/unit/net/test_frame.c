@@ -63,9 +63,8 @@ static void check_seen(const struct seen *seen) {
     assert_int_equal(seen->types[9], FRAME_PING);
 }
 
-static void test_any_pieces(void **state) {
+TEST(test_any_pieces) {
     struct buffer stream;
-    (void)state;
     fill(&stream);
     kit_seed(7600);
     for (unsigned run = 0; run < PIECE_RUNS; run++) {
@@ -113,8 +112,7 @@ static void expect_refused(const uint8_t *header, uint64_t types, enum error_cod
     }
 }
 
-static void test_bad_headers(void **state) {
-    (void)state;
+TEST(test_bad_headers) {
     uint8_t header[FRAME_HEADER_BYTES] = {FRAME_VERSION, FRAME_PING, 0, 0, 0, 0, 0, 8};
     header[0] = 0x16; /* a TLS handshake */
     expect_refused(header, FRAME_SET_PEER, ERROR_PROTOCOL, "version 0x16");
@@ -136,13 +134,12 @@ static void test_bad_headers(void **state) {
     expect_refused(header, FRAME_SET_PEER, ERROR_PROTOCOL, "flags");
 }
 
-static void test_limits(void **state) {
+TEST(test_limits) {
     static const enum frame_type types[] = {
 #define X(name, number, limit) FRAME_##name,
         FRAME_TYPE_TABLE(X)
 #undef X
     };
-    (void)state;
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         uint32_t limit = types[i] == FRAME_SNAPSHOT ? 1024 * 1024 : frame_max_bytes(types[i]);
         uint64_t all = FRAME_SET_PEER | FRAME_SET_API;
@@ -171,12 +168,11 @@ static void test_limits(void **state) {
     }
 }
 
-static void test_stop(void **state) {
+TEST(test_stop) {
     struct buffer stream;
     struct frame_parser parser;
     struct seen seen = {.stop_after = 3};
     struct error error;
-    (void)state;
     fill(&stream);
     frame_parser_init(&parser, FRAME_SET_PEER, 0);
     assert_int_equal(
@@ -191,8 +187,7 @@ static void test_stop(void **state) {
     buffer_finish(&stream);
 }
 
-static void test_noise(void **state) {
-    (void)state;
+TEST(test_noise) {
     kit_seed(4711);
     for (unsigned run = 0; run < 20000; run++) {
         struct frame_parser parser;
@@ -211,13 +206,4 @@ static void test_noise(void **state) {
         (void)frame_parser_feed(&parser, noise, sizeof noise, on_frame, &seen, &error);
         frame_parser_finish(&parser);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_any_pieces), cmocka_unit_test(test_bad_headers),
-        cmocka_unit_test(test_limits),     cmocka_unit_test(test_stop),
-        cmocka_unit_test(test_noise),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

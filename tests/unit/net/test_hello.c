@@ -38,10 +38,9 @@ static enum error_code decode(const void *bytes, size_t size_bytes, struct peer_
     return code;
 }
 
-static void test_round_trip(void **state) {
+TEST(test_round_trip) {
     struct peer_hello hello = example();
     struct peer_hello back;
-    (void)state;
     struct buffer bytes = encode(&hello);
     assert_int_equal(decode(bytes.data, bytes.size_bytes, &back), ERROR_OK);
     assert_string_equal(back.cluster, hello.cluster);
@@ -54,10 +53,9 @@ static void test_round_trip(void **state) {
     buffer_finish(&bytes);
 }
 
-static void test_longest(void **state) {
+TEST(test_longest) {
     struct peer_hello hello = example();
     struct peer_hello back;
-    (void)state;
     memset(hello.cluster, 'c', sizeof hello.cluster - 1);
     memset(hello.node, 'n', sizeof hello.node - 1);
     memset(hello.version, 'v', sizeof hello.version - 1);
@@ -70,10 +68,9 @@ static void test_longest(void **state) {
     buffer_finish(&bytes);
 }
 
-static void test_cut_or_longer(void **state) {
+TEST(test_cut_or_longer) {
     struct peer_hello hello = example();
     struct peer_hello back;
-    (void)state;
     struct buffer bytes = encode(&hello);
     for (size_t size = 0; size < bytes.size_bytes; size++) {
         assert_int_equal(decode(bytes.data, size, &back), ERROR_PROTOCOL);
@@ -83,9 +80,8 @@ static void test_cut_or_longer(void **state) {
     buffer_finish(&bytes);
 }
 
-static void test_bad_values(void **state) {
+TEST(test_bad_values) {
     struct peer_hello back;
-    (void)state;
     for (unsigned i = 0; i < 7; i++) {
         struct peer_hello hello = example();
         struct buffer bytes;
@@ -112,11 +108,10 @@ static void test_bad_values(void **state) {
 }
 
 /* Whatever is accepted has one encoding: the bytes that came. */
-static void test_mutations(void **state) {
+TEST(test_mutations) {
     struct peer_hello hello = example();
     struct peer_hello back;
     unsigned accepted = 0;
-    (void)state;
     struct buffer bytes = encode(&hello);
     for (size_t i = 0; i < bytes.size_bytes; i++) {
         char before = bytes.data[i];
@@ -136,12 +131,11 @@ static void test_mutations(void **state) {
     buffer_finish(&bytes);
 }
 
-static void test_refusal(void **state) {
+TEST(test_refusal) {
     struct refusal refusal = {.code = PEERS_REFUSAL_STORAGE};
     struct refusal back;
     struct error error;
     struct buffer bytes;
-    (void)state;
     TEXT_COPY(refusal.reason, "node 'n1' has another disk \xe2\x80\x94 see docs");
     buffer_init(&bytes, FRAME_CONTROL_MAX_BYTES);
     refusal_encode(&refusal, &bytes);
@@ -168,13 +162,4 @@ static void test_refusal(void **state) {
     assert_int_equal(refusal_decode((uint8_t *)bytes.data, bytes.size_bytes, &back, &error), 0);
     assert_int_equal(strlen(back.reason), sizeof refusal.reason - 3);
     buffer_finish(&bytes);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip),    cmocka_unit_test(test_longest),
-        cmocka_unit_test(test_cut_or_longer), cmocka_unit_test(test_bad_values),
-        cmocka_unit_test(test_mutations),     cmocka_unit_test(test_refusal),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -196,34 +196,30 @@ static void expect_refused(enum peers_refusal refusal, const char *words) {
     assert_int_equal(REAL.ups[1], 0);
 }
 
-static void test_good(void **state) {
-    (void)state;
+TEST(test_good, begin, finish) {
     fake_come_up();
     assert_int_equal(REAL.ups[1], 1);
     tls_stream_close(fake.stream);
     assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
 }
 
-static void test_other_id(void **state) {
+TEST(test_other_id, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     fake_connect("n3"); /* right certificate, another id */
     fake_hello(&hello);
     expect_refused(PEERS_REFUSAL_CERTIFICATE, "certificate of node 'n3', but it says it is 'n1'");
 }
 
-static void test_other_cluster(void **state) {
+TEST(test_other_cluster, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     TEXT_COPY(hello.cluster, "beta");
     fake_connect("n1");
     fake_hello(&hello);
     expect_refused(PEERS_REFUSAL_CLUSTER, "cluster 'beta', this is 'alpha'");
 }
 
-static void test_not_configured(void **state) {
+TEST(test_not_configured, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     hello.numeric_id = 4;
     TEXT_COPY(hello.node, "n4");
     fake_connect("n4");
@@ -231,18 +227,16 @@ static void test_not_configured(void **state) {
     expect_refused(PEERS_REFUSAL_UNKNOWN_NODE, "not among the peers");
 }
 
-static void test_other_number(void **state) {
+TEST(test_other_number, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     hello.numeric_id = 3;
     fake_connect("n1");
     fake_hello(&hello);
     expect_refused(PEERS_REFUSAL_UNKNOWN_NODE, "configurations differ");
 }
 
-static void test_own_id(void **state) {
+TEST(test_own_id, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     hello.numeric_id = 2;
     TEXT_COPY(hello.node, "n2");
     fake_connect("n2");
@@ -250,9 +244,8 @@ static void test_own_id(void **state) {
     expect_refused(PEERS_REFUSAL_SELF, "id of this node");
 }
 
-static void test_wrong_way(void **state) {
+TEST(test_wrong_way, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     hello.numeric_id = 3;
     TEXT_COPY(hello.node, "n3");
     fake_connect("n3");
@@ -260,15 +253,13 @@ static void test_wrong_way(void **state) {
     expect_refused(PEERS_REFUSAL_OTHER, "who dials");
 }
 
-static void test_user(void **state) {
-    (void)state;
+TEST(test_user, begin, finish) {
     fake_connect("alice");
     expect_refused(PEERS_REFUSAL_CERTIFICATE, "user 'alice' at the port for nodes");
 }
 
-static void test_owner_refuses(void **state) {
+TEST(test_owner_refuses, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     REAL.refusal = PEERS_REFUSAL_INCARNATION;
     fake_connect("n1");
     fake_hello(&hello);
@@ -281,11 +272,10 @@ static bool heard_refusal(void *context) {
     return REAL.refusals > 0;
 }
 
-static void test_refuses_us(void **state) {
+TEST(test_refuses_us, begin, finish) {
     struct refusal refusal = {.code = PEERS_REFUSAL_STORAGE, .reason = "wiped"};
     struct peer_hello hello = good_hello();
     struct buffer bytes;
-    (void)state;
     fake_connect("n1");
     fake_hello(&hello);
     assert_true(kit_run_until(got_hello_ok, NULL, WAIT_MS));
@@ -301,8 +291,7 @@ static void test_refuses_us(void **state) {
 
 /* --- time --- */
 
-static void test_no_hello(void **state) {
-    (void)state;
+TEST(test_no_hello, begin, finish) {
     uint64_t before = uv_hrtime();
     fake_connect("n1");
     assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
@@ -327,10 +316,9 @@ static void on_tick(uv_timer_t *timer) {
     (void)timer; /* only wakes the loop, so that dribble is asked */
 }
 
-static void test_slow_hello(void **state) {
+TEST(test_slow_hello, begin, finish) {
     struct buffer bytes;
     uv_timer_t tick;
-    (void)state;
     buffer_init(&bytes, 0);
     uint8_t header[FRAME_HEADER_BYTES];
     frame_encode_header(FRAME_HELLO, 4000, header);
@@ -349,9 +337,8 @@ static void test_slow_hello(void **state) {
     buffer_finish(&bytes);
 }
 
-static void test_no_ready(void **state) {
+TEST(test_no_ready, begin, finish) {
     struct peer_hello hello = good_hello();
-    (void)state;
     fake_connect("n1");
     fake_hello(&hello);
     assert_true(kit_run_until(is_closed, NULL, WAIT_MS));
@@ -360,8 +347,7 @@ static void test_no_ready(void **state) {
 }
 
 /* It answers no PING: after 5 s the link is down. */
-static void test_silence(void **state) {
-    (void)state;
+TEST(test_silence, begin, finish) {
     uint64_t before = uv_hrtime();
     fake_come_up();
     assert_true(kit_run_until(link_is_down, NULL, WAIT_MS));
@@ -374,11 +360,10 @@ static void test_silence(void **state) {
 
 /* --- frames out of place --- */
 
-static void test_before_hello(void **state) {
+TEST(test_before_hello, begin, finish) {
     static const enum frame_type types[] = {
         FRAME_HELLO_OK, FRAME_READY,  FRAME_REFUSED, FRAME_PING,  FRAME_PONG,    FRAME_RAFT,
         FRAME_SNAPSHOT, FRAME_REPORT, FRAME_NOTE,    FRAME_LEASE, FRAME_REQUEST, FRAME_RESPONSE};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
         fake_connect("n1");
         fake_send(types[i], NULL, 0);
@@ -388,11 +373,10 @@ static void test_before_hello(void **state) {
     assert_int_equal(REAL.ups[1], 0);
 }
 
-static void test_before_ready(void **state) {
+TEST(test_before_ready, begin, finish) {
     static const enum frame_type types[] = {FRAME_HELLO, FRAME_HELLO_OK, FRAME_PING, FRAME_RAFT,
                                             FRAME_REPORT};
     struct peer_hello hello = good_hello();
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
         fake_connect("n1");
         fake_hello(&hello);
@@ -403,11 +387,10 @@ static void test_before_ready(void **state) {
 }
 
 /* What is said again, or of the handshake's words, ends a link that is up. */
-static void test_replays_when_up(void **state) {
+TEST(test_replays_when_up, begin, finish) {
     static const enum frame_type types[] = {FRAME_HELLO, FRAME_HELLO_OK, FRAME_READY, FRAME_REFUSED,
                                             FRAME_REQUEST};
     struct peer_hello hello = good_hello();
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
         fake_come_up();
         if (types[i] == FRAME_HELLO) {
@@ -421,7 +404,7 @@ static void test_replays_when_up(void **state) {
     assert_int_equal(REAL.ups[1], ARRAY_LENGTH(types));
 }
 
-static void test_too_long_when_up(void **state) {
+TEST(test_too_long_when_up, begin, finish) {
     static const uint8_t headers[][FRAME_HEADER_BYTES] = {
         {FRAME_VERSION, FRAME_RAFT, 0, 0, 0xFF, 0xFF, 0xFF, 0xFF},
         {FRAME_VERSION, FRAME_RAFT, 0, 0, 0x00, 0x81, 0x00, 0x01},
@@ -430,7 +413,6 @@ static void test_too_long_when_up(void **state) {
         {FRAME_VERSION, FRAME_NOTE, 0, 1, 0, 0, 0, 0},
         {0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(headers); i++) {
         fake_come_up();
         fake_write(headers[i], sizeof headers[i]);
@@ -440,9 +422,8 @@ static void test_too_long_when_up(void **state) {
 }
 
 /* Cut off in the middle of a message: the part is dropped. */
-static void test_truncated(void **state) {
+TEST(test_truncated, begin, finish) {
     uint8_t bytes[FRAME_HEADER_BYTES + 100] = {0};
-    (void)state;
     frame_encode_header(FRAME_RAFT, 1000, bytes);
     fake_come_up();
     fake_write(bytes, sizeof bytes);
@@ -452,9 +433,8 @@ static void test_truncated(void **state) {
 }
 
 /* The peer dialled anew while its old connection still stands. */
-static void test_replaced(void **state) {
+TEST(test_replaced, begin, finish) {
     struct tls_stream *old;
-    (void)state;
     fake_come_up();
     old = fake.stream;
     frame_parser_finish(&fake.parser);
@@ -476,8 +456,7 @@ static void test_replaced(void **state) {
 
 /* --- noise --- */
 
-static void test_noise_on_the_port(void **state) {
-    (void)state;
+TEST(test_noise_on_the_port, begin, finish) {
     kit_seed(SEED);
     for (unsigned run = 0; run < NOISE_RUNS; run++) {
         uint8_t noise[2048];
@@ -502,12 +481,11 @@ static bool closed_or_up(void *context) {
 }
 
 /* A good beginning with a few bytes changed. Either it comes up as n1, or it is ended. */
-static void test_mutations(void **state) {
+TEST(test_mutations, begin, finish) {
     struct peer_hello hello = good_hello();
     struct buffer good;
     uint8_t header[FRAME_HEADER_BYTES];
     unsigned up = 0;
-    (void)state;
     kit_seed(SEED);
     buffer_init(&good, 0);
     hello_encode(&hello, &good);
@@ -539,32 +517,6 @@ static void test_mutations(void **state) {
     buffer_finish(&good);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, finish)
-
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(test_good),
-        TEST(test_other_id),
-        TEST(test_other_cluster),
-        TEST(test_not_configured),
-        TEST(test_other_number),
-        TEST(test_own_id),
-        TEST(test_wrong_way),
-        TEST(test_user),
-        TEST(test_owner_refuses),
-        TEST(test_refuses_us),
-        TEST(test_no_hello),
-        TEST(test_slow_hello),
-        TEST(test_no_ready),
-        TEST(test_silence),
-        TEST(test_before_hello),
-        TEST(test_before_ready),
-        TEST(test_replays_when_up),
-        TEST(test_too_long_when_up),
-        TEST(test_truncated),
-        TEST(test_replaced),
-        TEST(test_noise_on_the_port),
-        TEST(test_mutations),
-    };
-    return cmocka_run_group_tests(tests, kit_setup, kit_teardown);
+    return test_run_all(kit_setup, kit_teardown);
 }

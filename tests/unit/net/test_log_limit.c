@@ -9,10 +9,9 @@ static bool allows(struct log_limit *limit, uint64_t now_ms, const char *text) {
     return log_limit_allows(limit, now_ms, text, &held_back);
 }
 
-static void test_same_text(void **state) {
+TEST(test_same_text) {
     struct log_limit limit = {.held_back = 0};
     uint64_t held_back = 99;
-    (void)state;
     assert_true(log_limit_allows(&limit, 1000, "a", &held_back));
     assert_int_equal(held_back, 0);
     for (uint64_t at = 1001; at < 1000 + LOG_LIMIT_REPEAT_MS; at += 1000) {
@@ -22,9 +21,8 @@ static void test_same_text(void **state) {
     assert_int_equal(held_back, 60);
 }
 
-static void test_new_text_at_once(void **state) {
+TEST(test_new_text_at_once) {
     struct log_limit limit = {.held_back = 0};
-    (void)state;
     assert_true(allows(&limit, 1, "a"));
     assert_true(allows(&limit, 1, "b"));
     /* In turns they are still the same ones. */
@@ -34,23 +32,13 @@ static void test_new_text_at_once(void **state) {
 }
 
 /* A text that is new each time is held down, too: lines a minute have a bound. */
-static void test_ever_new_texts(void **state) {
+TEST(test_ever_new_texts) {
     struct log_limit limit = {.held_back = 0};
     unsigned lines = 0;
-    (void)state;
     for (uint64_t at = 1; at < 60000; at++) {
         char text[32];
         (void)snprintf(text, sizeof text, "%u", (unsigned)at);
         lines += allows(&limit, at, text);
     }
     assert_int_equal(lines, 60000 / LOG_LIMIT_WINDOW_MS * LOG_LIMIT_WINDOW_LINES);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_same_text),
-        cmocka_unit_test(test_new_text_at_once),
-        cmocka_unit_test(test_ever_new_texts),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

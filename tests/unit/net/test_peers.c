@@ -71,9 +71,8 @@ static bool got_message(void *context) {
     return node->messages > 0;
 }
 
-static void test_mesh(void **state) {
+TEST(test_mesh, NULL, close_all) {
     struct peers_link link;
-    (void)state;
     start_all_up(4);
     for (unsigned i = 0; i < 4; i++) {
         for (unsigned j = 0; j < 4; j++) {
@@ -101,10 +100,9 @@ static void test_mesh(void **state) {
     }
 }
 
-static void test_no_link(void **state) {
+TEST(test_no_link, NULL, close_all) {
     struct sent sent;
     struct peers_link link;
-    (void)state;
     start(2, NULL);
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_RAFT, "x", 1, &sent);
     assert_true(kit_run_until(was_sent, &sent, WAIT_MS));
@@ -121,11 +119,10 @@ static bool has_message_of(void *context) {
     return nodes[1].message_bytes == *(size_t *)context && nodes[1].messages > 0;
 }
 
-static void test_big_messages(void **state) {
+TEST(test_big_messages, NULL, close_all) {
     struct sent sent;
     size_t size_bytes = FRAME_RAFT_MAX_BYTES;
     uint8_t *bytes = malloc(FRAME_SNAPSHOT_MAX_BYTES + 1);
-    (void)state;
     for (size_t i = 0; i <= FRAME_SNAPSHOT_MAX_BYTES; i++) {
         bytes[i] = (uint8_t)(i * 13 + i / 1000);
     }
@@ -160,12 +157,11 @@ static void test_big_messages(void **state) {
 }
 
 /* Many buffers in one message arrive joined; empty ones are nothing. */
-static void test_many_buffers(void **state) {
+TEST(test_many_buffers, NULL, close_all) {
     enum { COUNT = 3000 };
     uv_buf_t buffers[COUNT];
     uint8_t bytes[COUNT];
     struct sent sent = {.done = false};
-    (void)state;
     start_all_up(2);
     size_t used = 0;
     for (size_t i = 0; i < COUNT; i++) {
@@ -184,14 +180,13 @@ static void test_many_buffers(void **state) {
 
 /* --- output that waits --- */
 
-static void test_full_output(void **state) {
+TEST(test_full_output, NULL, close_all) {
     enum { SENDS = 64, SEND_BYTES = 1024 * 1024 };
     struct sent sent[SENDS];
     struct sent reports[3];
     unsigned limited = 0;
     unsigned fine = 0;
     size_t report_bytes = 3;
-    (void)state;
     start_all_up(2);
     uint8_t *bytes = calloc(1, SEND_BYTES);
     for (unsigned i = 0; i < SENDS; i++) {
@@ -224,10 +219,9 @@ static void test_full_output(void **state) {
     free(bytes);
 }
 
-static void test_close_with_output(void **state) {
+TEST(test_close_with_output, NULL, close_all) {
     enum { SENDS = 40, SEND_BYTES = 1024 * 1024 };
     struct sent sent[SENDS + 2];
-    (void)state;
     start_all_up(2);
     uint8_t *bytes = calloc(1, SEND_BYTES);
     for (unsigned i = 0; i < SENDS; i++) {
@@ -267,8 +261,7 @@ static void on_closed(void *context) {
     *(bool *)context = true;
 }
 
-static void test_down_and_back(void **state) {
-    (void)state;
+TEST(test_down_and_back, NULL, close_all) {
     start_all_up(2);
     for (unsigned round = 0; round < 2; round++) {
         /* Round 0: the acceptor goes; round 1: the dialler. */
@@ -299,8 +292,7 @@ static bool tried_for_long(void *context) {
 }
 
 /* The peer isn't there: tried again, with growing waits, until it is. */
-static void test_late_peer(void **state) {
-    (void)state;
+TEST(test_late_peer, NULL, close_all) {
     start(2, NULL);
     bool closed = false;
     peers_close(nodes[1].peers, on_closed, &closed);
@@ -312,8 +304,7 @@ static void test_late_peer(void **state) {
     assert_true(kit_run_until(all_up, NULL, PEERS_BACKOFF_MAX_MS + 2000));
 }
 
-static void test_names_are_resolved(void **state) {
-    (void)state;
+TEST(test_names_are_resolved, NULL, close_all) {
     start(2, NULL);
     kit_set_address(&nodes[0], 2, "localhost", nodes[1].port);
     kit_start_nodes(nodes, 2);
@@ -327,8 +318,7 @@ static bool name_failed(void *context) {
     return strstr(link.last_error, "name no-such-host.invalid") != NULL;
 }
 
-static void test_bad_name(void **state) {
-    (void)state;
+TEST(test_bad_name, NULL, close_all) {
     start(2, NULL);
     kit_set_address(&nodes[0], 2, "no-such-host.invalid", nodes[1].port);
     kit_start_nodes(nodes, 2);
@@ -342,8 +332,7 @@ static bool count_down(void *context) {
     return --*(int *)context < 0;
 }
 
-static void test_close_while_connecting(void **state) {
-    (void)state;
+TEST(test_close_while_connecting, NULL, close_all) {
     for (int turns = 0; turns < 24; turns++) {
         int left = turns;
         start(3, NULL);
@@ -373,9 +362,8 @@ static void expect_never_up(void) {
     }
 }
 
-static void test_acceptor_refuses(void **state) {
+TEST(test_acceptor_refuses, NULL, close_all) {
     struct peers_link link;
-    (void)state;
     start(2, NULL);
     nodes[1].refusal = PEERS_REFUSAL_STORAGE;
     kit_start_nodes(nodes, 2);
@@ -395,8 +383,7 @@ static void test_acceptor_refuses(void **state) {
     assert_int_equal(nodes[0].refusals, 1);
 }
 
-static void test_dialler_refuses(void **state) {
-    (void)state;
+TEST(test_dialler_refuses, NULL, close_all) {
     start(2, NULL);
     nodes[0].refusal = PEERS_REFUSAL_LOG_BEHIND;
     kit_start_nodes(nodes, 2);
@@ -413,8 +400,7 @@ static bool failed_with(void *context) {
 }
 
 /* Where n2 should be, n3 answers. */
-static void test_right_certificate_other_id(void **state) {
-    (void)state;
+TEST(test_right_certificate_other_id, NULL, close_all) {
     start(3, NULL);
     kit_set_address(&nodes[0], 2, "127.0.0.1", nodes[2].port);
     kit_start_nodes(nodes, 3);
@@ -431,17 +417,15 @@ static void expect_pair_fails(const char *identity_of_2, const char *words) {
     expect_never_up();
 }
 
-static void test_foreign_ca(void **state) {
-    (void)state;
+TEST(test_foreign_ca, NULL, close_all) {
     expect_pair_fails("foreign", "not signed by our CA");
 }
 
-static void test_revoked(void **state) {
-    (void)state;
+TEST(test_revoked, NULL, close_all) {
     expect_pair_fails("revoked", "is revoked");
 }
 
-static void test_own_certificate(void **state) {
+TEST(test_own_certificate, NULL, close_all) {
     struct peers *peers = NULL;
     struct error error;
     struct peers_options options = {.id = "n1",
@@ -449,7 +433,6 @@ static void test_own_certificate(void **state) {
                                     .cluster = "alpha",
                                     .identity = kit_identity("n2"),
                                     .listen_host = "127.0.0.1"};
-    (void)state;
     node_count = 0;
     options.callbacks.on_message =
         (void (*)(uint64_t, enum peers_message, const uint8_t *, size_t, void *))abort;
@@ -493,9 +476,8 @@ static bool both_down(void *context) {
 }
 
 /* A new revocation list ends the link that stands, and keeps it down. */
-static void test_revoked_while_up(void **state) {
+TEST(test_revoked_while_up, NULL, close_all) {
     const char *const identities[] = {"n1-old", "revoked"};
-    (void)state;
     start(2, identities);
     kit_start_nodes(nodes, 2);
     assert_true(kit_run_until(all_up, NULL, WAIT_MS));
@@ -515,9 +497,8 @@ static bool all_up_again(void *context) {
     return all_up(context) && nodes[0].ups[2] == 2 && nodes[1].ups[1] == 2;
 }
 
-static void test_disconnect(void **state) {
+TEST(test_disconnect, NULL, close_all) {
     struct peers_link link;
-    (void)state;
     start_all_up(2);
     peers_disconnect(nodes[1].peers, 1, "for a reason");
     assert_int_equal(nodes[1].downs[1], 1);
@@ -536,37 +517,12 @@ static bool has_round_trip(void *context) {
            peers_link(nodes[1].peers, 1, &link) && link.round_trip_us > 0;
 }
 
-static void test_heartbeat(void **state) {
-    (void)state;
+TEST(test_heartbeat, NULL, close_all) {
     start_all_up(2);
     assert_true(kit_run_until(has_round_trip, NULL, WAIT_MS));
     assert_true(all_up(NULL));
 }
 
-#define TEST(name) cmocka_unit_test_teardown(name, close_all)
-
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(test_mesh),
-        TEST(test_no_link),
-        TEST(test_big_messages),
-        TEST(test_many_buffers),
-        TEST(test_full_output),
-        TEST(test_close_with_output),
-        TEST(test_down_and_back),
-        TEST(test_late_peer),
-        TEST(test_names_are_resolved),
-        TEST(test_bad_name),
-        TEST(test_close_while_connecting),
-        TEST(test_acceptor_refuses),
-        TEST(test_dialler_refuses),
-        TEST(test_right_certificate_other_id),
-        TEST(test_foreign_ca),
-        TEST(test_revoked),
-        TEST(test_own_certificate),
-        TEST(test_revoked_while_up),
-        TEST(test_disconnect),
-        TEST(test_heartbeat),
-    };
-    return cmocka_run_group_tests(tests, kit_setup, kit_teardown);
+    return test_run_all(kit_setup, kit_teardown);
 }

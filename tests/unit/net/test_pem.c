@@ -50,7 +50,7 @@ static void write_key(const char *path, enum form form) {
     EVP_PKEY_free(key);
 }
 
-static void keys_are_read_or_told(void **state) {
+TEST(keys_are_read_or_told) {
     static const struct {
         const char *passphrase, *words;
         enum form form;
@@ -71,7 +71,6 @@ static void keys_are_read_or_told(void **state) {
         {NULL, "x.key: no private key in it: no line begins with -----BEGIN", FORM_NONE,
          ERROR_INVALID},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         EVP_PKEY *key = NULL;
         struct error error = {ERROR_OK, ""};
@@ -86,10 +85,9 @@ static void keys_are_read_or_told(void **state) {
     assert_int_equal(unlink("x.key"), 0);
 }
 
-static void what_is_no_file_is_not_waited_for(void **state) {
+TEST(what_is_no_file_is_not_waited_for) {
     EVP_PKEY *key = NULL;
     struct error error;
-    (void)state;
     assert_int_equal(mkfifo("pipe", 0600), 0);
     assert_int_equal(pem_read_key("pipe", NULL, &key, &error), ERROR_IO);
     assert_string_equal(error.message, "can't read pipe: it is not a regular file");
@@ -156,7 +154,7 @@ static void write_lines(const char *path, const char *head, const char *before, 
     assert_int_equal(fclose(file), 0);
 }
 
-static void saved_in_any_way_it_is_read(void **state) {
+TEST(saved_in_any_way_it_is_read) {
     static const struct {
         const char *what, *head, *before, *behind;
         bool is_odd; /* OpenSSL alone wouldn't read it */
@@ -173,7 +171,6 @@ static void saved_in_any_way_it_is_read(void **state) {
         {"text in front", "Bag Attributes\n    friendlyName: caf\xc3\xa9\n\n", "", "\n", false},
         {"text in front that is no UTF-8", "friendlyName: caf\xe9\n\n", "", "\n", false},
     };
-    (void)state;
     struct holder holder = make_holder("holder", NULL, true);
     BIO *bio = BIO_new(BIO_s_mem());
     char passphrase[] = "secret";
@@ -230,9 +227,8 @@ static void expect_refused(enum error_code wanted, const char *words) {
         OPENSSL_free(bytes);                                                                       \
     } while (false)
 
-static void what_is_no_pem_is_named(void **state) {
+TEST(what_is_no_pem_is_named) {
     static const char utf16[] = "-\0-\0-\0-\0-\0B\0E\0G\0I\0N\0";
-    (void)state;
     struct holder holder = make_holder("holder", NULL, true);
     WRITE_DER(i2d_X509, holder.certificate);
     expect_refused(ERROR_INVALID, "x.pem is DER, not PEM: convert it with openssl x509 -inform der "
@@ -258,7 +254,7 @@ static void what_is_no_pem_is_named(void **state) {
     assert_int_equal(unlink("x.pem"), 0);
 }
 
-static void a_block_of_another_kind_is_named(void **state) {
+TEST(a_block_of_another_kind_is_named) {
     static const struct {
         const char *text, *words;
     } rows[] = {
@@ -272,7 +268,6 @@ static void a_block_of_another_kind_is_named(void **state) {
                                                 "to -----END"},
         {"AAAA\n", "x.pem: no certificate in it: no line begins with -----BEGIN"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         X509 *certificate = NULL;
         struct error error;
@@ -283,9 +278,8 @@ static void a_block_of_another_kind_is_named(void **state) {
     assert_int_equal(unlink("x.pem"), 0);
 }
 
-static void a_chain_is_in_any_order(void **state) {
+TEST(a_chain_is_in_any_order) {
     static const int orders[][3] = {{0, 1, 2}, {2, 1, 0}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}};
-    (void)state;
     struct holder holders[3];
     holders[2] = make_holder("root", NULL, true);
     holders[1] = make_holder("middle", &holders[2], true);
@@ -322,10 +316,9 @@ static void a_chain_is_in_any_order(void **state) {
 
 /* As libcurl and libmongoc read a key; standard input is a pipe that stays silent. Where somebody
  * is asked, this hangs until the time-out of the test: OpenSSL catches every milder signal. */
-static void no_library_asks(void **state) {
+TEST(no_library_asks) {
     static const enum form forms[] = {FORM_PKCS8, FORM_OLD};
     int silent[2];
-    (void)state;
     assert_int_equal(pipe(silent), 0);
     assert_true(dup2(silent[0], STDIN_FILENO) >= 0);
     pem_never_ask();
@@ -341,18 +334,9 @@ static void no_library_asks(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keys_are_read_or_told),
-        cmocka_unit_test(what_is_no_file_is_not_waited_for),
-        cmocka_unit_test(saved_in_any_way_it_is_read),
-        cmocka_unit_test(what_is_no_pem_is_named),
-        cmocka_unit_test(a_block_of_another_kind_is_named),
-        cmocka_unit_test(a_chain_is_in_any_order),
-        cmocka_unit_test(no_library_asks),
-    };
     if (mkdtemp(directory) == NULL || chdir(directory) != 0) {
         return EXIT_FAILURE;
     }
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = test_run_all(NULL, NULL);
     return chdir("/") != 0 || rmdir(directory) != 0 || failed != 0;
 }

@@ -69,8 +69,7 @@ static void expect_load(const char *name, enum error_code code, const char *word
     tls_identity_unref(identity);
 }
 
-static void test_load_good(void **state) {
-    (void)state;
+TEST(test_load_good) {
     copy_node("good");
     struct tls_identity *identity = kit_load("good", TLS_KIND_NODE);
     const struct tls_peer *self = tls_identity_self(identity);
@@ -94,9 +93,8 @@ static void test_load_good(void **state) {
     tls_identity_unref(alice);
 }
 
-static void test_load_bad_files(void **state) {
+TEST(test_load_bad_files) {
     static const char *const files[] = {"ca.pem", "node.pem", "node.key"};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
         copy_node("bad");
         assert_int_equal(unlink(file("bad", files[i])), 0);
@@ -118,8 +116,7 @@ static void test_load_bad_files(void **state) {
     expect_load("bad", ERROR_INVALID, "chmod 600");
 }
 
-static void test_load_bad_content(void **state) {
-    (void)state;
+TEST(test_load_bad_content) {
     copy_node("bad");
     copy("n2", "node.key", "bad", "node.key");
     expect_load("bad", ERROR_INVALID, "node.key doesn't belong to node.pem");
@@ -147,11 +144,10 @@ static void test_load_bad_content(void **state) {
 
 /* During a change of the CA both are believed. */
 /* The file's other objects must not be lost in silence: one may be the list that revokes. */
-static void test_load_damaged_behind_good(void **state) {
+TEST(test_load_damaged_behind_good) {
     static const struct {
         const char *name, *type;
     } files[] = {{"ca.pem", "CERTIFICATE"}, {"crl.pem", "X509 CRL"}, {"node.pem", "CERTIFICATE"}};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
         copy_node("behind");
         FILE *to = fopen(file("behind", files[i].name), "a");
@@ -163,8 +159,7 @@ static void test_load_damaged_behind_good(void **state) {
     }
 }
 
-static void test_load_two_cas(void **state) {
-    (void)state;
+TEST(test_load_two_cas) {
     copy_node("two");
     assert_int_equal(unlink(file("two", "crl.pem")), 0);
     FILE *to = fopen(file("two", "ca.pem"), "a");
@@ -181,9 +176,8 @@ static void test_load_two_cas(void **state) {
 }
 
 /* A chain may stand in its file issuer first, as some authorities send it. */
-static void test_load_a_chain_the_other_way_round(void **state) {
+TEST(test_load_a_chain_the_other_way_round) {
     char text[16384];
-    (void)state;
     copy_node("chain");
     copy("n1", "ca.pem", "chain", "node.pem");
     FILE *to = fopen(file("chain", "node.pem"), "a");
@@ -195,7 +189,7 @@ static void test_load_a_chain_the_other_way_round(void **state) {
     expect_load("chain", ERROR_OK, "");
 }
 
-static void test_uris(void **state) {
+TEST(test_uris) {
     static const struct {
         const char *uri;
         bool good;
@@ -228,7 +222,6 @@ static void test_uris(void **state) {
         {"", false},
     };
     struct error error;
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
         struct tls_peer peer;
         bool good = tls_peer_parse_uri(table[i].uri, &peer, &error) == ERROR_OK;
@@ -255,11 +248,10 @@ static void test_uris(void **state) {
     assert_int_equal(tls_peer_parse_uri(long_name, &peer, &error), ERROR_INVALID);
 }
 
-static void test_pki_keeps_what_exists(void **state) {
+TEST(test_pki_keeps_what_exists) {
     struct error error;
     struct stat status;
     char serial[PKI_SERIAL_SIZE];
-    (void)state;
     struct pki pki = open_pki("fresh-ca");
     assert_int_equal(pki_issue_node(&pki, "n1", NULL, 0, 10, kit_directory("out"), NULL, &error),
                      ERROR_NOT_FOUND);
@@ -290,11 +282,10 @@ static void test_pki_keeps_what_exists(void **state) {
         ERROR_EXISTS);
 }
 
-static void test_pki_refuses(void **state) {
+TEST(test_pki_refuses) {
     static const char *const bad_names[] = {"", "N1", "a b", "n1\n", "../n1", "-n1", NULL};
     static const char *const injections[] = {"x,URI:noctua://alpha/node/n9", "a b", "", ".x", "é"};
     struct error error;
-    (void)state;
     struct pki pki = open_pki("ca");
     for (size_t i = 0; i < ARRAY_LENGTH(bad_names); i++) {
         assert_int_equal(
@@ -320,10 +311,9 @@ static void test_pki_refuses(void **state) {
     assert_int_equal(access(file("no", "node.pem"), F_OK), -1);
 }
 
-static void test_revocation(void **state) {
+TEST(test_revocation) {
     struct error error;
     char serial[PKI_SERIAL_SIZE];
-    (void)state;
     struct pki pki = open_pki("crl-ca");
     pki.cluster = "alpha";
     assert_int_equal(pki_init(&pki, 100, &error), ERROR_OK);
@@ -359,17 +349,5 @@ static void test_revocation(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_load_good),
-        cmocka_unit_test(test_load_bad_files),
-        cmocka_unit_test(test_load_bad_content),
-        cmocka_unit_test(test_load_damaged_behind_good),
-        cmocka_unit_test(test_load_a_chain_the_other_way_round),
-        cmocka_unit_test(test_load_two_cas),
-        cmocka_unit_test(test_uris),
-        cmocka_unit_test(test_pki_keeps_what_exists),
-        cmocka_unit_test(test_pki_refuses),
-        cmocka_unit_test(test_revocation),
-    };
-    return cmocka_run_group_tests(tests, kit_setup, kit_teardown);
+    return test_run_all(kit_setup, kit_teardown);
 }

@@ -189,9 +189,8 @@ static bool echoed(void *context) {
     return ((struct end *)context)->received_bytes == 5;
 }
 
-static void test_good(void **state) {
+TEST(test_good, open_server, close_server) {
     struct end client;
-    (void)state;
     connect_both(&client, "n2");
     assert_string_equal(client.peer.name, "n1");
     assert_string_equal(server.accepted.peer.name, "n2");
@@ -211,9 +210,8 @@ static void test_good(void **state) {
     assert_int_equal(server.rejected_count, 0);
 }
 
-static void test_user(void **state) {
+TEST(test_user, open_server, close_server) {
     struct end client;
-    (void)state;
     connect_both(&client, "alice");
     assert_int_equal(server.accepted.peer.kind, TLS_KIND_USER);
     assert_int_equal(server.accepted.peer.role, TLS_ROLE_OPERATOR);
@@ -236,14 +234,12 @@ static void expect_server_refuses(const char *identity, const char *words) {
     assert_non_null(strstr(client.error.message, "refused us"));
 }
 
-static void test_revoked(void **state) {
-    (void)state;
+TEST(test_revoked, open_server, close_server) {
     expect_server_refuses("revoked", "is revoked");
 }
 
-static void test_client_refuses(void **state) {
+TEST(test_client_refuses, open_server, close_server) {
     struct end client;
-    (void)state;
     /* Here it is the client that finds the server's certificate to be of another CA or cluster. */
     dial_server(&client, "foreign");
     assert_true(kit_run_until(is_closed, &client, WAIT_MS));
@@ -273,39 +269,33 @@ static void expect_raw_refused(struct raw_client client, const char *server_word
     assert_int_equal(client.received_bytes, 0);
 }
 
-static void test_expired(void **state) {
-    (void)state;
+TEST(test_expired, open_server, close_server) {
     expect_raw_refused((struct raw_client){.tls_version = TLS1_3_VERSION, .certificate = "expired"},
                        "expired");
 }
 
-static void test_foreign_ca(void **state) {
-    (void)state;
+TEST(test_foreign_ca, open_server, close_server) {
     expect_raw_refused((struct raw_client){.tls_version = TLS1_3_VERSION, .certificate = "foreign"},
                        "not signed by our CA");
 }
 
-static void test_other_cluster(void **state) {
-    (void)state;
+TEST(test_other_cluster, open_server, close_server) {
     expect_raw_refused((struct raw_client){.tls_version = TLS1_3_VERSION, .certificate = "beta"},
                        "cluster 'beta', ours is 'alpha'");
 }
 
-static void test_no_certificate(void **state) {
-    (void)state;
+TEST(test_no_certificate, open_server, close_server) {
     expect_raw_refused((struct raw_client){.tls_version = TLS1_3_VERSION},
                        "the other side has no certificate");
 }
 
-static void test_tls_1_2(void **state) {
-    (void)state;
+TEST(test_tls_1_2, open_server, close_server) {
     expect_raw_refused((struct raw_client){.tls_version = TLS1_2_VERSION, .certificate = "n2"},
                        "unsupported protocol");
 }
 
-static void test_raw_good(void **state) {
+TEST(test_raw_good, open_server, close_server) {
     struct raw_client client = {.tls_version = TLS1_3_VERSION, .certificate = "n2"};
-    (void)state;
     client.port = tls_listener_port(server.listener);
     /* So what the tests above refuse isn't refused for the client's sake. */
     assert_true(raw_client_run(&client, WAIT_MS));
@@ -315,23 +305,20 @@ static void test_raw_good(void **state) {
     assert_int_equal(server.accepted_count, 1);
 }
 
-static void test_no_tls(void **state) {
-    (void)state;
+TEST(test_no_tls, open_server, close_server) {
     expect_raw_refused((struct raw_client){.bytes = "GET / HTTP/1.1\r\n\r\n", .size_bytes = 18},
                        "http request");
 }
 
-static void test_silent_client(void **state) {
-    (void)state;
+TEST(test_silent_client, open_server, close_server) {
     uint64_t before = uv_hrtime();
     expect_raw_refused((struct raw_client){.bytes = "\x16\x03\x01", .size_bytes = 3},
                        "no TLS handshake within 3 s");
     assert_true((uv_hrtime() - before) / 1000000 >= TLS_STREAM_HANDSHAKE_DEADLINE_MS - 50);
 }
 
-static void test_nobody_listens(void **state) {
+TEST(test_nobody_listens, open_server, close_server) {
     struct end client;
-    (void)state;
     dial(&client, "n2", 1);
     assert_true(kit_run_until(is_closed, &client, WAIT_MS));
     assert_int_equal(client.error.code, ERROR_UNAVAILABLE);
@@ -344,12 +331,11 @@ static void on_ignored_connection(uv_stream_t *server_handle, int status) {
 }
 
 /* A server that takes connections and says nothing: the kernel accepts, nobody answers. */
-static void test_silent_server(void **state) {
+TEST(test_silent_server, open_server, close_server) {
     struct end client;
     uv_tcp_t silent;
     struct sockaddr_in address;
     int length = sizeof address;
-    (void)state;
     assert_int_equal(uv_tcp_init(kit_loop(), &silent), 0);
     assert_int_equal(uv_ip4_addr("127.0.0.1", 0, &address), 0);
     assert_int_equal(uv_tcp_bind(&silent, (struct sockaddr *)&address, 0), 0);
@@ -363,13 +349,12 @@ static void test_silent_server(void **state) {
 }
 
 /* Nobody answers the SYN: a listener whose queue is full. */
-static void test_no_answer(void **state) {
+TEST(test_no_answer, open_server, close_server) {
     enum { FILLERS = 4 };
     struct end client;
     struct sockaddr_in address;
     socklen_t length = sizeof address;
     int fillers[FILLERS];
-    (void)state;
     int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_int_equal(uv_ip4_addr("127.0.0.1", 0, &address), 0);
     assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof address), 0);
@@ -399,10 +384,9 @@ static bool server_has_all(void *context) {
     return server.accepted.received_bytes == *(size_t *)context;
 }
 
-static void test_big_write(void **state) {
+TEST(test_big_write, open_server, close_server) {
     struct end client;
     size_t size_bytes = 5 * BUFFERED_MAX_BYTES + 17; /* alone it may be over the limit */
-    (void)state;
     connect_both(&client, "n2");
     uint8_t *bytes = malloc(size_bytes);
     uint64_t sum = 0;
@@ -424,10 +408,9 @@ static bool all_written(void *context) {
     return tls_stream_buffered_bytes(end->stream) == 0;
 }
 
-static void test_output_limit(void **state) {
+TEST(test_output_limit, open_server, close_server) {
     struct end client;
     unsigned taken = 0;
-    (void)state;
     connect_both(&client, "n2");
     tls_stream_set_reading(server.accepted.stream, false);
     uint8_t *bytes = calloc(1, 64 * 1024);
@@ -461,13 +444,12 @@ static void on_idle(uv_idle_t *idle) {
 
 /* Pausing after every record, in the middle of what was read, loses nothing and reorders nothing.
  */
-static void test_pauses(void **state) {
+TEST(test_pauses, open_server, close_server) {
     struct end client;
     uint8_t bytes[1000];
     uint64_t sum = 0;
     size_t total = 0;
     uv_idle_t idle;
-    (void)state;
     connect_both(&client, "n2");
     server.accepted.pause = true;
     assert_int_equal(uv_idle_init(kit_loop(), &idle), 0);
@@ -490,10 +472,9 @@ static void test_pauses(void **state) {
 
 /* What was written before finish arrives whole, however much waits, and then a clean end, though
  * the other side has sent something that nobody reads. */
-static void test_finish(void **state) {
+TEST(test_finish, open_server, close_server) {
     struct end client;
     size_t size_bytes = 12 * BUFFERED_MAX_BYTES; /* beyond what the kernel's buffers take */
-    (void)state;
     connect_both(&client, "n2");
     tls_stream_set_reading(client.stream, false);
     uint8_t *bytes = calloc(1, size_bytes);
@@ -514,10 +495,9 @@ static void test_finish(void **state) {
 }
 
 /* Every write is answered for, before on_closed. */
-static void test_close_with_output(void **state) {
+TEST(test_close_with_output, open_server, close_server) {
     struct end client;
     unsigned writes = 0;
-    (void)state;
     connect_both(&client, "n2");
     tls_stream_set_reading(server.accepted.stream, false);
     uint8_t *bytes = calloc(1, 64 * 1024);
@@ -532,9 +512,8 @@ static void test_close_with_output(void **state) {
     free(bytes);
 }
 
-static void test_close_while_connecting(void **state) {
+TEST(test_close_while_connecting, open_server, close_server) {
     struct end client;
-    (void)state;
     dial_server(&client, "n2");
     assert_int_equal(write_bytes(&client, "x", 1), ERROR_UNAVAILABLE);
     close_client(&client);
@@ -560,13 +539,12 @@ static bool crowd_is_connected(void *context) {
 }
 
 /* Connections that prove nothing are bounded; the oldest go, and a good one gets in. */
-static void test_crowd(void **state) {
+TEST(test_crowd, open_server, close_server) {
     uv_tcp_t crowd[CROWD];
     uv_connect_t requests[CROWD];
     struct sockaddr_in address;
     struct end client;
     unsigned connected = 0;
-    (void)state;
     assert_int_equal(uv_ip4_addr("127.0.0.1", tls_listener_port(server.listener), &address), 0);
     for (unsigned i = 0; i < CROWD; i++) {
         assert_int_equal(uv_tcp_init(kit_loop(), &crowd[i]), 0);
@@ -587,10 +565,9 @@ static void test_crowd(void **state) {
 }
 
 /* A renewed identity is checked against, and used by new connections. */
-static void test_new_identity(void **state) {
+TEST(test_new_identity, open_server, close_server) {
     struct end client;
     struct error error;
-    (void)state;
     connect_both(&client, "n2");
     assert_int_equal(tls_stream_verify_again(server.accepted.stream, kit_identity("n1"), &error),
                      ERROR_OK);
@@ -606,33 +583,6 @@ static void test_new_identity(void **state) {
     close_client(&client);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, open_server, close_server)
-
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(test_good),
-        TEST(test_user),
-        TEST(test_revoked),
-        TEST(test_client_refuses),
-        TEST(test_expired),
-        TEST(test_foreign_ca),
-        TEST(test_other_cluster),
-        TEST(test_no_certificate),
-        TEST(test_tls_1_2),
-        TEST(test_raw_good),
-        TEST(test_no_tls),
-        TEST(test_silent_client),
-        TEST(test_nobody_listens),
-        TEST(test_silent_server),
-        TEST(test_no_answer),
-        TEST(test_big_write),
-        TEST(test_output_limit),
-        TEST(test_pauses),
-        TEST(test_finish),
-        TEST(test_close_with_output),
-        TEST(test_close_while_connecting),
-        TEST(test_crowd),
-        TEST(test_new_identity),
-    };
-    return cmocka_run_group_tests(tests, kit_setup, kit_teardown);
+    return test_run_all(kit_setup, kit_teardown);
 }

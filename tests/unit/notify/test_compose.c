@@ -1,13 +1,8 @@
 /* What people read of moves and runs. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "notify/compose.h"
 
@@ -73,7 +68,7 @@ static void assert_discreet(const struct message *message) {
     assert_null(memmem(message, sizeof *message, "breach", strlen("breach")));
 }
 
-static void words_of_operators_stay_inside(void **state) {
+TEST(words_of_operators_stay_inside, setup, teardown) {
     struct scene *scene = *state;
     assert_discreet(of_step(scene, INITIAL));
     assert_non_null(strstr(scene->message.text, "every 30 minutes"));
@@ -96,7 +91,7 @@ static void assert_drill(const struct message *message) {
     assert_non_null(strstr(message->text, "drill"));
 }
 
-static void drill_announces_no_outage(void **state) {
+TEST(drill_announces_no_outage, setup, teardown) {
     struct scene *scene = *state;
     scene->state.spec.services[0].runbooks[0].counts_as = COUNTS_AS_DRILL;
     (void)TEXT_COPY(scene->own.texts[MESSAGE_INITIAL], "We are down.");
@@ -117,7 +112,7 @@ static void drill_announces_no_outage(void **state) {
     assert_int_equal(scene->message.severity, SEVERITY_P0);
 }
 
-static void abort_closes_the_incident_unless_trouble_lasts(void **state) {
+TEST(abort_closes_the_incident_unless_trouble_lasts, setup, teardown) {
     struct scene *scene = *state;
     struct run *other = &scene->state.runs[scene->state.run_count++];
     scene->run->phase = RUN_ABORTED;
@@ -132,7 +127,7 @@ static void abort_closes_the_incident_unless_trouble_lasts(void **state) {
     assert_false(of_number(scene, MESSAGE_LAST)->closes);
 }
 
-static void only_a_step_says_that_all_is_well(void **state) {
+TEST(only_a_step_says_that_all_is_well, setup, teardown) {
     struct scene *scene = *state;
     scene->run->phase = RUN_STOPPED;
     assert_false(of_number(scene, MESSAGE_LAST)->closes);
@@ -141,7 +136,7 @@ static void only_a_step_says_that_all_is_well(void **state) {
     assert_true(of_step(scene, RESOLUTION)->closes);
 }
 
-static void only_the_first_message_opens_an_incident(void **state) {
+TEST(only_the_first_message_opens_an_incident, setup, teardown) {
     struct scene *scene = *state;
     assert_true(of_step(scene, INITIAL)->opens);
     assert_false(of_number(scene, 2)->opens);
@@ -166,7 +161,7 @@ static struct execution *begin_move(struct scene *scene) {
     return execution;
 }
 
-static void an_undo_continues_the_incident(void **state) {
+TEST(an_undo_continues_the_incident, setup, teardown) {
     struct scene *scene = *state;
     begin_move(scene)->turn = TURN_UNDO;
     assert_int_equal(of_number(scene, MESSAGE_FIRST)->kind, MESSAGE_INITIAL);
@@ -176,7 +171,7 @@ static void an_undo_continues_the_incident(void **state) {
     assert_non_null(strstr(message->text, "moving back to east"));
 }
 
-static void a_move_that_noctua_ended_resolves_nothing(void **state) {
+TEST(a_move_that_noctua_ended_resolves_nothing, setup, teardown) {
     struct scene *scene = *state;
     struct execution *execution = begin_move(scene);
     execution->phase = EXECUTION_ENDED;
@@ -187,7 +182,7 @@ static void a_move_that_noctua_ended_resolves_nothing(void **state) {
     assert_non_null(strstr(message->text, "it stays in west"));
 }
 
-static void nothing_is_resolved_while_the_new_region_is_down(void **state) {
+TEST(nothing_is_resolved_while_the_new_region_is_down, setup, teardown) {
     struct scene *scene = *state;
     struct execution *execution = begin_move(scene);
     execution->phase = EXECUTION_ENDED;
@@ -196,20 +191,4 @@ static void nothing_is_resolved_while_the_new_region_is_down(void **state) {
     assert_false(compose_numbered(&scene->subject, MESSAGE_LAST, &scene->message));
     scene->state.services[0].back_ms[0] = STEADY_UNDATED;
     assert_true(of_number(scene, MESSAGE_LAST)->closes);
-}
-
-#define ROW(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ROW(words_of_operators_stay_inside),
-        ROW(drill_announces_no_outage),
-        ROW(abort_closes_the_incident_unless_trouble_lasts),
-        ROW(only_a_step_says_that_all_is_well),
-        ROW(only_the_first_message_opens_an_incident),
-        ROW(an_undo_continues_the_incident),
-        ROW(a_move_that_noctua_ended_resolves_nothing),
-        ROW(nothing_is_resolved_while_the_new_region_is_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* What each kind of receiver gets, and what becomes of a message that it doesn't take. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <jansson.h>
 
 #include "base/text.h"
@@ -133,7 +129,7 @@ static const char *text_of(const json_t *body, const char *key) {
     return text;
 }
 
-static void slack_gets_text_without_markup(void **state) {
+TEST(slack_gets_text_without_markup, setup, teardown) {
     struct scene *scene = *state;
     scene->receiver.kind = RECEIVER_SLACK;
     (void)TEXT_COPY(scene->receiver.slack, "env:HOOK");
@@ -144,7 +140,7 @@ static void slack_gets_text_without_markup(void **state) {
     assert_true(json_is_false(json_object_get(scene->got[0].body, "mrkdwn")));
 }
 
-static void too_many_requests_are_tried_again(void **state) {
+TEST(too_many_requests_are_tried_again, setup, teardown) {
     struct scene *scene = *state;
     scene->receiver.kind = RECEIVER_WEBHOOK;
     (void)TEXT_COPY(scene->receiver.webhook, scene->server.url);
@@ -159,7 +155,7 @@ static void too_many_requests_are_tried_again(void **state) {
     assert_string_equal(text_of(scene->got[2].body, "id"), "prod-1/nocturnal/7/1");
 }
 
-static void what_is_refused_or_late_ends(void **state) {
+TEST(what_is_refused_or_late_ends, setup, teardown) {
     struct scene *scene = *state;
     scene->receiver.kind = RECEIVER_WEBHOOK;
     (void)TEXT_COPY(scene->receiver.webhook, scene->server.url);
@@ -174,7 +170,7 @@ static void what_is_refused_or_late_ends(void **state) {
     assert_int_equal(scene->late, 0);
 }
 
-static void missing_secret_is_named(void **state) {
+TEST(missing_secret_is_named, setup, teardown) {
     struct scene *scene = *state;
     scene->receiver.kind = RECEIVER_SLACK;
     (void)TEXT_COPY(scene->receiver.slack, "env:NOT_THERE");
@@ -214,7 +210,7 @@ static void use_kind(struct scene *scene, enum message_kind kind) {
     "[{\"id\": \"other\", \"metadata\": {}}, {\"id\": \"i9\", \"metadata\": {\"noctua\": "         \
     "{\"incident\": \"prod-1/nocturnal\", \"told\": \"" told "\"}}}]"
 
-static void statuspage_has_one_incident_a_service(void **state) {
+TEST(statuspage_has_one_incident_a_service, setup, teardown) {
     struct scene *scene = *state;
     use_statuspage(scene);
     send_message(scene, HOUR_MS);
@@ -234,7 +230,7 @@ static void statuspage_has_one_incident_a_service(void **state) {
     assert_string_equal(text_of(incident, "status"), "resolved");
 }
 
-static void statuspage_is_told_nothing_twice(void **state) {
+TEST(statuspage_is_told_nothing_twice, setup, teardown) {
     struct scene *scene = *state;
     use_statuspage(scene);
     scene->incidents = OPEN("prod-1/nocturnal/7/1");
@@ -243,7 +239,7 @@ static void statuspage_is_told_nothing_twice(void **state) {
     assert_int_equal(scene->count, 1);
 }
 
-static void test_publishes_no_incident(void **state) {
+TEST(test_publishes_no_incident, setup, teardown) {
     struct scene *scene = *state;
     use_statuspage(scene);
     scene->message.test = true;
@@ -253,7 +249,7 @@ static void test_publishes_no_incident(void **state) {
     assert_string_equal(scene->got[0].method, "GET");
 }
 
-static void closed_incident_stays_closed(void **state) {
+TEST(closed_incident_stays_closed, setup, teardown) {
     struct scene *scene = *state;
     use_statuspage(scene);
     use_kind(scene, MESSAGE_PROGRESS);
@@ -265,7 +261,7 @@ static void closed_incident_stays_closed(void **state) {
     assert_string_equal(scene->got[1].method, "GET");
 }
 
-static void drill_leaves_a_real_incident_alone(void **state) {
+TEST(drill_leaves_a_real_incident_alone, setup, teardown) {
     struct scene *scene = *state;
     use_statuspage(scene);
     use_kind(scene, MESSAGE_RESOLUTION);
@@ -291,7 +287,7 @@ static void assert_incident_has(const struct got *got, const char *key, const ch
     free(text);
 }
 
-static void components_go_down_and_come_back(void **state) {
+TEST(components_go_down_and_come_back, setup, teardown) {
     struct scene *scene = *state;
     use_components(scene);
     send_message(scene, HOUR_MS);
@@ -306,7 +302,7 @@ static void components_go_down_and_come_back(void **state) {
     assert_incident_has(&scene->got[3], "components", "{\"own\":\"operational\"}");
 }
 
-static void test_names_an_unknown_component(void **state) {
+TEST(test_names_an_unknown_component, setup, teardown) {
     struct scene *scene = *state;
     use_components(scene);
     scene->message.test = true;
@@ -319,7 +315,7 @@ static void test_names_an_unknown_component(void **state) {
     assert_int_equal(scene->outcome, MESSAGE_SENT);
 }
 
-static void status_200_proves_nothing(void **state) {
+TEST(status_200_proves_nothing, setup, teardown) {
     struct scene *scene = *state;
     use_statuspage(scene);
     scene->written = "{\"message\": \"welcome\"}";
@@ -343,7 +339,7 @@ static void status_200_proves_nothing(void **state) {
     assert_int_equal(scene->late, 0);
 }
 
-static void each_service_has_its_proof(void **state) {
+TEST(each_service_has_its_proof) {
     static const struct {
         const char *body;
         long status;
@@ -364,7 +360,6 @@ static void each_service_has_its_proof(void **state) {
         {"{}", 200, PROOF_PAGERDUTY, DELIVERY_REFUSED},
         {"<html>", 200, PROOF_PAGERDUTY, DELIVERY_AGAIN},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         const struct http_response response = {.status = rows[i].status,
                                                .body = rows[i].body,
@@ -499,7 +494,7 @@ static void send_last_mail(struct scene *scene, struct smtp *smtp) {
     uv_close((uv_handle_t *)&smtp->listener, NULL);
 }
 
-static void mail_reaches_everybody(void **state) {
+TEST(mail_reaches_everybody, setup, teardown) {
     struct scene *scene = *state;
     struct smtp *smtp = use_mail(scene);
     send_last_mail(scene, smtp);
@@ -513,7 +508,7 @@ static void mail_reaches_everybody(void **state) {
     assert_non_null(strstr(smtp->said, "\r\n\r\nPCFjaGFubmVsPiAqNSogJiBtb3Jl\r\n.\r\n"));
 }
 
-static void refused_mail_is_not_sent_again(void **state) {
+TEST(refused_mail_is_not_sent_again, setup, teardown) {
     struct scene *scene = *state;
     struct smtp *smtp = use_mail(scene);
     smtp->answers[0][0] = smtp->answers[1][0] = "550 nobody here";
@@ -524,7 +519,7 @@ static void refused_mail_is_not_sent_again(void **state) {
     assert_true(text_starts_with(smtp->said, "EHLO own.example.org\r\n"));
 }
 
-static void one_refused_address_is_named(void **state) {
+TEST(one_refused_address_is_named, setup, teardown) {
     struct scene *scene = *state;
     struct smtp *smtp = use_mail(scene);
     smtp->answers[0][0] = "550-Sorry.\r\n550 User unknown";
@@ -535,7 +530,7 @@ static void one_refused_address_is_named(void **state) {
     assert_string_equal(smtp->taken, "b:outage ");
 }
 
-static void refusal_for_now_is_tried_again_beside_one_for_good(void **state) {
+TEST(refusal_for_now_is_tried_again_beside_one_for_good, setup, teardown) {
     struct scene *scene = *state;
     struct smtp *smtp = use_mail(scene);
     smtp->answers[0][0] = "451 greylisted";
@@ -552,7 +547,7 @@ static void on_first_mail(void *context, enum message_outcome outcome, const cha
                 (outcome == MESSAGE_PARTLY && strstr(words, "b@x.org") != NULL));
 }
 
-static void slow_address_holds_up_no_other_one(void **state) {
+TEST(slow_address_holds_up_no_other_one, setup, teardown) {
     struct scene *scene = *state;
     struct smtp *smtp = use_mail(scene);
     smtp->b_waits_for = "a:over";
@@ -562,30 +557,4 @@ static void slow_address_holds_up_no_other_one(void **state) {
     send_last_mail(scene, smtp);
     assert_int_equal(scene->outcome, MESSAGE_SENT);
     assert_string_equal(smtp->taken, "a:outage a:over b:outage b:over ");
-}
-
-#define ROW(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ROW(slack_gets_text_without_markup),
-        ROW(too_many_requests_are_tried_again),
-        ROW(what_is_refused_or_late_ends),
-        ROW(missing_secret_is_named),
-        ROW(statuspage_has_one_incident_a_service),
-        ROW(statuspage_is_told_nothing_twice),
-        ROW(test_publishes_no_incident),
-        ROW(closed_incident_stays_closed),
-        ROW(drill_leaves_a_real_incident_alone),
-        ROW(components_go_down_and_come_back),
-        ROW(test_names_an_unknown_component),
-        ROW(status_200_proves_nothing),
-        cmocka_unit_test(each_service_has_its_proof),
-        ROW(mail_reaches_everybody),
-        ROW(refused_mail_is_not_sent_again),
-        ROW(one_refused_address_is_named),
-        ROW(refusal_for_now_is_tried_again_beside_one_for_good),
-        ROW(slow_address_holds_up_no_other_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* What a receiver of pages gets. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <jansson.h>
 
 #include "base/text.h"
@@ -55,10 +51,9 @@ static void on_closed(void *context) {
 
 /* A page whose text ends in half a character is no JSON that anybody reads: it would be lost, and
  * count as told. */
-static void a_long_detail_is_cut_between_characters(void **state) {
+TEST(a_long_detail_is_cut_between_characters) {
     static const enum alarm alarms[] = {ALARM_NO_QUORUM, ALARM_SUSPECT, ALARM_BLOCKED,
                                         ALARM_MOVING};
-    (void)state;
     uv_loop_t loop;
     struct stub_server server;
     struct received received = {.wanted = 2 * ARRAY_LENGTH(alarms)};
@@ -107,8 +102,7 @@ static void send_all(uv_loop_t *loop, struct pager *pager) {
 }
 
 /* A follower may send its end of the first incident after the leader has begun the second. */
-static void a_beginning_soon_after_an_end_is_sent_twice(void **state) {
-    (void)state;
+TEST(a_beginning_soon_after_an_end_is_sent_twice) {
     const struct incident_key key = {ALARM_FOREIGN_CHANGE, "shop"};
     uint64_t now_ms = 1000000;
     const struct clock clock = {
@@ -144,12 +138,4 @@ static void a_beginning_soon_after_an_end_is_sent_twice(void **state) {
     stub_server_stop(&server);
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(uv_loop_close(&loop), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_long_detail_is_cut_between_characters),
-        cmocka_unit_test(a_beginning_soon_after_an_end_is_sent_twice),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

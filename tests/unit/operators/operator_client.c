@@ -1,12 +1,10 @@
 #include "operator_client.h"
 
 #include <arpa/inet.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "test.h"
 
 static void on_ready(struct tls_stream *stream, const struct tls_peer *peer, void *context) {
     (void)stream;

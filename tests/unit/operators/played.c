@@ -1,15 +1,12 @@
 #include "played.h"
 
 #include <ftw.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/entropy.h"
 #include "base/text.h"
 #include "pki/pki.h"

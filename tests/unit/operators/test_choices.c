@@ -1,13 +1,10 @@
 /* Each choice that explain offers is typed, word for word, and the group does it. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "played.h"
 #include "set_scene.h"
@@ -150,8 +147,7 @@ static void type_all_choices(void (*bring_about)(void), const char *const *wante
 }
 
 #define CHOICES_OF(bring_about, ...)                                                               \
-    static void test_##bring_about(void **state) {                                                 \
-        (void)state;                                                                               \
+    TEST(test_##bring_about) {                                                                     \
         static const char *const wanted[] = {__VA_ARGS__ NULL};                                    \
         type_all_choices(bring_about, wanted);                                                     \
     }
@@ -172,20 +168,5 @@ CHOICES_OF(nobody_can_be_elected, "veto", )
 
 int main(void) {
     (void)alarm(120);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_in_a_window),
-        cmocka_unit_test(test_asked_for_approval),
-        cmocka_unit_test(test_vetoed_in_a_window),
-        cmocka_unit_test(test_all_vetoed_and_paused),
-        cmocka_unit_test(test_under_way),
-        cmocka_unit_test(test_paused_under_way),
-        cmocka_unit_test(test_sent),
-        cmocka_unit_test(test_half_moved),
-        cmocka_unit_test(test_both_are_down),
-        cmocka_unit_test(test_witness_is_away),
-        cmocka_unit_test(test_dead_in_maintenance),
-        cmocka_unit_test(test_not_adopted),
-        cmocka_unit_test(test_nobody_can_be_elected),
-    };
-    return cmocka_run_group_tests(tests, make_certificates, remove_certificates);
+    return test_run_all(make_certificates, remove_certificates);
 }

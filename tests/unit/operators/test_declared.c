@@ -1,14 +1,11 @@
 /* What people say of a replica set's members, over the client API: who is declared dead, who shall
  * vote again; and what is refused, in words. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "played.h"
 #include "set_scene.h"
@@ -77,8 +74,9 @@ static void steps_of(const json_t *document, char *text, size_t size) {
     }
 }
 
-static void test_forced_by_regions(void **state) {
-    (void)state;
+#define MAJORITY_LOST set_up_lost, tear_down
+
+TEST(test_forced_by_regions, MAJORITY_LOST) {
     char steps[256];
     open_as(&tester, OPERATOR);
     json_t *document = document_of(declare("us-east-1", "eu-west-1", NULL));
@@ -100,10 +98,9 @@ static void test_forced_by_regions(void **state) {
 }
 
 /* It was sent, perhaps: what to do instead is said, and nothing is in the log. */
-static void test_it_is_not_released(void **state) {
+TEST(test_it_is_not_released, MAJORITY_LOST) {
     const char *dead[] = {"us-east-1", "eu-west-1", NULL};
     struct group *group = &node.group;
-    (void)state;
     open_as(&tester, ADMIN);
     make_failover(dead, false);
     expect(ask(&tester, &request), 0, "");
@@ -117,8 +114,7 @@ static void test_it_is_not_released(void **state) {
     leave(&tester);
 }
 
-static void test_members_by_name(void **state) {
-    (void)state;
+TEST(test_members_by_name, MAJORITY_LOST) {
     char a[16];
     char b[16];
     open_as(&tester, OPERATOR);
@@ -131,8 +127,7 @@ static void test_members_by_name(void **state) {
 }
 
 /* A yes is about who is left out, and who is asked. */
-static void test_the_hash_covers_members(void **state) {
-    (void)state;
+TEST(test_the_hash_covers_members, MAJORITY_LOST) {
     char a[16];
     char b[16];
     open_as(&tester, OPERATOR);
@@ -153,8 +148,7 @@ static void test_the_hash_covers_members(void **state) {
     leave(&tester);
 }
 
-static void test_a_member_that_is_none(void **state) {
-    (void)state;
+TEST(test_a_member_that_is_none, MAJORITY_LOST) {
     open_as(&tester, OPERATOR);
     expect_words(declare("us-east-1", "db-e1:27017", NULL), 2, "NO_MEMBER",
                  "rs0 has no member 'db-e1:27017', and none in a region of that name. It has: "
@@ -170,8 +164,7 @@ static void test_a_member_that_is_none(void **state) {
     leave(&tester);
 }
 
-static void test_too_many_words(void **state) {
-    (void)state;
+TEST(test_too_many_words, MAJORITY_LOST) {
     static char *many[REGION_MAX + MONGO_MEMBER_MAX + 1];
     open_as(&tester, OPERATOR);
     for (size_t i = 0; i < ARRAY_LENGTH(many); i++) {
@@ -186,8 +179,7 @@ static void test_too_many_words(void **state) {
     leave(&tester);
 }
 
-static void test_only_a_failover(void **state) {
-    (void)state;
+TEST(test_only_a_failover, MAJORITY_LOST) {
     static const Noctua__MoveRequest__Kind kinds[] = {
         NOCTUA__MOVE_REQUEST__KIND__SWITCHOVER, NOCTUA__MOVE_REQUEST__KIND__ADOPT,
         NOCTUA__MOVE_REQUEST__KIND__RELEASE, NOCTUA__MOVE_REQUEST__KIND__REPAIR};
@@ -214,8 +206,9 @@ static void test_only_a_failover(void **state) {
     leave(&tester);
 }
 
-static void test_nothing_needs_to_be_forced(void **state) {
-    (void)state;
+#define WHOLE set_up_whole, tear_down
+
+TEST(test_nothing_needs_to_be_forced, WHOLE) {
     open_as(&tester, OPERATOR);
     expect_words(declare("us-east-1", NULL, NULL), 3, "DECLARED",
                  "5 of 5 voters of rs0 answer: nothing needs to be forced; leave --declare-dead "
@@ -227,8 +220,7 @@ static void test_nothing_needs_to_be_forced(void **state) {
     leave(&tester);
 }
 
-static void test_who_answers_is_not_dead(void **state) {
-    (void)state;
+TEST(test_who_answers_is_not_dead, MAJORITY_LOST) {
     uint64_t before = node.group.index;
     const char *dead[] = {"us-east-1", "eu-west-1", NULL};
     open_as(&tester, OPERATOR);
@@ -244,8 +236,7 @@ static void test_who_answers_is_not_dead(void **state) {
     leave(&tester);
 }
 
-static void test_all_the_silent(void **state) {
-    (void)state;
+TEST(test_all_the_silent, MAJORITY_LOST) {
     open_as(&tester, OPERATOR);
     expect_words(declare("us-east-1", NULL, NULL), 3, "DECLARED",
                  "x1:27017 in eu-west-1 doesn't answer either: declare it too, or wait for it");
@@ -253,8 +244,7 @@ static void test_all_the_silent(void **state) {
     leave(&tester);
 }
 
-static void test_never(void **state) {
-    (void)state;
+TEST(test_never, MAJORITY_LOST) {
     open_as(&tester, OPERATOR);
     spec_of_set()->on_majority_lost = MONGO_LOST_NEVER;
     expect_words(declare("us-east-1", "eu-west-1", NULL), 3, "DECLARED",
@@ -262,8 +252,7 @@ static void test_never(void **state) {
     leave(&tester);
 }
 
-static void test_not_all_are_told(void **state) {
-    (void)state;
+TEST(test_not_all_are_told, MAJORITY_LOST) {
     open_as(&tester, OPERATOR);
     set.member_total = 18;
     tell();
@@ -278,8 +267,7 @@ static void test_not_all_are_told(void **state) {
 }
 
 /* Cut off, and it hasn't noticed yet. */
-static void test_a_primary_of_a_minority(void **state) {
-    (void)state;
+TEST(test_a_primary_of_a_minority, MAJORITY_LOST) {
     open_as(&tester, OPERATOR);
     set.members[W1].writable = true;
     set.members[W1].state = MONGO_PRIMARY;
@@ -290,8 +278,7 @@ static void test_a_primary_of_a_minority(void **state) {
 }
 
 /* The other gates hold it as they hold any move. */
-static void test_gates_of_a_forced_move(void **state) {
-    (void)state;
+TEST(test_gates_of_a_forced_move, MAJORITY_LOST) {
     char *skip[] = {(char *)"replication_lag"};
     open_as(&tester, OPERATOR);
     set.members[W1].optime.seconds -= 100;
@@ -319,8 +306,7 @@ static void put_out(uint32_t i) {
     set.members[i].kept_out = true;
 }
 
-static void test_readmission(void **state) {
-    (void)state;
+TEST(test_readmission, WHOLE) {
     char a[16];
     char b[16];
     char steps[64];
@@ -349,8 +335,7 @@ static void test_readmission(void **state) {
     leave(&tester);
 }
 
-static void test_no_readmission(void **state) {
-    (void)state;
+TEST(test_no_readmission, WHOLE) {
     uint64_t before = node.group.index;
     open_as(&tester, OPERATOR);
     put_out(W1);
@@ -382,28 +367,7 @@ static void test_no_readmission(void **state) {
     leave(&tester);
 }
 
-#define WHOLE(name) cmocka_unit_test_setup_teardown(name, set_up_whole, tear_down)
-#define MAJORITY_LOST(name) cmocka_unit_test_setup_teardown(name, set_up_lost, tear_down)
-
 int main(void) {
     (void)alarm(120);
-    const struct CMUnitTest tests[] = {
-        MAJORITY_LOST(test_forced_by_regions),
-        MAJORITY_LOST(test_it_is_not_released),
-        MAJORITY_LOST(test_members_by_name),
-        MAJORITY_LOST(test_the_hash_covers_members),
-        MAJORITY_LOST(test_a_member_that_is_none),
-        MAJORITY_LOST(test_too_many_words),
-        MAJORITY_LOST(test_only_a_failover),
-        WHOLE(test_nothing_needs_to_be_forced),
-        MAJORITY_LOST(test_who_answers_is_not_dead),
-        MAJORITY_LOST(test_all_the_silent),
-        MAJORITY_LOST(test_never),
-        MAJORITY_LOST(test_not_all_are_told),
-        MAJORITY_LOST(test_a_primary_of_a_minority),
-        MAJORITY_LOST(test_gates_of_a_forced_move),
-        WHOLE(test_readmission),
-        WHOLE(test_no_readmission),
-    };
-    return cmocka_run_group_tests(tests, make_certificates, remove_certificates);
+    return test_run_all(make_certificates, remove_certificates);
 }

@@ -1,20 +1,16 @@
 /* The client API over real TLS on loopback: who may ask, questions, watches, misbehaviour. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "played.h"
 
 /* --- who may what --- */
 
-static void test_roles(void **state) {
-    (void)state;
+TEST(test_roles, set_up, tear_down) {
     static struct tester viewer;
     static struct tester operator;
     static struct tester admin;
@@ -45,8 +41,7 @@ static void test_roles(void **state) {
     UNTIL(viewer.closed && operator.closed && admin.closed);
 }
 
-static void test_certificates(void **state) {
-    (void)state;
+TEST(test_certificates, set_up, tear_down) {
     static struct tester tester;
     open_as(&tester, NODE);
     expect(tester_query(&tester, "status", "", false), 9, "ROLE");
@@ -57,8 +52,7 @@ static void test_certificates(void **state) {
 
 /* --- questions --- */
 
-static void test_queries(void **state) {
-    (void)state;
+TEST(test_queries, set_up, tear_down) {
     static const char *const whats[] = {"status",  "service", "explain",
                                         "history", "nodes",   "version"};
     static struct tester tester;
@@ -107,8 +101,7 @@ static void test_queries(void **state) {
     leave(&tester);
 }
 
-static void test_follower(void **state) {
-    (void)state;
+TEST(test_follower, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -133,8 +126,7 @@ static void test_follower(void **state) {
 }
 
 /* A leader that can't prove that it still leads answers nothing as current. */
-static void test_lost_barrier(void **state) {
-    (void)state;
+TEST(test_lost_barrier, set_up, tear_down) {
     static struct tester tester;
     node.barrier_fate = ERROR_UNKNOWN;
     open_as(&tester, VIEWER);
@@ -173,8 +165,7 @@ static void kinds_of(const struct tester *tester, char *words, size_t size) {
     }
 }
 
-static void test_watch_a_move(void **state) {
-    (void)state;
+TEST(test_watch_a_move, set_up, tear_down) {
     static struct tester tester;
     Noctua__WatchRequest watch;
     Noctua__Request request;
@@ -201,8 +192,7 @@ static void test_watch_a_move(void **state) {
     leave(&tester);
 }
 
-static void test_watch_from_now(void **state) {
-    (void)state;
+TEST(test_watch_from_now, set_up, tear_down) {
     static struct tester tester;
     Noctua__WatchRequest watch;
     Noctua__Request request;
@@ -228,8 +218,7 @@ static const char *tell_name(const void *context, const char *service, uint32_t 
 }
 
 /* Of two services that wait for copies, each tells its own. */
-static void test_watch_tells_progress_once(void **state) {
-    (void)state;
+TEST(test_watch_tells_progress_once, set_up, tear_down) {
     static struct tester tester;
     Noctua__WatchRequest watch;
     Noctua__Request request;
@@ -253,8 +242,7 @@ static void test_watch_tells_progress_once(void **state) {
     leave(&tester);
 }
 
-static void test_watch_too_far_behind(void **state) {
-    (void)state;
+TEST(test_watch_too_far_behind, set_up, tear_down) {
     static struct tester tester;
     Noctua__WatchRequest watch;
     Noctua__Request request;
@@ -281,8 +269,7 @@ static void expect_end(const void *bytes, size_t size) {
     UNTIL(tester.closed);
 }
 
-static void test_garbage(void **state) {
-    (void)state;
+TEST(test_garbage, set_up, tear_down) {
     uint8_t frame[FRAME_HEADER_BYTES + 64] = {0};
     expect_end("GET / HTTP/1.1\r\n\r\n", 18);
     frame_encode_header(FRAME_REQUEST, 64, frame);
@@ -316,8 +303,7 @@ static void test_garbage(void **state) {
     }
 }
 
-static void test_one_request_at_a_time(void **state) {
-    (void)state;
+TEST(test_one_request_at_a_time, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -330,8 +316,7 @@ static void test_one_request_at_a_time(void **state) {
     UNTIL(tester.closed);
 }
 
-static void test_too_many_connections(void **state) {
-    (void)state;
+TEST(test_too_many_connections, set_up, tear_down) {
     static struct tester testers[OPERATOR_CLIENT_MAX + 1];
     for (uint32_t i = 0; i < OPERATOR_CLIENT_MAX; i++) {
         open_as(&testers[i], VIEWER);
@@ -351,8 +336,7 @@ static void test_too_many_connections(void **state) {
 }
 
 /* Closing waits for what is proposed, whatever becomes of it. */
-static void test_close_in_the_middle(void **state) {
-    (void)state;
+TEST(test_close_in_the_middle, set_up, tear_down) {
     static struct tester tester;
     static struct tester watcher;
     Noctua__OverrideRequest override;
@@ -377,24 +361,7 @@ static void test_close_in_the_middle(void **state) {
     UNTIL(node.server_closed);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void) {
     (void)alarm(120);
-    const struct CMUnitTest tests[] = {
-        CASE(test_roles),
-        CASE(test_certificates),
-        CASE(test_queries),
-        CASE(test_follower),
-        CASE(test_lost_barrier),
-        CASE(test_watch_a_move),
-        CASE(test_watch_from_now),
-        CASE(test_watch_tells_progress_once),
-        CASE(test_watch_too_far_behind),
-        CASE(test_garbage),
-        CASE(test_one_request_at_a_time),
-        CASE(test_too_many_connections),
-        CASE(test_close_in_the_middle),
-    };
-    return cmocka_run_group_tests(tests, make_certificates, remove_certificates);
+    return test_run_all(make_certificates, remove_certificates);
 }

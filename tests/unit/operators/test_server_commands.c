@@ -1,13 +1,10 @@
 /* The client API over real TLS on loopback: moves, overrides, choices and specs; each done once. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "played.h"
 
@@ -19,8 +16,7 @@ static void plan_of(const Noctua__Reply *reply, char hash[16]) {
     json_decref(document);
 }
 
-static void test_move_by_plan(void **state) {
-    (void)state;
+TEST(test_move_by_plan, set_up, tear_down) {
     static struct tester tester;
     Noctua__MoveRequest move;
     Noctua__Request request;
@@ -57,8 +53,7 @@ static void test_move_by_plan(void **state) {
 }
 
 /* Whoever couldn't carry a plan out hears so with it, and not after a yes. */
-static void test_plan_for_a_viewer(void **state) {
-    (void)state;
+TEST(test_plan_for_a_viewer, set_up, tear_down) {
     static struct tester tester;
     Noctua__MoveRequest move;
     Noctua__Request request;
@@ -76,8 +71,7 @@ static void test_plan_for_a_viewer(void **state) {
     }
 }
 
-static void test_move_held_by_a_gate(void **state) {
-    (void)state;
+TEST(test_move_held_by_a_gate, set_up, tear_down) {
     static struct tester tester;
     Noctua__MoveRequest move;
     Noctua__Request request;
@@ -118,8 +112,7 @@ static const Noctua__Reply *ask_to_prepare(struct tester *tester) {
     return ask(tester, &request);
 }
 
-static void test_preparing_a_latch(void **state) {
-    (void)state;
+TEST(test_preparing_a_latch, set_up, tear_down) {
     static struct tester tester;
     open_as(&tester, OPERATOR);
     expect(ask_to_prepare(&tester), 9, "ROLE");
@@ -161,8 +154,7 @@ static void test_preparing_a_latch(void **state) {
 
 /* --- once --- */
 
-static void test_repeat_gets_first_answer(void **state) {
-    (void)state;
+TEST(test_repeat_gets_first_answer, set_up, tear_down) {
     static struct tester tester;
     Noctua__MoveRequest move;
     Noctua__OverrideRequest override;
@@ -208,8 +200,7 @@ static void test_repeat_gets_first_answer(void **state) {
 }
 
 /* The same command under way on two connections: done once, both are told the same. */
-static void test_twice_at_once(void **state) {
-    (void)state;
+TEST(test_twice_at_once, set_up, tear_down) {
     static struct tester one;
     static struct tester two;
     Noctua__OverrideRequest override;
@@ -232,8 +223,7 @@ static void test_twice_at_once(void **state) {
     UNTIL(one.closed && two.closed);
 }
 
-static void test_unknown_outcome(void **state) {
-    (void)state;
+TEST(test_unknown_outcome, set_up, tear_down) {
     static const struct {
         enum error_code fate;
         const char *error_code;
@@ -252,8 +242,7 @@ static void test_unknown_outcome(void **state) {
 }
 
 /* The client goes, or waits too long, while its proposal is under way; the outcome finds nobody. */
-static void test_nobody_waits(void **state) {
-    (void)state;
+TEST(test_nobody_waits, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -278,8 +267,7 @@ static void test_nobody_waits(void **state) {
 /* --- overrides and choices --- */
 
 /* "--for" ends at the latest of three clocks, plus it; but for one that is wrong. */
-static void test_end_of_an_override(void **state) {
-    (void)state;
+TEST(test_end_of_an_override, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -320,8 +308,7 @@ static void test_end_of_an_override(void **state) {
     leave(&tester);
 }
 
-static void test_veto_too_late(void **state) {
-    (void)state;
+TEST(test_veto_too_late, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -340,8 +327,7 @@ static void test_veto_too_late(void **state) {
 }
 
 /* The suspicion of the new region advises a veto, although a move is open. */
-static void test_a_move_that_gives_way_can_be_vetoed(void **state) {
-    (void)state;
+TEST(test_a_move_that_gives_way_can_be_vetoed, set_up, tear_down) {
     static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     static struct tester tester;
     Noctua__OverrideRequest override;
@@ -364,8 +350,7 @@ static void test_a_move_that_gives_way_can_be_vetoed(void **state) {
     leave(&tester);
 }
 
-static void test_reject_says_how_to_hold_an_undo(void **state) {
-    (void)state;
+TEST(test_reject_says_how_to_hold_an_undo, set_up, tear_down) {
     static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     static struct tester tester;
     open_as(&tester, OPERATOR);
@@ -383,8 +368,7 @@ static void test_reject_says_how_to_hold_an_undo(void **state) {
     leave(&tester);
 }
 
-static void test_a_preparing_switchover_can_be_vetoed(void **state) {
-    (void)state;
+TEST(test_a_preparing_switchover_can_be_vetoed, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -398,8 +382,7 @@ static void test_a_preparing_switchover_can_be_vetoed(void **state) {
     leave(&tester);
 }
 
-static void test_choices(void **state) {
-    (void)state;
+TEST(test_choices, set_up, tear_down) {
     static struct tester tester;
     open_as(&tester, ADMIN);
     expect(ask_choice(&tester, NOCTUA__CHOICE_REQUEST__KIND__CANCEL, ""), 3, "NOT_OPEN");
@@ -451,8 +434,7 @@ static const Noctua__Reply *ask_spec(struct tester *tester, const char *text, bo
     return ask(tester, &request);
 }
 
-static void test_spec(void **state) {
-    (void)state;
+TEST(test_spec, set_up, tear_down) {
     static struct tester tester;
     open_as(&tester, ADMIN);
     uint64_t revision = node.group.state->spec_index;
@@ -481,7 +463,7 @@ static void test_spec(void **state) {
 }
 
 /* An old member would stop at an entry with what it can't read, so there is none. */
-static void test_spec_of_a_later_level(void **state) {
+TEST(test_spec_of_a_later_level, set_up, tear_down) {
     static const char with_headers[] =
         "version: 1\n"
         "regions: {us-east-1: {}, us-west-2: {}}\n"
@@ -494,7 +476,6 @@ static void test_spec_of_a_later_level(void **state) {
                                 "within seconds once every node runs this version: noctuactl nodes "
                                 "shows their versions";
     static const char key[] = "`services.nocturnal.checks.api.headers`: ";
-    (void)state;
     static struct tester tester;
     open_as(&tester, ADMIN);
     node.group.state->feature_level = 1;
@@ -514,7 +495,7 @@ static void test_spec_of_a_later_level(void **state) {
 }
 
 /* An older node knows these keys, but not these forms of their values. */
-static void test_values_of_a_later_level(void **state) {
+TEST(test_values_of_a_later_level, set_up, tear_down) {
     static const struct {
         uint32_t level;
         const char *added, *words;
@@ -526,7 +507,6 @@ static void test_values_of_a_later_level(void **state) {
          "credentials: 'file:m'}",
          "`authMechanism=DEFAULT`"},
     };
-    (void)state;
     static struct tester tester;
     open_as(&tester, ADMIN);
     for (size_t i = 0; i < 2 * ARRAY_LENGTH(table); i++) {
@@ -548,10 +528,9 @@ static void test_values_of_a_later_level(void **state) {
 }
 
 /* Who answers knows both the new regions and its own control targets. */
-static void test_spec_and_control(void **state) {
+TEST(test_spec_and_control, set_up, tear_down) {
     static const char warning[] = "control: sts.us-west-2.amazonaws.com lies in us-west-2, where "
                                   "services run";
-    (void)state;
     static struct tester tester;
     open_as(&tester, ADMIN);
     node.control = (struct config_address){"sts.us-west-2.amazonaws.com", 443};
@@ -566,29 +545,7 @@ static void test_spec_and_control(void **state) {
     leave(&tester);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void) {
     (void)alarm(120);
-    const struct CMUnitTest tests[] = {
-        CASE(test_move_by_plan),
-        CASE(test_plan_for_a_viewer),
-        CASE(test_move_held_by_a_gate),
-        CASE(test_preparing_a_latch),
-        CASE(test_repeat_gets_first_answer),
-        CASE(test_twice_at_once),
-        CASE(test_unknown_outcome),
-        CASE(test_nobody_waits),
-        CASE(test_end_of_an_override),
-        CASE(test_veto_too_late),
-        CASE(test_a_preparing_switchover_can_be_vetoed),
-        CASE(test_a_move_that_gives_way_can_be_vetoed),
-        CASE(test_reject_says_how_to_hold_an_undo),
-        CASE(test_choices),
-        CASE(test_spec),
-        CASE(test_spec_of_a_later_level),
-        CASE(test_values_of_a_later_level),
-        CASE(test_spec_and_control),
-    };
-    return cmocka_run_group_tests(tests, make_certificates, remove_certificates);
+    return test_run_all(make_certificates, remove_certificates);
 }

@@ -1,14 +1,11 @@
 /* Requests that reach a node which doesn't lead. One server plays both nodes: what the follower
  * hands over is given back to it as the leader, and the answer as the follower. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "played.h"
 
@@ -48,8 +45,7 @@ static void open_at_follower(struct tester *tester, enum person person) {
     open_as(tester, person);
 }
 
-static void test_any_node_is_enough(void **state) {
-    (void)state;
+TEST(test_any_node_is_enough, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -73,8 +69,7 @@ static void test_any_node_is_enough(void **state) {
     leave(&tester);
 }
 
-static void test_roles_go_with_it(void **state) {
-    (void)state;
+TEST(test_roles_go_with_it, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -86,8 +81,7 @@ static void test_roles_go_with_it(void **state) {
 }
 
 /* Nobody knows what became of it: noctuactl asks again, with the same id. */
-static void test_a_link_that_breaks(void **state) {
-    (void)state;
+TEST(test_a_link_that_breaks, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -110,8 +104,7 @@ static void test_a_link_that_breaks(void **state) {
 }
 
 /* It hangs, with its links up, and another one leads. */
-static void test_a_leader_that_hangs(void **state) {
-    (void)state;
+TEST(test_a_leader_that_hangs, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -135,12 +128,11 @@ static void hand(uint32_t from, uint32_t to) {
 }
 
 /* Also through the leader, as a node does that has no link of its own to n3. */
-static void test_output_is_asked_of_its_node(void **state) {
+TEST(test_output_is_asked_of_its_node, set_up, tear_down) {
     enum { OWNER = 2 };
     static struct tester tester;
     Noctua__OutputRequest output = NOCTUA__OUTPUT_REQUEST__INIT;
     Noctua__Request request = NOCTUA__REQUEST__INIT;
-    (void)state;
     output.node = (char *)"n3";
     output.number = 4711;
     output.step = 1;
@@ -167,8 +159,7 @@ static void test_output_is_asked_of_its_node(void **state) {
     leave(&tester);
 }
 
-static void test_nobody_takes_it(void **state) {
-    (void)state;
+TEST(test_nobody_takes_it, set_up, tear_down) {
     static const struct {
         enum error_code fate;
         const char *message;
@@ -192,8 +183,7 @@ static void test_nobody_takes_it(void **state) {
 }
 
 /* Whoever asked goes before the answer comes. */
-static void test_nobody_waits(void **state) {
-    (void)state;
+TEST(test_nobody_waits, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -210,8 +200,7 @@ static void test_nobody_waits(void **state) {
 }
 
 /* One that no longer leads says so, and passes nothing further. */
-static void test_a_leader_that_was_one(void **state) {
-    (void)state;
+TEST(test_a_leader_that_was_one, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -234,8 +223,7 @@ static void hand_over(const Noctua__PassedRequest *passed) {
     operator_server_on_passed(node.server, id_of(FOLLOWER), false, bytes, size);
 }
 
-static void test_what_no_node_sends(void **state) {
-    (void)state;
+TEST(test_what_no_node_sends, set_up, tear_down) {
     Noctua__PassedRequest passed = NOCTUA__PASSED_REQUEST__INIT;
     Noctua__Request request = NOCTUA__REQUEST__INIT;
     Noctua__WatchRequest watch = NOCTUA__WATCH_REQUEST__INIT;
@@ -261,8 +249,7 @@ static void test_what_no_node_sends(void **state) {
     assert_true(node.handed[1].size_bytes < 4);
 }
 
-static void test_close_with_some_under_way(void **state) {
-    (void)state;
+TEST(test_close_with_some_under_way, set_up, tear_down) {
     static struct tester tester;
     Noctua__OverrideRequest override;
     Noctua__Request request;
@@ -280,22 +267,7 @@ static void test_close_with_some_under_way(void **state) {
     UNTIL(node.server_closed);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void) {
     (void)alarm(120);
-    const struct CMUnitTest tests[] = {
-        CASE(test_any_node_is_enough),
-        CASE(test_roles_go_with_it),
-        CASE(test_a_link_that_breaks),
-        CASE(test_a_leader_that_hangs),
-        CASE(test_output_is_asked_of_its_node),
-        CASE(test_nobody_waits),
-        CASE(test_nobody_takes_it),
-        CASE(test_nobody_waits),
-        CASE(test_a_leader_that_was_one),
-        CASE(test_what_no_node_sends),
-        CASE(test_close_with_some_under_way),
-    };
-    return cmocka_run_group_tests(tests, make_certificates, remove_certificates);
+    return test_run_all(make_certificates, remove_certificates);
 }

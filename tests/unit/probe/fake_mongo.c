@@ -284,6 +284,8 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
         answer(callback, context, MONGO_RESULT_OK, 0, &reply);
     } else if (bson_has_field(command, "replSetGetConfig")) {
         fake.config_count++;
+        fake.version += fake.changes_before_config;
+        fake.changes_before_config = false;
         fill_config(member, &reply);
         answer(callback, context, MONGO_RESULT_OK, 0, &reply);
     } else if (bson_has_field(command, "getDefaultRWConcern")) {

@@ -46,8 +46,9 @@ struct fake_set {
     uint32_t member_count;
     uint32_t heard_ms; /* age of what members know of each other */
     int32_t version, default_w;
-    int32_t write_code; /* 0: writes go well; else the write concern's error */
-    int64_t writes;     /* of everybody, as serverStatus counts them */
+    bool changes_before_config; /* once: the version rises just before the config is asked for */
+    int32_t write_code;         /* 0: writes go well; else the write concern's error */
+    int64_t writes;             /* of everybody, as serverStatus counts them */
     enum fake_counting counting;
     bool is_seeded_outside; /* the `uri` has the first member's outside name */
     /* What was asked. */

@@ -3,16 +3,11 @@
 #ifndef MONGO_SCENE_H
 #define MONGO_SCENE_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "fake_mongo.h"
 #include "probe/mongo.h"
@@ -160,7 +155,5 @@ static inline struct mongo_facts facts_now(void) {
     assert_true(probe_mongo_facts(scene.watch, 0, &facts));
     return facts;
 }
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 #endif

@@ -1,12 +1,8 @@
 /* Control targets. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "probe/control.h"
 #include "scene.h"
@@ -47,8 +43,7 @@ static void close_control(struct probe_control *control) {
     SCENE_WAIT(&scene, closed_count == 1);
 }
 
-static void test_half_is_enough(void **state) {
-    (void)state;
+TEST(test_half_is_enough) {
     struct server servers[2];
     char texts[3][64];
     scene_open(&scene);
@@ -81,8 +76,7 @@ static void test_half_is_enough(void **state) {
     scene_close(&scene);
 }
 
-static void test_none_is_always(void **state) {
-    (void)state;
+TEST(test_none_is_always) {
     scene_open(&scene);
     scene_open_engine(&scene);
     struct probe_control *control = open_control(NULL, 0);
@@ -95,8 +89,7 @@ static void test_none_is_always(void **state) {
     scene_close(&scene);
 }
 
-static void test_refusals(void **state) {
-    (void)state;
+TEST(test_refusals) {
     char too_long[PROBE_CONTROL_ADDRESS_SIZE + 1];
     memset(too_long, 'a', sizeof too_long - 1);
     too_long[sizeof too_long - 1] = '\0';
@@ -137,13 +130,4 @@ static void test_refusals(void **state) {
     control = open_control(many, PROBE_CONTROL_MAX);
     close_control(control);
     scene_close(&scene);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_half_is_enough),
-        cmocka_unit_test(test_none_is_always),
-        cmocka_unit_test(test_refusals),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

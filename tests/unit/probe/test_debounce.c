@@ -1,13 +1,8 @@
 /* The debounce and the opinion, without any I/O. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "probe/control.h"
 #include "probe/debounce.h"
@@ -71,8 +66,7 @@ static const struct {
     {"the longest run allowed", 1, 20, "+--------------------", "uuuuuuuuuuuuuuuuuuuud"},
 };
 
-static void test_runs(void **state) {
-    (void)state;
+TEST(test_runs) {
     for (size_t r = 0; r < ARRAY_LENGTH(runs); r++) {
         struct probe_debounce debounce = make(runs[r].rise, runs[r].fall);
         char states[64] = "";
@@ -114,8 +108,7 @@ static const struct {
     {"unknown by void results stays so", 1, 1, "+p0000000000!", "udddddddddd??"},
 };
 
-static void test_excused(void **state) {
-    (void)state;
+TEST(test_excused) {
     for (size_t r = 0; r < ARRAY_LENGTH(excuses); r++) {
         struct probe_debounce debounce = make(excuses[r].rise, excuses[r].fall);
         char states[64] = "";
@@ -137,8 +130,7 @@ static void test_excused(void **state) {
     }
 }
 
-static void test_excused_is_no_evidence(void **state) {
-    (void)state;
+TEST(test_excused_is_no_evidence) {
     struct probe_debounce debounce = make(1, 2);
     uint64_t first = 0;
     uint64_t last = 0;
@@ -156,8 +148,7 @@ static void test_excused_is_no_evidence(void **state) {
     assert_int_equal(first, 4);
 }
 
-static void test_evidence_slides(void **state) {
-    (void)state;
+TEST(test_evidence_slides) {
     struct probe_debounce debounce = make(2, 3);
     uint64_t first = 77;
     uint64_t last = 77;
@@ -185,8 +176,7 @@ static void test_evidence_slides(void **state) {
     assert_int_equal(last, 204);
 }
 
-static void test_evidence_needs_a_whole_run(void **state) {
-    (void)state;
+TEST(test_evidence_needs_a_whole_run) {
     struct probe_debounce debounce = make(2, 3);
     uint64_t first = 0;
     uint64_t last = 0;
@@ -206,8 +196,7 @@ static void test_evidence_needs_a_whole_run(void **state) {
     assert_int_equal(last, 9);
 }
 
-static void test_evidence_of_the_longest_run(void **state) {
-    (void)state;
+TEST(test_evidence_of_the_longest_run) {
     struct probe_debounce debounce = make(1, PROBE_RUN_MAX);
     uint64_t first = 0;
     uint64_t last = 0;
@@ -223,8 +212,7 @@ static void test_evidence_of_the_longest_run(void **state) {
     }
 }
 
-static void test_late_results_are_stalled(void **state) {
-    (void)state;
+TEST(test_late_results_are_stalled) {
     for (int late = 0; late <= 1; late++) {
         for (int good = 0; good <= 1; good++) {
             struct probe_debounce debounce = make(1, 1);
@@ -240,8 +228,7 @@ static void test_late_results_are_stalled(void **state) {
     }
 }
 
-static void test_failing_since(void **state) {
-    (void)state;
+TEST(test_failing_since) {
     struct probe_debounce debounce = make(1, 2);
     (void)feed(&debounce, PROBE_OK, 1);
     assert_int_equal(debounce.failing_since_ms, 0);
@@ -281,8 +268,7 @@ static struct probe_debounce in_state(char letter) {
     return debounce;
 }
 
-static void test_opinion_table(void **state) {
-    (void)state;
+TEST(test_opinion_table) {
     for (size_t t = 0; t < ARRAY_LENGTH(opinions); t++) {
         static const char *const names[] = {"0", "1", "2", "3"};
         struct probe_debounce debounces[4];
@@ -315,8 +301,7 @@ static void feed_run(struct probe_debounce *debounce, uint64_t from, uint64_t to
     }
 }
 
-static void test_opinion_cites_one_check(void **state) {
-    (void)state;
+TEST(test_opinion_cites_one_check) {
     /* a's last probe is the newest, b's window begins last, c has no evidence any more. */
     struct probe_debounce a = make(2, 20);
     struct probe_debounce b = make(2, 2);
@@ -352,7 +337,7 @@ static void test_opinion_cites_one_check(void **state) {
 }
 
 /* Results as in code_of, of the service's own check and of a source. */
-static void test_sources_only_count_against_a_region(void **state) {
+TEST(test_sources_only_count_against_a_region) {
     static const struct {
         const char *own, *source;
         enum opinion_value value;
@@ -361,7 +346,6 @@ static void test_sources_only_count_against_a_region(void **state) {
         {"++", "---ii", OPINION_DOWN}, {"++", "---iii", OPINION_UP}, {"++", "--iii-", OPINION_UP},
         {"---", "++", OPINION_DOWN},   {"---", "iii", OPINION_DOWN}, {"", "++", OPINION_UNKNOWN},
     };
-    (void)state;
     for (size_t t = 0; t < ARRAY_LENGTH(rows); t++) {
         struct probe_debounce own = make(2, 3);
         struct probe_debounce source = make(2, 3);
@@ -382,8 +366,7 @@ static void test_sources_only_count_against_a_region(void **state) {
     }
 }
 
-static void test_result_table(void **state) {
-    (void)state;
+TEST(test_result_table) {
     for (int a = 0; a < PROBE_RESULT_COUNT; a++) {
         enum probe_result_code code = (enum probe_result_code)a;
         assert_true(text_is_name(probe_result_text(code), 23));
@@ -402,8 +385,7 @@ static void test_result_table(void **state) {
     }
 }
 
-static void test_control_rule(void **state) {
-    (void)state;
+TEST(test_control_rule) {
     static const struct {
         uint32_t reached, total;
         bool suffices;
@@ -415,12 +397,11 @@ static void test_control_rule(void **state) {
     }
 }
 
-static void test_a_failure_stands_until_the_next_result_is_overdue(void **state) {
+TEST(test_a_failure_stands_until_the_next_result_is_overdue) {
     static const struct {
         uint32_t interval_ms;
         uint64_t stands_ms;
     } rows[] = {{5000, 5500 + TIMEOUT_MS + SLACK_MS}, {200, 2 * TIMEOUT_MS + SLACK_MS}};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct probe_debounce debounce = make(2, 1);
         struct probe_opinion_check check = {"api", true, false, &debounce};
@@ -433,24 +414,4 @@ static void test_a_failure_stands_until_the_next_result_is_overdue(void **state)
         assert_int_equal(opinion.evidence_start_ms, 14000);
         assert_int_equal(opinion.evidence_until_ms, 14000 + rows[i].stands_ms);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_runs),
-        cmocka_unit_test(test_excused),
-        cmocka_unit_test(test_excused_is_no_evidence),
-        cmocka_unit_test(test_evidence_slides),
-        cmocka_unit_test(test_evidence_needs_a_whole_run),
-        cmocka_unit_test(test_evidence_of_the_longest_run),
-        cmocka_unit_test(test_a_failure_stands_until_the_next_result_is_overdue),
-        cmocka_unit_test(test_late_results_are_stalled),
-        cmocka_unit_test(test_failing_since),
-        cmocka_unit_test(test_opinion_table),
-        cmocka_unit_test(test_opinion_cites_one_check),
-        cmocka_unit_test(test_sources_only_count_against_a_region),
-        cmocka_unit_test(test_result_table),
-        cmocka_unit_test(test_control_rule),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* The engine around the protocols: sets of targets, schedule, evidence, stalls, closing. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "scene.h"
 
@@ -24,8 +20,7 @@ static struct probe_engine_stats stats_now(void) {
     return stats;
 }
 
-static void test_tcp(void **state) {
-    (void)state;
+TEST(test_tcp) {
     struct server server;
     struct hang hang;
     hang_open(&hang);
@@ -67,8 +62,7 @@ static void test_tcp(void **state) {
 }
 
 /* The index is asked when a probe starts, and the evidence slides with the run. */
-static void test_evidence(void **state) {
-    (void)state;
+TEST(test_evidence) {
     struct server server;
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -107,8 +101,7 @@ static void test_evidence(void **state) {
     scene_close(&scene);
 }
 
-static void test_no_overlap_and_jitter(void **state) {
-    (void)state;
+TEST(test_no_overlap_and_jitter) {
     struct server silent;
     struct server quick;
     scene_open(&scene);
@@ -152,8 +145,7 @@ static void test_no_overlap_and_jitter(void **state) {
 }
 
 /* From 200 ms on, starts lie on a grid. The grid never shortens the interval beyond its jitter. */
-static void test_grid_keeps_the_interval(void **state) {
-    (void)state;
+TEST(test_grid_keeps_the_interval) {
     struct server server;
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -171,8 +163,7 @@ static void test_grid_keeps_the_interval(void **state) {
     scene_close(&scene);
 }
 
-static void test_first_probes_are_spread(void **state) {
-    (void)state;
+TEST(test_first_probes_are_spread) {
     struct server server;
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -200,8 +191,7 @@ static void test_first_probes_are_spread(void **state) {
     scene_close(&scene);
 }
 
-static void test_stall(void **state) {
-    (void)state;
+TEST(test_stall) {
     struct server silent;
     struct server quick;
     scene_open(&scene);
@@ -246,8 +236,7 @@ static void send_answer(struct server *server) {
 
 /* A stop within the timeout: the answer may be from before it, so a good one counts no more than a
  * bad one. */
-static void test_stall_within_timeout(void **state) {
-    (void)state;
+TEST(test_stall_within_timeout) {
     struct server server;
     scene_open(&scene);
     scene.options.stall_ms = 500;
@@ -274,8 +263,7 @@ static void test_stall_within_timeout(void **state) {
 }
 
 /* A stop that is too short to be a stall: what came meanwhile is looked at before the timeout. */
-static void test_short_block_loses_no_answer(void **state) {
-    (void)state;
+TEST(test_short_block_loses_no_answer) {
     struct server server;
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -297,8 +285,7 @@ static void test_short_block_loses_no_answer(void **state) {
     scene_close(&scene);
 }
 
-static void test_configure_keeps_state(void **state) {
-    (void)state;
+TEST(test_configure_keeps_state) {
     struct server server;
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -350,8 +337,7 @@ static void test_configure_keeps_state(void **state) {
     scene_close(&scene);
 }
 
-static void test_configure_in_flight(void **state) {
-    (void)state;
+TEST(test_configure_in_flight) {
     struct server server;
     struct hang hang;
     hang_open(&hang);
@@ -390,8 +376,7 @@ static void expect_refused(const struct probe_target *targets, size_t count, enu
     assert_true(error.message[0] != '\0');
 }
 
-static void test_limits(void **state) {
-    (void)state;
+TEST(test_limits) {
     scene_open(&scene);
     scene_open_engine(&scene);
     struct probe_target *targets = calloc(PROBE_TARGET_MAX + 1, sizeof *targets);
@@ -470,8 +455,7 @@ static void make_bad(struct probe_target *target, int kind) {
 }
 
 /* One that can't be probed is unknown for ever; its neighbours don't feel it. */
-static void test_unusable(void **state) {
-    (void)state;
+TEST(test_unusable) {
     static const char *const urls[] = {
         "",
         "nonsense",
@@ -532,8 +516,7 @@ static void see(void *context, const struct probe_check_view *check) {
     seen++;
 }
 
-static void test_each(void **state) {
-    (void)state;
+TEST(test_each) {
     scene_open(&scene);
     scene_open_engine(&scene);
     struct probe_target targets[4];
@@ -549,8 +532,7 @@ static void test_each(void **state) {
     scene_close(&scene);
 }
 
-static void test_destroy_in_flight(void **state) {
-    (void)state;
+TEST(test_destroy_in_flight) {
     struct server server;
     struct hang hang;
     hang_open(&hang);
@@ -594,8 +576,7 @@ static void feed(const char *check, enum probe_result_code code, uint64_t index,
 }
 
 /* Results that come from elsewhere are counted as its own are; nothing is probed for them. */
-static void test_fed(void **state) {
-    (void)state;
+TEST(test_fed) {
     scene_open(&scene);
     scene_open_engine(&scene);
     struct probe_target target = scene_target(PROBE_TYPE_FED, "mongo", "anything at all");
@@ -628,8 +609,7 @@ static void test_fed(void **state) {
 }
 
 /* The region that is left needs no primary any more: what it failed by is taken back at once. */
-static void test_excused(void **state) {
-    (void)state;
+TEST(test_excused) {
     scene_open(&scene);
     scene_open_engine(&scene);
     struct probe_target target = scene_target(PROBE_TYPE_FED, "mongo", "anything at all");
@@ -658,35 +638,11 @@ static void on_none_closed(void *context) {
     (*(int *)context)++;
 }
 
-static void test_destroy_nothing(void **state) {
-    (void)state;
+TEST(test_destroy_nothing) {
     int closed = 0;
     probe_engine_destroy(NULL, on_none_closed, &closed);
     assert_int_equal(closed, 1);
     scene_open(&scene);
     scene_open_engine(&scene);
     scene_close(&scene);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_tcp),
-        cmocka_unit_test(test_evidence),
-        cmocka_unit_test(test_no_overlap_and_jitter),
-        cmocka_unit_test(test_grid_keeps_the_interval),
-        cmocka_unit_test(test_first_probes_are_spread),
-        cmocka_unit_test(test_stall),
-        cmocka_unit_test(test_stall_within_timeout),
-        cmocka_unit_test(test_short_block_loses_no_answer),
-        cmocka_unit_test(test_configure_keeps_state),
-        cmocka_unit_test(test_configure_in_flight),
-        cmocka_unit_test(test_limits),
-        cmocka_unit_test(test_unusable),
-        cmocka_unit_test(test_fed),
-        cmocka_unit_test(test_excused),
-        cmocka_unit_test(test_each),
-        cmocka_unit_test(test_destroy_in_flight),
-        cmocka_unit_test(test_destroy_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

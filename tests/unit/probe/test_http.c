@@ -1,14 +1,10 @@
 /* HTTP checks against small servers on the same loop: every way to answer, and not to. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "scene.h"
 
@@ -54,8 +50,7 @@ static void run_ending(const struct ending *ending, size_t answer_bytes, const c
     assert_true(server.closed);
 }
 
-static void test_endings(void **state) {
-    (void)state;
+TEST(test_endings) {
     static const struct {
         const char *what;
         struct ending ending;
@@ -190,8 +185,7 @@ static char *large_answer(size_t body_bytes, size_t at, const char *text, size_t
     return answer;
 }
 
-static void test_large_bodies(void **state) {
-    (void)state;
+TEST(test_large_bodies) {
     static const struct {
         const char *what;
         size_t body_bytes, at;
@@ -214,8 +208,7 @@ static void test_large_bodies(void **state) {
     }
 }
 
-static void test_large_headers(void **state) {
-    (void)state;
+TEST(test_large_headers) {
     enum { SIZE = 300000 };
     char *answer = malloc(SIZE + 64);
     assert_non_null(answer);
@@ -233,8 +226,7 @@ static void test_large_headers(void **state) {
     free(answer);
 }
 
-static void test_no_connection(void **state) {
-    (void)state;
+TEST(test_no_connection) {
     struct hang hang;
     hang_open(&hang);
     scene_open(&scene);
@@ -262,8 +254,7 @@ static void test_no_connection(void **state) {
     hang_close(&hang);
 }
 
-static void test_keep_alive(void **state) {
-    (void)state;
+TEST(test_keep_alive) {
     struct server kept;
     struct server fresh;
     scene_open(&scene);
@@ -293,8 +284,7 @@ static void test_keep_alive(void **state) {
     scene_close(&scene);
 }
 
-static void test_a_failure_is_followed_by_a_new_connection(void **state) {
-    (void)state;
+TEST(test_a_failure_is_followed_by_a_new_connection) {
     struct server server;
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -312,8 +302,7 @@ static void test_a_failure_is_followed_by_a_new_connection(void **state) {
 
 /* A kept connection must not outlive the address that it went to, even when another check still
  * keeps one there. */
-static void test_moved_host(void **state) {
-    (void)state;
+TEST(test_moved_host) {
     struct server here;
     struct server there;
     scene_open(&scene);
@@ -343,8 +332,7 @@ static void test_moved_host(void **state) {
     scene_close(&scene);
 }
 
-static void test_no_proxy(void **state) {
-    (void)state;
+TEST(test_no_proxy) {
     char proxy[64];
     (void)snprintf(proxy, sizeof proxy, "http://127.0.0.1:%u", closed_port());
     (void)setenv("http_proxy", proxy, 1);
@@ -355,8 +343,7 @@ static void test_no_proxy(void **state) {
     (void)unsetenv("all_proxy");
 }
 
-static void test_shards(void **state) {
-    (void)state;
+TEST(test_shards) {
     struct server server;
     scene_open(&scene);
     scene.options.targets_per_shard = 3;
@@ -393,8 +380,7 @@ static void write_secret(const char *path, const char *text) {
 }
 
 /* They go with each request; Host and User-Agent instead of ours. A secret is read anew. */
-static void test_headers(void **state) {
-    (void)state;
+TEST(test_headers) {
     char directory[] = "/tmp/noctua-headers-XXXXXX";
     char path[64];
     struct server server;
@@ -433,20 +419,4 @@ static void test_headers(void **state) {
     scene_close(&scene);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(directory), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_endings),
-        cmocka_unit_test(test_headers),
-        cmocka_unit_test(test_large_bodies),
-        cmocka_unit_test(test_large_headers),
-        cmocka_unit_test(test_no_connection),
-        cmocka_unit_test(test_keep_alive),
-        cmocka_unit_test(test_a_failure_is_followed_by_a_new_connection),
-        cmocka_unit_test(test_moved_host),
-        cmocka_unit_test(test_no_proxy),
-        cmocka_unit_test(test_shards),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* Many targets on one loop: nobody is forgotten, nobody is late. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "scene.h"
 
@@ -60,8 +56,7 @@ static uint32_t count_down(const struct probe_engine *engine, uint64_t index) {
     return down;
 }
 
-static void test_many_targets(void **state) {
-    (void)state;
+TEST(test_many_targets) {
     raise_descriptors();
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -111,9 +106,4 @@ static void test_many_targets(void **state) {
     SCENE_WAIT(&scene, count_down(scene.engine, 99) >= SERVICES - 1);
     free(targets);
     scene_close(&scene);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_many_targets)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

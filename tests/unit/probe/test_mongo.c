@@ -1,9 +1,8 @@
 /* The watcher of replica sets. */
 #include "mongo_scene.h"
 
-static void a_set_is_found_from_its_seed(void **state) {
+TEST(a_set_is_found_from_its_seed, setup, teardown) {
     struct mongo_facts facts;
-    (void)state;
     assert_false(probe_mongo_facts(scene.watch, 0, &facts));
     configure();
     assert_true(probe_mongo_has_members(scene.watch, 0, NOWHERE)); /* who knows yet */
@@ -39,8 +38,7 @@ static void a_set_is_found_from_its_seed(void **state) {
     assert_int_equal(probe_mongo_primary(scene.watch, 0, &until_ms), NONE_INDEX);
 }
 
-static void with_steer_none_only_the_primary_counts(void **state) {
-    (void)state;
+TEST(with_steer_none_only_the_primary_counts, setup, teardown) {
     scene.spec->services[0].mongo.steer = MONGO_STEER_NONE;
     configure();
     run_rounds(1);
@@ -55,8 +53,7 @@ static void with_steer_none_only_the_primary_counts(void **state) {
     assert_int_equal(scene.last[WEST].code, PROBE_OK);
 }
 
-static void a_config_is_not_read_each_time(void **state) {
-    (void)state;
+TEST(a_config_is_not_read_each_time, setup, teardown) {
     configure();
     run_rounds(1);
     uint32_t before = fake.config_count;
@@ -70,8 +67,7 @@ static void a_config_is_not_read_each_time(void **state) {
 }
 
 /* A new primary writes its term into the config; that a majority has the rest of it is enough. */
-static void a_config_is_committed_but_for_its_term(void **state) {
-    (void)state;
+TEST(a_config_is_committed_but_for_its_term, setup, teardown) {
     for (uint32_t i = 0; i < 3; i++) {
         fake.members[i].config_term = 7;
     }
@@ -94,8 +90,7 @@ static void a_config_is_committed_but_for_its_term(void **state) {
     assert_true(facts_now().config_committed);
 }
 
-static void an_old_server_is_asked_in_its_own_words(void **state) {
-    (void)state;
+TEST(an_old_server_is_asked_in_its_own_words, setup, teardown) {
     fake.members[0].legacy = true;
     configure();
     run_rounds(1);
@@ -106,8 +101,7 @@ static void an_old_server_is_asked_in_its_own_words(void **state) {
     assert_true(facts_now().members[0].writable);
 }
 
-static void who_hangs_delays_nobody(void **state) {
-    (void)state;
+TEST(who_hangs_delays_nobody, setup, teardown) {
     configure();
     run_rounds(1);
     uint32_t rounds = scene.rounds;
@@ -134,8 +128,7 @@ static void who_hangs_delays_nobody(void **state) {
 }
 
 /* It answers "I am the primary", and the others know a newer term. */
-static void a_stale_primary_counts_for_nothing(void **state) {
-    (void)state;
+TEST(a_stale_primary_counts_for_nothing, setup, teardown) {
     configure();
     run_rounds(1);
     fake.members[1].term = fake.members[2].term = 8;
@@ -170,8 +163,7 @@ static void a_stale_primary_counts_for_nothing(void **state) {
     assert_int_equal(scene.last[EAST].code, PROBE_NO_PRIMARY);
 }
 
-static void what_was_known_ages(void **state) {
-    (void)state;
+TEST(what_was_known_ages, setup, teardown) {
     fake.heard_ms = 1500;
     configure();
     run_rounds(1);
@@ -190,8 +182,7 @@ static void what_was_known_ages(void **state) {
     assert_int_equal(scene.last[EAST].code, PROBE_REFUSED);
 }
 
-static void the_newer_word_holds(void **state) {
-    (void)state;
+TEST(the_newer_word_holds, setup, teardown) {
     fake.heard_ms = 700;
     configure();
     run_rounds(1);
@@ -214,8 +205,7 @@ static void the_newer_word_holds(void **state) {
     assert_int_equal(facts.members[2].optime_age_ms, 1700);
 }
 
-static void a_rollback_is_remembered(void **state) {
-    (void)state;
+TEST(a_rollback_is_remembered, setup, teardown) {
     configure();
     run_rounds(1);
     assert_int_equal(facts_now().members[1].rollback_age_ms, MONGO_AGE_NEVER);
@@ -258,8 +248,7 @@ static void a_rollback_is_remembered(void **state) {
     assert_int_equal(facts_now().members[1].rollback_age_ms, 700);
 }
 
-static void a_member_tells_whom_it_does_not_hear(void **state) {
-    (void)state;
+TEST(a_member_tells_whom_it_does_not_hear, setup, teardown) {
     configure();
     run_rounds(2);
     assert_int_equal(facts_now().members[1].unheard, 0);
@@ -271,8 +260,7 @@ static void a_member_tells_whom_it_does_not_hear(void **state) {
     assert_int_equal(facts_now().members[1].unheard, 0);
 }
 
-static void without_privileges_hello_tells_something(void **state) {
-    (void)state;
+TEST(without_privileges_hello_tells_something, setup, teardown) {
     configure();
     run_rounds(1);
     for (uint32_t i = 0; i < 3; i++) {
@@ -286,8 +274,7 @@ static void without_privileges_hello_tells_something(void **state) {
     assert_int_equal(scene.last[WEST].code, PROBE_OK);
 }
 
-static void our_own_trouble_is_no_evidence(void **state) {
-    (void)state;
+TEST(our_own_trouble_is_no_evidence, setup, teardown) {
     for (uint32_t i = 0; i < 3; i++) {
         fake.members[i].mode = FAKE_AUTH;
     }
@@ -316,8 +303,7 @@ static void our_own_trouble_is_no_evidence(void **state) {
     assert_int_equal(scene.last[EAST].code, PROBE_AUTH);
 }
 
-static void a_region_needs_one_that_could_be_elected(void **state) {
-    (void)state;
+TEST(a_region_needs_one_that_could_be_elected, setup, teardown) {
     fake.members[1].hidden = true;
     configure();
     run_rounds(1);
@@ -332,8 +318,7 @@ static void a_region_needs_one_that_could_be_elected(void **state) {
     assert_int_equal(scene.last[WEST].code, PROBE_OK);
 }
 
-static void the_canary(void **state) {
-    (void)state;
+TEST(the_canary, setup, teardown) {
     (void)TEXT_COPY(scene.spec->services[0].mongo.write_check, "nocturnal.noctua");
     configure();
     run_rounds(1);
@@ -375,8 +360,7 @@ static uint32_t rate_after(int64_t writes) {
     return facts_now().write_rate_milli;
 }
 
-static void the_rate_of_writes(void **state) {
-    (void)state;
+TEST(the_rate_of_writes, setup, teardown) {
     fake.writes = 500;
     configure();
     run_rounds(1);
@@ -412,8 +396,7 @@ static void the_rate_of_writes(void **state) {
     assert_int_equal(rate_after(30), 3000);
 }
 
-static void a_rate_that_is_not_told(void **state) {
-    (void)state;
+TEST(a_rate_that_is_not_told, setup, teardown) {
     configure();
     run_rounds(1);
     assert_int_equal(rate_after(30), 3000);
@@ -435,8 +418,7 @@ static void a_rate_that_is_not_told(void **state) {
 }
 
 /* The round's results don't wait; and a rate that nobody refreshes is none after a while. */
-static void a_count_that_hangs(void **state) {
-    (void)state;
+TEST(a_count_that_hangs, setup, teardown) {
     configure();
     run_rounds(1);
     assert_int_equal(rate_after(30), 3000);
@@ -474,8 +456,7 @@ static void a_count_that_hangs(void **state) {
     assert_int_equal(fake_waiting(), 1);
 }
 
-static void a_new_place_keeps_what_is_known(void **state) {
-    (void)state;
+TEST(a_new_place_keeps_what_is_known, setup, teardown) {
     configure();
     run_rounds(1);
     uint32_t links = fake.link_count;
@@ -499,8 +480,7 @@ static void a_new_place_keeps_what_is_known(void **state) {
 }
 
 /* Closed in the middle of a round: no result, no leak, nothing waits (teardown looks). */
-static void an_end_in_the_middle_of_a_round(void **state) {
-    (void)state;
+TEST(an_end_in_the_middle_of_a_round, setup, teardown) {
     configure();
     run_rounds(1);
     uint32_t rounds = scene.rounds;
@@ -509,9 +489,8 @@ static void an_end_in_the_middle_of_a_round(void **state) {
     assert_int_equal(scene.rounds, rounds);
 }
 
-static void the_default_write_concern_is_read_with_the_config(void **state) {
+TEST(the_default_write_concern_is_read_with_the_config, setup, teardown) {
     struct mongo_facts facts;
-    (void)state;
     fake.default_w = 3;
     configure();
     run_rounds(1);
@@ -524,30 +503,16 @@ static void the_default_write_concern_is_read_with_the_config(void **state) {
     assert_int_equal(facts.default_w, 2);
 }
 
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_default_write_concern_is_read_with_the_config, setup,
-                                        teardown),
-        TEST(a_set_is_found_from_its_seed),
-        TEST(with_steer_none_only_the_primary_counts),
-        TEST(a_config_is_not_read_each_time),
-        TEST(a_config_is_committed_but_for_its_term),
-        TEST(an_old_server_is_asked_in_its_own_words),
-        TEST(who_hangs_delays_nobody),
-        TEST(a_stale_primary_counts_for_nothing),
-        TEST(what_was_known_ages),
-        TEST(the_newer_word_holds),
-        TEST(a_rollback_is_remembered),
-        TEST(a_member_tells_whom_it_does_not_hear),
-        TEST(without_privileges_hello_tells_something),
-        TEST(our_own_trouble_is_no_evidence),
-        TEST(a_region_needs_one_that_could_be_elected),
-        TEST(the_canary),
-        TEST(the_rate_of_writes),
-        TEST(a_rate_that_is_not_told),
-        TEST(a_count_that_hangs),
-        TEST(a_new_place_keeps_what_is_known),
-        TEST(an_end_in_the_middle_of_a_round),
-    };
-    return cmocka_run_group_tests_name("probe mongo", tests, NULL, NULL);
+/* Only a status about the same config tells which members were just added and don't vote yet. */
+TEST(a_config_is_taken_with_a_status_that_is_as_new, setup, teardown) {
+    configure();
+    run_rounds(2);
+    fake.members[1].mode = fake.members[2].mode = FAKE_REFUSED;
+    fake.version = 2;
+    fake.changes_before_config = true;
+    run_rounds(1);
+    assert_int_equal(fake.version, 3);
+    assert_int_equal(facts_now().config_version, 1);
+    run_rounds(1);
+    assert_int_equal(facts_now().config_version, 3);
 }

@@ -39,8 +39,7 @@ static uint32_t count_answering(void) {
     return count;
 }
 
-static void members_are_reached_by_their_outside_names(void **state) {
-    (void)state;
+TEST(members_are_reached_by_their_outside_names, setup, teardown) {
     add_horizons(MONGO_RESULT_DNS, MONGO_RESULT_OK);
     fake.is_seeded_outside = true;
     (void)TEXT_COPY(scene.spec->services[0].mongo.write_check, "db.noctua");
@@ -61,8 +60,7 @@ static void members_are_reached_by_their_outside_names(void **state) {
     assert_int_equal(scene.last[EU].code, PROBE_AUTH);
 }
 
-static void each_member_has_its_own_side(void **state) {
-    (void)state;
+TEST(each_member_has_its_own_side, setup, teardown) {
     add_horizons(MONGO_RESULT_OK, MONGO_RESULT_OK);
     fake.members[1].by_host = MONGO_RESULT_DNS;
     configure();
@@ -78,8 +76,7 @@ static void each_member_has_its_own_side(void **state) {
     assert_null(probe_mongo_addresses(scene.watch, "shop"));
 }
 
-static void a_name_that_hangs_undoes_no_answer(void **state) {
-    (void)state;
+TEST(a_name_that_hangs_undoes_no_answer, setup, teardown) {
     add_horizons(MONGO_RESULT_TIMEOUT, MONGO_RESULT_OK);
     fake.is_seeded_outside = true;
     configure();
@@ -90,8 +87,7 @@ static void a_name_that_hangs_undoes_no_answer(void **state) {
     assert_int_equal(scene.last[EAST].code, PROBE_OK);
 }
 
-static void another_member_answers_for_nobody(void **state) {
-    (void)state;
+TEST(another_member_answers_for_nobody, setup, teardown) {
     add_horizons(MONGO_RESULT_OK, MONGO_RESULT_OK);
     fake.members[1].outside_leads_to = &fake.members[2];
     configure();
@@ -104,8 +100,7 @@ static void another_member_answers_for_nobody(void **state) {
     assert_string_equal(address_book_address(book, "db-2:27017"), "db-2:27017");
 }
 
-static void the_name_that_worked_speaks_for_a_failed_member(void **state) {
-    (void)state;
+TEST(the_name_that_worked_speaks_for_a_failed_member, setup, teardown) {
     add_horizons(MONGO_RESULT_OK, MONGO_RESULT_AUTH);
     fake.members[2].by_host = MONGO_RESULT_REFUSED;
     configure();
@@ -117,8 +112,7 @@ static void the_name_that_worked_speaks_for_a_failed_member(void **state) {
 }
 
 /* From MongoDB 4.4 on, each election raises the config's term. */
-static void a_new_term_of_the_config_costs_no_round(void **state) {
-    (void)state;
+TEST(a_new_term_of_the_config_costs_no_round, setup, teardown) {
     for (uint32_t i = 0; i < fake.member_count; i++) {
         fake.members[i].config_term = 7;
     }
@@ -135,8 +129,7 @@ static void a_new_term_of_the_config_costs_no_round(void **state) {
 }
 
 /* A leader inside stored the roster. The only member of the `uri` is dead. */
-static void the_roster_serves_the_other_side(void **state) {
-    (void)state;
+TEST(the_roster_serves_the_other_side, setup, teardown) {
     add_horizons(MONGO_RESULT_OK, MONGO_RESULT_DNS);
     restart();
     add_horizons(MONGO_RESULT_DNS, MONGO_RESULT_OK);
@@ -150,8 +143,7 @@ static void the_roster_serves_the_other_side(void **state) {
     assert_int_equal(count_answering(), 2);
 }
 
-static void silence_counts_by_the_roster(void **state) {
-    (void)state;
+TEST(silence_counts_by_the_roster, setup, teardown) {
     fake.members[2].priority = 0;
     restart();
     set_all(FAKE_REFUSED);
@@ -169,7 +161,7 @@ static void silence_counts_by_the_roster(void **state) {
 }
 
 /* The east's member is dead in every row. */
-static void a_wrong_setup_counts_against_nobody(void **state) {
+TEST(a_wrong_setup_counts_against_nobody, setup, teardown) {
     static const struct {
         enum mongo_result east, west;
         enum probe_result_code code;
@@ -183,7 +175,6 @@ static void a_wrong_setup_counts_against_nobody(void **state) {
         {MONGO_RESULT_DNS, MONGO_RESULT_DNS, PROBE_NOT_READ},
         {MONGO_RESULT_REFUSED, MONGO_RESULT_DNS, PROBE_REFUSED},
     };
-    (void)state;
     restart();
     set_all(FAKE_REFUSED);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
@@ -195,28 +186,11 @@ static void a_wrong_setup_counts_against_nobody(void **state) {
     }
 }
 
-static void a_roster_of_level_3_gives_no_vote(void **state) {
+TEST(a_roster_of_level_3_gives_no_vote, setup, teardown) {
     static const struct roster roster = {.set_name = "rs0", .hosts = {"db-1:27017", "db-2:27017"}};
-    (void)state;
     set_all(FAKE_REFUSED);
     configure();
     probe_mongo_add_roster(scene.watch, 0, &roster);
     run_rounds(1);
     assert_int_equal(scene.last[EAST].code, PROBE_NOT_READ);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(members_are_reached_by_their_outside_names),
-        TEST(each_member_has_its_own_side),
-        TEST(a_name_that_hangs_undoes_no_answer),
-        TEST(another_member_answers_for_nobody),
-        TEST(the_name_that_worked_speaks_for_a_failed_member),
-        TEST(a_new_term_of_the_config_costs_no_round),
-        TEST(the_roster_serves_the_other_side),
-        TEST(silence_counts_by_the_roster),
-        TEST(a_wrong_setup_counts_against_nobody),
-        TEST(a_roster_of_level_3_gives_no_vote),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* Names: resolved off the loop, with a bound, and without harm to others. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "scene.h"
 
@@ -29,8 +25,7 @@ static struct probe_engine_stats stats_now(void) {
     return stats;
 }
 
-static void test_answers(void **state) {
-    (void)state;
+TEST(test_answers) {
     open_all();
     struct probe_target targets[] = {
         scene_target(PROBE_TYPE_HTTP, "good", "http://good.test:%u/", server.port),
@@ -55,8 +50,7 @@ static void test_answers(void **state) {
     close_all();
 }
 
-static void test_lookups_are_shared_and_kept(void **state) {
-    (void)state;
+TEST(test_lookups_are_shared_and_kept) {
     open_all();
     struct probe_target targets[20];
     for (size_t i = 0; i < ARRAY_LENGTH(targets); i++) {
@@ -74,8 +68,7 @@ static void test_lookups_are_shared_and_kept(void **state) {
 
 /* Six names hang: more than there are threads. They time out; a literal is never touched; a good
  * name is back as soon as the stuck threads have their substitutes. */
-static void test_hanging_names(void **state) {
-    (void)state;
+TEST(test_hanging_names) {
     open_all();
     struct probe_target targets[8];
     for (size_t i = 0; i < 6; i++) {
@@ -110,8 +103,7 @@ static void test_hanging_names(void **state) {
 }
 
 /* However many hang: the number of threads has an end, and closing doesn't wait for them. */
-static void test_threads_are_bounded(void **state) {
-    (void)state;
+TEST(test_threads_are_bounded) {
     enum { HOSTS = 40, THREAD_MAX = 16 };
     open_all();
     struct probe_target targets[HOSTS];
@@ -133,8 +125,7 @@ static void test_threads_are_bounded(void **state) {
 }
 
 /* The answer that came too late for its probe serves the next one. */
-static void test_late_answer_is_kept(void **state) {
-    (void)state;
+TEST(test_late_answer_is_kept) {
     open_all();
     struct probe_target target =
         scene_target(PROBE_TYPE_TCP, "late", "tcp://hang.test:%u", server.port);
@@ -153,8 +144,7 @@ static void test_late_answer_is_kept(void **state) {
 }
 
 /* The real resolver, for the one name that every machine has. */
-static void test_localhost(void **state) {
-    (void)state;
+TEST(test_localhost) {
     scene_open(&scene);
     scene.options.resolve = NULL;
     scene_open_engine(&scene);
@@ -167,16 +157,4 @@ static void test_localhost(void **state) {
     SCENE_WAIT(&scene, scene_has_code(&scene, "http", PROBE_OK));
     SCENE_WAIT(&scene, scene_has_code(&scene, "tcp", PROBE_OK));
     close_all();
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_lookups_are_shared_and_kept),
-        cmocka_unit_test(test_hanging_names),
-        cmocka_unit_test(test_threads_are_bounded),
-        cmocka_unit_test(test_late_answer_is_kept),
-        cmocka_unit_test(test_localhost),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

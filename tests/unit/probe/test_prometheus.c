@@ -1,12 +1,8 @@
 /* What the answers of Prometheus say of a region. */
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "prometheus.h"
 
@@ -15,7 +11,7 @@
 #define SERIES(value) "{\"metric\":{},\"value\":[1795403261.2,\"" value "\"]}"
 #define VECTOR(series) ANSWER("vector", series)
 
-static void test_answers(void **state) {
+TEST(test_answers) {
     static const struct probe_query query = {"q", .above = 0.2, .below = 0};
     static const struct {
         const char *body;
@@ -40,7 +36,6 @@ static void test_answers(void **state) {
         {"<html>Sign in</html>", PROBE_BAD_ANSWER},
         {"", PROBE_BAD_ANSWER},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         enum probe_result_code code = prometheus_judge(&query, rows[i].body, strlen(rows[i].body));
         if (code != rows[i].code) {
@@ -49,15 +44,13 @@ static void test_answers(void **state) {
     }
 }
 
-static void test_a_missing_bound_fails_nothing(void **state) {
+TEST(test_a_missing_bound_fails_nothing) {
     static const struct probe_query query = {"q", .above = INFINITY, .below = 1};
     static const char body[] = VECTOR(SERIES("+Inf"));
-    (void)state;
     assert_int_equal(prometheus_judge(&query, body, strlen(body)), PROBE_OK);
 }
 
-static void test_only_a_value_counts_against_the_region(void **state) {
-    (void)state;
+TEST(test_only_a_value_counts_against_the_region) {
     for (int code = 0; code < PROBE_RESULT_COUNT; code++) {
         enum probe_result_code counted = prometheus_code((enum probe_result_code)code, 503);
         assert_int_equal(probe_result_kind(counted) == PROBE_KIND_FAIL, code == PROBE_THRESHOLD);
@@ -67,13 +60,4 @@ static void test_only_a_value_counts_against_the_region(void **state) {
     assert_int_equal(prometheus_code(PROBE_STATUS, 401), PROBE_AUTH);
     assert_int_equal(prometheus_code(PROBE_STATUS, 404), PROBE_BAD_ANSWER);
     assert_int_equal(prometheus_code(PROBE_STATUS, 503), PROBE_NO_ANSWER);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_a_missing_bound_fails_nothing),
-        cmocka_unit_test(test_only_a_value_counts_against_the_region),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

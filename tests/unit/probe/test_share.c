@@ -1,11 +1,6 @@
 /* A check's share of failures, and what it adds to the opinion. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "probe/debounce.h"
 
 #define INTERVAL_MS 2000
@@ -49,8 +44,7 @@ static struct probe_opinion opinion(void) {
     return formed;
 }
 
-static void test_errors_begin_at_the_limit_and_end_at_half(void **state) {
-    (void)state;
+TEST(test_errors_begin_at_the_limit_and_end_at_half) {
     begin(0);
     feed("+", 60);
     feed("++-", 11);
@@ -67,8 +61,7 @@ static void test_errors_begin_at_the_limit_and_end_at_half(void **state) {
     assert_int_equal(opinion().value, OPINION_UP);
 }
 
-static void test_one_outage_is_no_errors(void **state) {
-    (void)state;
+TEST(test_one_outage_is_no_errors) {
     for (uint32_t length = 1; length < 130; length++) {
         begin(20);
         feed("+", 7);
@@ -82,9 +75,8 @@ static void test_one_outage_is_no_errors(void **state) {
 
 /* Whatever their lengths and their distance, and also with the lowest limit that a spec may have.
  */
-static void test_two_outages_are_no_errors(void **state) {
+TEST(test_two_outages_are_no_errors) {
     static const uint32_t percents[] = {0, 20, 6};
-    (void)state;
     for (size_t p = 0; p < sizeof percents / sizeof percents[0]; p++) {
         for (uint32_t shape = 0; shape < 12 * 12 * 12; shape++) {
             begin(percents[p]);
@@ -100,16 +92,14 @@ static void test_two_outages_are_no_errors(void **state) {
     }
 }
 
-static void test_a_few_failures_beside_two_outages_are_no_errors(void **state) {
-    (void)state;
+TEST(test_a_few_failures_beside_two_outages_are_no_errors) {
     begin(20);
     feed("+-++++------------++++-+++------------+++-+++-++", 1);
     assert_int_equal(opinion().errors, ERRORS_FEW);
 }
 
 /* Each outage is shorter than `confirm`, so only the share can move the service. */
-static void test_outages_that_go_on_are_errors(void **state) {
-    (void)state;
+TEST(test_outages_that_go_on_are_errors) {
     begin(20);
     feed("--------------++++++++++++++", 3);
     for (uint32_t i = 0; i < 10; i++) {
@@ -122,8 +112,7 @@ static void test_outages_that_go_on_are_errors(void **state) {
     assert_int_equal(opinion().errors, ERRORS_FEW);
 }
 
-static void test_errors_end_when_no_probe_fails_any_more(void **state) {
-    (void)state;
+TEST(test_errors_end_when_no_probe_fails_any_more) {
     begin(20);
     feed("++++------------", 4);
     feed("+", 29);
@@ -135,8 +124,7 @@ static void test_errors_end_when_no_probe_fails_any_more(void **state) {
     assert_int_equal(opinion().errors_percent, 1);
 }
 
-static void test_the_last_failures_are_cited_while_the_share_lasts(void **state) {
-    (void)state;
+TEST(test_the_last_failures_are_cited_while_the_share_lasts) {
     begin(20);
     feed("+-+", 20);
     assert_int_equal(opinion().errors, ERRORS_TOO_MANY);
@@ -148,8 +136,7 @@ static void test_the_last_failures_are_cited_while_the_share_lasts(void **state)
     assert_false(opinion().has_evidence);
 }
 
-static void test_a_death_ends_the_call_for_a_better_region(void **state) {
-    (void)state;
+TEST(test_a_death_ends_the_call_for_a_better_region) {
     begin(20);
     feed("++-", 20);
     feed("-", 60);
@@ -158,10 +145,9 @@ static void test_a_death_ends_the_call_for_a_better_region(void **state) {
 }
 
 /* As the check `mongo` with `steer: none`, when the set loses its primary again and again. */
-static void test_a_common_check_never_votes_against_a_region(void **state) {
+TEST(test_a_common_check_never_votes_against_a_region) {
     const struct probe_opinion_check common = {"mongo", true, true, &check};
     struct probe_opinion formed;
-    (void)state;
     begin(20);
     feed("++-", 20);
     probe_opinion_form(&common, 1, &formed);
@@ -174,8 +160,7 @@ static void test_a_common_check_never_votes_against_a_region(void **state) {
     assert_false(formed.has_evidence);
 }
 
-static void test_a_node_that_cannot_probe_forgets(void **state) {
-    (void)state;
+TEST(test_a_node_that_cannot_probe_forgets) {
     begin(20);
     feed("++-", 20);
     feed("0", PROBE_VOID_MAX);
@@ -184,8 +169,7 @@ static void test_a_node_that_cannot_probe_forgets(void **state) {
     assert_int_equal(opinion().errors_day_percent, 33);
 }
 
-static void test_the_worst_share_lasts_a_day(void **state) {
-    (void)state;
+TEST(test_the_worst_share_lasts_a_day) {
     begin(0);
     feed("-+++", 15);
     feed("+", 60);
@@ -196,21 +180,4 @@ static void test_the_worst_share_lasts_a_day(void **state) {
     now_ms += HOUR_MS;
     feed("+", 1);
     assert_int_equal(probe_share_day_percent(&check.share), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_errors_begin_at_the_limit_and_end_at_half),
-        cmocka_unit_test(test_one_outage_is_no_errors),
-        cmocka_unit_test(test_two_outages_are_no_errors),
-        cmocka_unit_test(test_a_few_failures_beside_two_outages_are_no_errors),
-        cmocka_unit_test(test_outages_that_go_on_are_errors),
-        cmocka_unit_test(test_errors_end_when_no_probe_fails_any_more),
-        cmocka_unit_test(test_the_last_failures_are_cited_while_the_share_lasts),
-        cmocka_unit_test(test_a_death_ends_the_call_for_a_better_region),
-        cmocka_unit_test(test_a_common_check_never_votes_against_a_region),
-        cmocka_unit_test(test_a_node_that_cannot_probe_forgets),
-        cmocka_unit_test(test_the_worst_share_lasts_a_day),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

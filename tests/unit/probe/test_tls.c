@@ -1,14 +1,11 @@
 /* HTTPS checks: whom they trust, what they present, what name they ask for. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
+#include "test.h"
 #include <openssl/pem.h>
 
 #include "base/text.h"
@@ -199,16 +196,14 @@ static void run_row(const struct row *row) {
     tls_server_stop(&server);
 }
 
-static void test_rows(void **state) {
-    (void)state;
+TEST(test_rows) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         run_row(&rows[i]);
     }
 }
 
 /* What a person puts right counts at the next probe, without a restart. */
-static void test_key_written_anew(void **state) {
-    (void)state;
+TEST(test_key_written_anew) {
     struct tls_server server = {.stem = "good", .client_ca = "ca.pem"};
     scene_open(&scene);
     scene_open_engine(&scene);
@@ -231,8 +226,7 @@ static void test_key_written_anew(void **state) {
     assert_int_equal(unlink("now.key"), 0);
 }
 
-static void test_no_tls(void **state) {
-    (void)state;
+TEST(test_no_tls) {
     struct tls_server plain = {.stem = "good", .plain = true};
     struct tls_server silent = {.stem = "good", .silent = true};
     scene_open(&scene);
@@ -256,8 +250,7 @@ static void test_no_tls(void **state) {
 
 /* Two regions under one server name and port, kept alive in one shard: each check must reach its
  * own region. */
-static void test_one_name_two_regions(void **state) {
-    (void)state;
+TEST(test_one_name_two_regions) {
     struct tls_server east = {.stem = "local", .keeps = true};
     struct tls_server west = {.stem = "local", .keeps = true};
     scene_open(&scene);
@@ -294,11 +287,5 @@ static void test_one_name_two_regions(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
-        cmocka_unit_test(test_key_written_anew),
-        cmocka_unit_test(test_no_tls),
-        cmocka_unit_test(test_one_name_two_regions),
-    };
-    return cmocka_run_group_tests(tests, make_files, remove_files);
+    return test_run_all(make_files, remove_files);
 }

@@ -123,3 +123,8 @@ void assert_gone(pid_t pid) {
     }
     fail_msg("process %d is still there", (int)pid);
 }
+
+/* A runner is this same executable, started again with other arguments. */
+int main(int argc, char **argv) {
+    return program_is_runner(argv) ? program_run(argc, argv) : test_run_all(NULL, NULL);
+}

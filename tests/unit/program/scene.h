@@ -3,15 +3,11 @@
 #ifndef TEST_PROGRAM_SCENE_H
 #define TEST_PROGRAM_SCENE_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "program/program.h"
 
@@ -43,14 +39,6 @@ void run(const char *text, uint32_t timeout_ms);
 /* Waits until none of that id is left (a zombie that nobody reaps counts as gone). */
 void assert_gone(pid_t pid);
 
-#define SCENE_TEST(name) cmocka_unit_test_setup_teardown(name, scene_set_up, scene_tear_down)
-#define SCENE_MAIN(...)                                                                            \
-    int main(int argc, char **argv) {                                                              \
-        if (program_is_runner(argv)) {                                                             \
-            return program_run(argc, argv);                                                        \
-        }                                                                                          \
-        const struct CMUnitTest tests[] = {__VA_ARGS__};                                           \
-        return cmocka_run_group_tests(tests, NULL, NULL);                                          \
-    }
+#define SCENE scene_set_up, scene_tear_down
 
 #endif

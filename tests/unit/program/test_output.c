@@ -17,8 +17,7 @@ static const char *read_output(const char *id) {
     return output.data == NULL ? "" : output.data;
 }
 
-static void test_all_of_it_is_kept(void **state) {
-    (void)state;
+TEST(test_all_of_it_is_kept, SCENE) {
     run("seq 100000; printf 'a\\033[1m\\0b\\377\\n' >&2", LONG_MS);
     const char *line = read_output(ID);
     for (long i = 1; i <= 100000; i++) {
@@ -32,8 +31,7 @@ static void test_all_of_it_is_kept(void **state) {
                      ERROR_NOT_FOUND);
 }
 
-static void test_the_middle_is_left_out(void **state) {
-    (void)state;
+TEST(test_the_middle_is_left_out, SCENE) {
     run("seq 1000000", LONG_MS); /* 6,888,896 bytes */
     const char *text = read_output(ID);
     assert_true(output.size_bytes <= PROGRAM_WHOLE_OUTPUT_BYTES);
@@ -60,9 +58,8 @@ static uint64_t folder_bytes(void) {
     return total;
 }
 
-static void test_the_oldest_output_makes_room(void **state) {
+TEST(test_the_oldest_output_makes_room, SCENE) {
     char path[160];
-    (void)state;
     run("seq 100000", LONG_MS);
     (void)snprintf(path, sizeof path, "%s/output/nocturnal~3.r7~2", scene.data);
     assert_int_equal(utimes(path, (const struct timeval[]){{.tv_sec = 1}, {.tv_sec = 1}}), 0);
@@ -80,9 +77,8 @@ static void test_the_oldest_output_makes_room(void **state) {
     assert_true(is_tail);
 }
 
-static void test_a_new_folder_proves_nothing_of_earlier_boots(void **state) {
+TEST(test_a_new_folder_proves_nothing_of_earlier_boots, SCENE) {
     char folder[128], moved[128];
-    (void)state;
     assert_int_equal(program_records_since(scene.data, 3), 3);
     assert_int_equal(program_records_since(scene.data, 4), 3);
     (void)snprintf(folder, sizeof folder, "%s/programs", scene.data);
@@ -91,7 +87,3 @@ static void test_a_new_folder_proves_nothing_of_earlier_boots(void **state) {
     assert_int_equal(program_records_since(scene.data, 5), 5);
     assert_int_equal(program_records_since(folder + 1, 5), UINT64_MAX); /* no such directory */
 }
-
-SCENE_MAIN(SCENE_TEST(test_all_of_it_is_kept), SCENE_TEST(test_the_middle_is_left_out),
-           SCENE_TEST(test_the_oldest_output_makes_room),
-           SCENE_TEST(test_a_new_folder_proves_nothing_of_earlier_boots))

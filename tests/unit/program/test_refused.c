@@ -15,8 +15,7 @@ static void assert_refused(const char *command, enum error_code code, const char
     assert_int_equal(scene.report.state, PROGRAM_NONE);
 }
 
-static void test_commands(void **state) {
-    (void)state;
+TEST(test_commands, SCENE) {
     char text[PROGRAM_COMMAND_SIZE + 1];
     write_script("good", "exit 0");
     memset(text, 'x', sizeof text - 1);
@@ -33,8 +32,7 @@ static void test_commands(void **state) {
     assert_int_equal(start(ID, "good", 0), ERROR_INVALID);
 }
 
-static void test_files(void **state) {
-    (void)state;
+TEST(test_files, SCENE) {
     char path[128];
     write_file("programs/plain", "#!/bin/sh\n", 0644);
     write_file("programs/group", "#!/bin/sh\n", 0775);
@@ -55,8 +53,7 @@ static void test_files(void **state) {
 }
 
 /* Whoever may write above it can put another directory in its place. */
-static void test_directories(void **state) {
-    (void)state;
+TEST(test_directories, SCENE) {
     write_script("good", "exit 0");
     assert_int_equal(chmod(scene.programs, 01777), 0);
     assert_refused("good", ERROR_REFUSED, "/programs: chmod go-w");
@@ -68,8 +65,7 @@ static void test_directories(void **state) {
     assert_int_equal(program_check("/nonexistent", "good", &scene.error), ERROR_NOT_FOUND);
 }
 
-static void test_ids(void **state) {
-    (void)state;
+TEST(test_ids, SCENE) {
     static const char *const ids[] = {"", "../x", ".x", "a b", "a~b", "a\nb"};
     write_script("good", "exit 0");
     for (size_t i = 0; i < ARRAY_LENGTH(ids); i++) {
@@ -80,8 +76,7 @@ static void test_ids(void **state) {
 }
 
 /* A limit on the size of files stands for a disk that takes a part of the record. */
-static void test_no_room_for_the_result(void **state) {
-    (void)state;
+TEST(test_no_room_for_the_result, SCENE) {
     struct rlimit before, small;
     char left[128];
     write_script("good", "exit 0");
@@ -98,12 +93,8 @@ static void test_no_room_for_the_result(void **state) {
 }
 
 /* "Never started" would be a wrong answer from a disk that isn't mounted. */
-static void test_no_data(void **state) {
-    (void)state;
+TEST(test_no_data, SCENE) {
     assert_int_equal(program_look("/nonexistent", ID, &scene.report, &scene.error), ERROR_IO);
     write_file("data/programs", "a file", 0600);
     assert_int_equal(program_look(scene.data, ID, &scene.report, &scene.error), ERROR_IO);
 }
-
-SCENE_MAIN(SCENE_TEST(test_commands), SCENE_TEST(test_files), SCENE_TEST(test_directories),
-           SCENE_TEST(test_ids), SCENE_TEST(test_no_room_for_the_result), SCENE_TEST(test_no_data))

@@ -21,8 +21,7 @@ static pid_t read_pid(const char *path) {
     return (pid_t)strtol(line, NULL, 10);
 }
 
-static void test_what_it_gets(void **state) {
-    (void)state;
+TEST(test_what_it_gets, SCENE) {
     int open_here = open("/dev/null", O_RDONLY); /* without O_CLOEXEC */
     assert_true(open_here >= 0);
     assert_int_equal(setenv("NOCTUA_TEST_SECRET", "s3cret", 1), 0);
@@ -43,8 +42,7 @@ static void test_what_it_gets(void **state) {
     assert_non_null(strstr(scene.report.output, "\n/\n2 a  b $HOME\n4\nsignals\ngroup\n"));
 }
 
-static void test_ends(void **state) {
-    (void)state;
+TEST(test_ends, SCENE) {
     run("echo no backup >&2; exit 3", LONG_MS);
     assert_ended(PROGRAM_EXITED, 3, "ended with status 3");
     assert_string_equal(scene.report.output, "no backup\n");
@@ -58,8 +56,7 @@ static void test_ends(void **state) {
     assert_ended(PROGRAM_KILLED, SIGKILL, "ended by signal 9 (Killed)");
 }
 
-static void test_no_interpreter(void **state) {
-    (void)state;
+TEST(test_no_interpreter, SCENE) {
     write_file("programs/script", "echo hello\n", 0755);
     assert_int_equal(start("x/1.r1/1", "script", LONG_MS), ERROR_OK);
     wait_for_end("x/1.r1/1");
@@ -74,8 +71,7 @@ static void test_no_interpreter(void **state) {
 }
 
 /* They get the time that a program has after its SIGTERM, and use it. */
-static void test_children_are_left_behind(void **state) {
-    (void)state;
+TEST(test_children_are_left_behind, SCENE) {
     char line[32];
     write_script("child", "trap 'echo done >$0.done; exit' TERM; echo $$ >$0.pid\n"
                           "while :; do sleep 0.05; done");
@@ -86,16 +82,14 @@ static void test_children_are_left_behind(void **state) {
     assert_gone(read_pid("programs/child.pid"));
 }
 
-static void test_it_never_ends(void **state) {
-    (void)state;
+TEST(test_it_never_ends, SCENE) {
     run("echo $$ >$0.pid; echo waits; sleep 1000; echo never", 300);
     assert_ended(PROGRAM_TIMED_OUT, 0, "took too long and was ended");
     assert_string_equal(scene.report.output, "waits\n");
     assert_gone(read_pid("programs/script.pid"));
 }
 
-static void test_it_ignores_signals(void **state) {
-    (void)state;
+TEST(test_it_ignores_signals, SCENE) {
     run("trap '' TERM HUP INT; timeout 999 sleep 999 & echo $! >$0.child; echo $$ >$0.pid\n"
         "while :; do sleep 0.05; done",
         300);
@@ -104,15 +98,13 @@ static void test_it_ignores_signals(void **state) {
     assert_gone(read_pid("programs/script.child"));
 }
 
-static void test_it_closes_its_descriptors(void **state) {
-    (void)state;
+TEST(test_it_closes_its_descriptors, SCENE) {
     run("echo before; exec <&- >&- 2>&-; sleep 0.2; exit 5", LONG_MS);
     assert_ended(PROGRAM_EXITED, 5, "ended with status 5");
     assert_string_equal(scene.report.output, "before\n");
 }
 
-static void test_much_output(void **state) {
-    (void)state;
+TEST(test_much_output, SCENE) {
     char line[64];
     run("dd if=/dev/zero bs=1M count=1000 2>/dev/null; printf '\\na\\033[1mb\\377\\r\\n\\n'",
         LONG_MS);
@@ -123,8 +115,7 @@ static void test_much_output(void **state) {
     assert_string_equal(program_last_line(&scene.report, line, 4), "a?[");
 }
 
-static void test_a_cut_character(void **state) {
-    (void)state;
+TEST(test_a_cut_character, SCENE) {
     /* 4098 bytes of characters that have three, in one piece: the first that is kept is cut. */
     char text[1366 * 3 + 1] = "";
     for (size_t i = 0; i + 3 < sizeof text; i += 3) {
@@ -134,8 +125,3 @@ static void test_a_cut_character(void **state) {
     run("cat ${0%/*}/text", LONG_MS);
     assert_string_equal(scene.report.output, text + 3);
 }
-
-SCENE_MAIN(SCENE_TEST(test_what_it_gets), SCENE_TEST(test_ends), SCENE_TEST(test_no_interpreter),
-           SCENE_TEST(test_children_are_left_behind), SCENE_TEST(test_it_never_ends),
-           SCENE_TEST(test_it_ignores_signals), SCENE_TEST(test_it_closes_its_descriptors),
-           SCENE_TEST(test_much_output), SCENE_TEST(test_a_cut_character))

@@ -47,8 +47,7 @@ static void assert_started_once(void) {
     assert_string_equal(starts, "started\n");
 }
 
-static void test_the_starter_is_killed(void **state) {
-    (void)state;
+TEST(test_the_starter_is_killed, SCENE) {
     char line[32];
     write_script("script", COUNT_STARTS "echo step 1; echo step 2\n" UNTIL_ALLOWED "echo step 3");
     assert_int_equal(start_and_die(ID, "script"), ERROR_OK);
@@ -63,8 +62,7 @@ static void test_the_starter_is_killed(void **state) {
     assert_started_once();
 }
 
-static void test_many_start_it_at_once(void **state) {
-    (void)state;
+TEST(test_many_start_it_at_once, SCENE) {
     enum { STARTERS = 8 };
     pid_t starters[STARTERS];
     int started = 0;
@@ -89,8 +87,7 @@ static void test_many_start_it_at_once(void **state) {
 }
 
 /* The mark is there, and nobody holds it: as after a crash before the start, or a reboot. */
-static void test_marked_and_not_begun(void **state) {
-    (void)state;
+TEST(test_marked_and_not_begun, SCENE) {
     char text[PROGRAM_WORDS_SIZE];
     int fd = -1;
     write_script("script", COUNT_STARTS);
@@ -115,8 +112,7 @@ static pid_t runner_of(const char *id) {
     return record.runner;
 }
 
-static void test_the_runner_is_killed(void **state) {
-    (void)state;
+TEST(test_the_runner_is_killed, SCENE) {
     char line[32];
     write_script("script", "echo working; echo $$ >$0.pid; exec sleep 1000");
     assert_int_equal(start(ID, "script", LONG_MS), ERROR_OK);
@@ -130,8 +126,7 @@ static void test_the_runner_is_killed(void **state) {
     assert_gone((pid_t)strtol(line, NULL, 10)); /* or it would run on without a timeout */
 }
 
-static void test_stop(void **state) {
-    (void)state;
+TEST(test_stop, SCENE) {
     char text[PROGRAM_WORDS_SIZE];
     assert_int_equal(program_stop(scene.data, ID, &scene.error), ERROR_NOT_FOUND);
     write_script("script",
@@ -147,8 +142,7 @@ static void test_stop(void **state) {
 }
 
 /* What a power cut can leave of a result: half of it. */
-static void test_half_a_result(void **state) {
-    (void)state;
+TEST(test_half_a_result, SCENE) {
     char path[192];
     run("echo hello", LONG_MS);
     assert_true(program_succeeded(&scene.report));
@@ -159,8 +153,7 @@ static void test_half_a_result(void **state) {
     assert_int_equal(start(ID, "script", LONG_MS), ERROR_EXISTS);
 }
 
-static void test_old_results(void **state) {
-    (void)state;
+TEST(test_old_results, SCENE) {
     enum { COUNT = 1004, HELD = 1 };
     const time_t now = time(NULL), day = 24 * 60 * 60;
     char path[192];
@@ -188,7 +181,3 @@ static void test_old_results(void **state) {
     (void)snprintf(path, sizeof path, "%s/data/programs/old~1", scene.root);
     assert_int_equal(access(path, F_OK), -1);
 }
-
-SCENE_MAIN(SCENE_TEST(test_the_starter_is_killed), SCENE_TEST(test_many_start_it_at_once),
-           SCENE_TEST(test_marked_and_not_begun), SCENE_TEST(test_the_runner_is_killed),
-           SCENE_TEST(test_stop), SCENE_TEST(test_half_a_result), SCENE_TEST(test_old_results))

@@ -4,15 +4,11 @@
  *     replica-bench [outstanding [seconds]]      (64, 5)
  */
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/log.h"
 #include "group.h"
 #include "io_destroy.h"

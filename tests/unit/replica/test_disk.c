@@ -3,9 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +12,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "group.h"
 #include "replica_private.h"
@@ -105,10 +101,9 @@ static void propose_one(struct group *group, uint32_t node, struct group_outcome
     replica_propose(group->nodes[node].replica, &command, group_on_proposed, outcome);
 }
 
-static void test_leader_cannot_append(void **state) {
+TEST(test_leader_cannot_append) {
     struct group group;
     struct group_outcome outcome = {0};
-    (void)state;
     begin(&group);
     uint32_t leader = group_wait_leader(&group);
     group.nodes[leader].replica->disk.append = failing_append;
@@ -119,9 +114,8 @@ static void test_leader_cannot_append(void **state) {
     group_finish(&group);
 }
 
-static void test_follower_cannot_append(void **state) {
+TEST(test_follower_cannot_append) {
     struct group group;
-    (void)state;
     begin(&group);
     uint32_t follower = (group_wait_leader(&group) + 1) % 3;
     group.nodes[follower].replica->disk.append = failing_append;
@@ -130,8 +124,7 @@ static void test_follower_cannot_append(void **state) {
     group_finish(&group);
 }
 
-static void test_term_or_vote_cannot_be_stored(void **state) {
-    (void)state;
+TEST(test_term_or_vote_cannot_be_stored) {
     for (int round = 0; round < 2; round++) {
         struct group group;
         begin(&group);
@@ -153,9 +146,8 @@ static void test_term_or_vote_cannot_be_stored(void **state) {
     }
 }
 
-static void test_snapshot_cannot_be_written(void **state) {
+TEST(test_snapshot_cannot_be_written) {
     struct group group;
-    (void)state;
     begin(&group);
     uint32_t follower = (group_wait_leader(&group) + 1) % 3;
     struct replica *replica = group.nodes[follower].replica;
@@ -170,9 +162,8 @@ static void test_snapshot_cannot_be_written(void **state) {
 }
 
 /* As raft_uv does it: the write fails, nobody is told. */
-static void test_write_that_never_ends(void **state) {
+TEST(test_write_that_never_ends) {
     struct group group;
-    (void)state;
     begin(&group);
     uint32_t follower = (group_wait_leader(&group) + 1) % 3;
     group.nodes[follower].replica->disk.append = hanging_append;
@@ -206,11 +197,10 @@ static void fill_disk(int fd) {
     assert_int_equal(errno, ENOSPC);
 }
 
-static void test_full_disk(void **state) {
+TEST(test_full_disk) {
     struct group group;
     struct error error = {0};
     char filler[PATH_MAX];
-    (void)state;
     group_init(&group, &small_log);
     char *directory = group.nodes[0].directory;
     if (!mount_small_disk(directory)) {
@@ -295,9 +285,8 @@ int statvfs(const char *file, struct statvfs *buf) {
     return status;
 }
 
-static void test_room_for_less_than_a_segment(void **state) {
+TEST(test_room_for_less_than_a_segment) {
     struct group group;
-    (void)state;
     begin(&group);
     uint32_t follower = (group_wait_leader(&group) + 1) % 3;
     (void)text_copy(tight_directory, sizeof tight_directory, group.nodes[follower].directory);
@@ -312,16 +301,7 @@ static void test_room_for_less_than_a_segment(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_leader_cannot_append),
-        cmocka_unit_test(test_follower_cannot_append),
-        cmocka_unit_test(test_term_or_vote_cannot_be_stored),
-        cmocka_unit_test(test_snapshot_cannot_be_written),
-        cmocka_unit_test(test_write_that_never_ends),
-        cmocka_unit_test(test_full_disk),
-        cmocka_unit_test(test_room_for_less_than_a_segment),
-    };
     has_own_mounts = geteuid() == 0 && unshare(CLONE_NEWNS) == 0 &&
                      mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return test_run_all(NULL, NULL);
 }

@@ -1,19 +1,14 @@
 /* Three replicas over real TLS links: election, writes, failover, restart, reports, transfer. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "group.h"
 
-static void test_elects_and_applies_alike(void **state) {
+TEST(test_elects_and_applies_alike) {
     struct group group;
     const struct group_options options = {.count = 3, .tls = true};
-    (void)state;
     group_init(&group, &options);
     group_bootstrap(&group);
     group_start(&group);
@@ -46,20 +41,18 @@ static uint64_t make_group(void) {
 }
 
 /* Else the targets' fences would refuse a group that takes the place of a lost one. */
-static void test_later_group_has_a_higher_incarnation(void **state) {
+TEST(test_later_group_has_a_higher_incarnation) {
     const uint64_t released_max = 0x7fffffff; /* the highest that feature level 1 gave */
-    (void)state;
     uint64_t first = make_group();
     assert_true(first > released_max);
     assert_true(make_group() > first);
 }
 
 /* The others are peers already, and have no vote yet. */
-static void test_lone_voter_leads_again(void **state) {
+TEST(test_lone_voter_leads_again) {
     struct group group;
     const struct group_options options = {.count = 3, .tls = true};
     struct error error;
-    (void)state;
     group_init(&group, &options);
     struct replica_peer self = {.id = group.nodes[0].id};
     assert_true(TEXT_COPY(self.name, group.nodes[0].name));
@@ -84,11 +77,10 @@ static bool follows(struct group *group, void *context) {
     return false;
 }
 
-static void test_next_leader_and_restart(void **state) {
+TEST(test_next_leader_and_restart) {
     struct group group;
     const struct group_options options = {.count = 3, .tls = true};
     struct error error;
-    (void)state;
     group_init(&group, &options);
     group_bootstrap(&group);
     group_start(&group);
@@ -119,11 +111,10 @@ static void test_next_leader_and_restart(void **state) {
 }
 
 /* The election timeout is 3 to 6 s here, so that only a hastened election can be quick. */
-static void test_broken_link_hastens_the_election(void **state) {
+TEST(test_broken_link_hastens_the_election) {
     struct group group;
     const struct group_options options = {
         .count = 3, .tls = true, .heartbeat_ms = 100, .election_ms = 3000};
-    (void)state;
     group_init(&group, &options);
     group_bootstrap(&group);
     group_start(&group);
@@ -161,11 +152,10 @@ static void on_report(void *context, const struct report *report) {
     assert_int_equal(report->sequence, 7);
 }
 
-static void test_reports_reach_the_leader(void **state) {
+TEST(test_reports_reach_the_leader) {
     struct group group;
     const struct group_options options = {.count = 3, .tls = true};
     uint32_t seen = 0;
-    (void)state;
     group_init(&group, &options);
     group_bootstrap(&group);
     group_start(&group);
@@ -200,10 +190,9 @@ static bool is_done(struct group *group, void *context) {
     return ((struct group_outcome *)context)->count > 0;
 }
 
-static void test_transfer_and_barrier(void **state) {
+TEST(test_transfer_and_barrier) {
     struct group group;
     const struct group_options options = {.count = 3, .tls = true};
-    (void)state;
     group_init(&group, &options);
     group_bootstrap(&group);
     group_start(&group);
@@ -232,11 +221,10 @@ static void test_transfer_and_barrier(void **state) {
 }
 
 /* A start that fails half-way leaves nothing behind. */
-static void test_port_is_taken(void **state) {
+TEST(test_port_is_taken) {
     struct group group;
     const struct group_options options = {.count = 3, .tls = true};
     struct error error = {0};
-    (void)state;
     group_init(&group, &options);
     group_bootstrap(&group);
     uint16_t port = group.nodes[0].port;
@@ -248,18 +236,4 @@ static void test_port_is_taken(void **state) {
     assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
     group_write(&group, 10, 1);
     group_finish(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_elects_and_applies_alike),
-        cmocka_unit_test(test_later_group_has_a_higher_incarnation),
-        cmocka_unit_test(test_lone_voter_leads_again),
-        cmocka_unit_test(test_next_leader_and_restart),
-        cmocka_unit_test(test_broken_link_hastens_the_election),
-        cmocka_unit_test(test_reports_reach_the_leader),
-        cmocka_unit_test(test_transfer_and_barrier),
-        cmocka_unit_test(test_port_is_taken),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* The guards that libraft needs from outside, each seen to work. */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "group.h"
 #include "replica_private.h"
 
@@ -31,9 +26,8 @@ static bool holds_one(struct group *group, void *context) {
 }
 
 /* Without the guard the message goes to the library, and is never held. */
-static void test_snapshot_waits_for_our_own(void **state) {
+TEST(test_snapshot_waits_for_our_own) {
     struct group group;
-    (void)state;
     group_init(&group, &small_log);
     group_bootstrap(&group);
     group_start(&group);
@@ -65,10 +59,9 @@ static void test_snapshot_waits_for_our_own(void **state) {
 
 /* The real thing, by chance: a log of 4 entries between snapshots, and followers that fall behind.
  */
-static void test_snapshots_cross(void **state) {
+TEST(test_snapshots_cross) {
     struct group group;
     const struct group_options tiny_log = {.count = 3, .snapshot_threshold = 4};
-    (void)state;
     group_init(&group, &tiny_log);
     group_bootstrap(&group);
     group_start(&group);
@@ -108,10 +101,9 @@ static bool on_success_wire(void *context, uint64_t from, uint64_t to, enum peer
 
 /* Its leader was elected once more meanwhile: without the guard the answer says, in the new term,
  * that the follower has whatever lay on its stack, and the leader counts it for everything. */
-static void test_snapshot_of_an_older_term(void **state) {
+TEST(test_snapshot_of_an_older_term) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct replica *follower = group_open(&group, &small_log, 3, &leader);
     struct heard_success heard = {
         .from = follower->id, .raft = &follower->raft, .last = raft_last_index(&follower->raft)};
@@ -135,10 +127,9 @@ static void test_snapshot_of_an_older_term(void **state) {
 
 /* As to a follower that the leader sends a snapshot: anchored behind what is committed there, with
  * a higher commit index. Without the guard the process ends here. */
-static void test_commit_index_stays(void **state) {
+TEST(test_commit_index_stays) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct replica *follower = group_open(&group, &small_log, 1, &leader);
     raft_index commit_index = raft_commit_index(&follower->raft);
     assert_true(commit_index > 2);
@@ -157,10 +148,9 @@ static void test_commit_index_stays(void **state) {
 
 /* A leader that still has the whole log may send it from the beginning to a node whose own log
  * begins later. Without the guard entry 1 goes in behind the last one, or the process ends. */
-static void test_entries_before_the_log(void **state) {
+TEST(test_entries_before_the_log) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct replica *follower = group_open(&group, &small_log, 20, &leader);
     raft_index last_index = raft_last_index(&follower->raft);
     assert_true(follower->raft.trail.offset > 3);
@@ -187,10 +177,9 @@ static void test_entries_before_the_log(void **state) {
 /* A log whose first entry is right behind what its leader knows of it, as after a restart that has
  * kept more than was acknowledged. Without the guard it refuses what it has acknowledged, and the
  * leader ends. */
-static void test_entries_right_before_the_log(void **state) {
+TEST(test_entries_right_before_the_log) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct replica *follower = group_open(&group, &small_log, 20, &leader);
     cut_off(&group, (leader + 1) % 3, true); /* from here on its log is its own */
     const struct raft_trail *trail = &follower->raft.trail;
@@ -221,10 +210,9 @@ static void test_entries_right_before_the_log(void **state) {
 
 /* A change of the members that comes behind another entry. Without the guard it is noted as that
  * other one, which is never committed as a change. */
-static void test_change_behind_an_entry(void **state) {
+TEST(test_change_behind_an_entry) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct replica *follower = group_open(&group, &small_log, 1, &leader);
     cut_off(&group, (leader + 1) % 3, true); /* from here on its log is its own */
     raft_index last_index = raft_last_index(&follower->raft);
@@ -273,11 +261,10 @@ static void test_change_behind_an_entry(void **state) {
 }
 
 /* Between the application of a change of the members and the step that notes it as committed. */
-static void test_no_snapshot_beside_a_change(void **state) {
+TEST(test_no_snapshot_beside_a_change) {
     struct group group;
     struct raft_buffer *buffers = NULL;
     unsigned count = 0;
-    (void)state;
     group_init(&group, &small_log);
     group_bootstrap(&group);
     group_start(&group);
@@ -328,12 +315,11 @@ static uint64_t slow_lone_write_us(struct group *group, uint32_t heartbeat_ms) {
 /* The guard sets the library's heartbeat to 1 ms; without it a lone write waits for a tick. A busy
  * machine can hide the difference in a round, by writes of its own or by slow ones; a guard that
  * does nothing can't show a factor of four in any. */
-static void test_lone_write_on_an_idle_group(void **state) {
+TEST(test_lone_write_on_an_idle_group) {
     struct group group;
     const struct group_options slow_tick = {
         .count = NODES, .heartbeat_ms = 100, .election_ms = 1000};
     bool shown = false;
-    (void)state;
     group_init(&group, &slow_tick);
     group_bootstrap(&group);
     group_start(&group);
@@ -425,10 +411,9 @@ static bool leads_in_a_later_term(struct group *group, void *context) {
 }
 
 /* A snapshot goes with the term of its own last entry, whichever the library thought of. */
-static void test_snapshot_goes_with_its_own_term(void **state) {
+TEST(test_snapshot_goes_with_its_own_term) {
     struct group group;
     struct sent_snapshot sent = {.over = false};
-    (void)state;
     group_init(&group, &small_log);
     group_bootstrap(&group);
     group_start(&group);
@@ -453,10 +438,9 @@ static void test_snapshot_goes_with_its_own_term(void **state) {
 
 /* The library's want of memory is the end of the process: it would go on with an entry freed twice.
  */
-static void test_library_has_memory_or_ends(void **state) {
+TEST(test_library_has_memory_or_ends) {
     struct group group;
     int status = 0;
-    (void)state;
 #ifdef __SANITIZE_ADDRESS__
     skip(); /* that ends the process itself, for the size, and calls it a finding */
 #endif
@@ -474,21 +458,4 @@ static void test_library_has_memory_or_ends(void **state) {
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
     group_finish(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_snapshot_waits_for_our_own),
-        cmocka_unit_test(test_snapshots_cross),
-        cmocka_unit_test(test_snapshot_of_an_older_term),
-        cmocka_unit_test(test_commit_index_stays),
-        cmocka_unit_test(test_entries_before_the_log),
-        cmocka_unit_test(test_entries_right_before_the_log),
-        cmocka_unit_test(test_change_behind_an_entry),
-        cmocka_unit_test(test_no_snapshot_beside_a_change),
-        cmocka_unit_test(test_snapshot_goes_with_its_own_term),
-        cmocka_unit_test(test_lone_write_on_an_idle_group),
-        cmocka_unit_test(test_library_has_memory_or_ends),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

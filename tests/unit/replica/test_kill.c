@@ -3,11 +3,8 @@
  * process applied and acknowledged is noted in memory that they share and that outlives them.
  *
  * NOCTUA_KILL_ROUNDS=300 for a soak (12 by default). */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "group.h"
@@ -242,7 +238,7 @@ static bool are_alike(void) {
     return true;
 }
 
-static void test_killed_over_and_over(void **state) {
+TEST(test_killed_over_and_over) {
     struct group group;
     const struct group_options options = {.count = NODES,
                                           .tls = true,
@@ -252,7 +248,6 @@ static void test_killed_over_and_over(void **state) {
     const char *rounds_text = getenv("NOCTUA_KILL_ROUNDS");
     uint64_t rounds = 12;
     pid_t pids[NODES];
-    (void)state;
     if (rounds_text != NULL) {
         assert_true(text_to_u64(rounds_text, 1, 100000, &rounds));
     }
@@ -303,11 +298,4 @@ static void test_killed_over_and_over(void **state) {
     }
     group_finish(&group);
     munmap(shared, sizeof *shared);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_killed_over_and_over),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

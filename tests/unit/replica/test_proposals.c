@@ -1,13 +1,9 @@
 /* Every proposal is answered exactly once, whatever happens meanwhile; and each process knows its
  * own. Over the mesh. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "group.h"
 
 #define COUNT 200
@@ -51,12 +47,11 @@ static uint32_t count_code(const struct group_outcome *outcomes, enum error_code
     return count;
 }
 
-static void test_one_turn_shares_entries(void **state) {
+TEST(test_one_turn_shares_entries) {
     struct group group;
     struct group_outcome outcomes[COUNT] = {0};
     struct replica_status before;
     struct replica_status after;
-    (void)state;
     begin(&group);
     uint32_t leader = group_wait_leader(&group);
     replica_read_status(group.nodes[leader].replica, &before);
@@ -75,10 +70,9 @@ static void test_one_turn_shares_entries(void **state) {
     group_finish(&group);
 }
 
-static void test_followers_refuse(void **state) {
+TEST(test_followers_refuse) {
     struct group group;
     struct group_outcome outcomes[COUNT] = {0};
-    (void)state;
     begin(&group);
     propose_many(&group, (group_wait_leader(&group) + 1) % 3, outcomes);
     group_wait(&group, all_answered, outcomes);
@@ -86,10 +80,9 @@ static void test_followers_refuse(void **state) {
     group_finish(&group);
 }
 
-static void test_what_core_refuses_comes_back(void **state) {
+TEST(test_what_core_refuses_comes_back) {
     struct group group;
     struct group_outcome outcomes[COUNT] = {0};
-    (void)state;
     begin(&group);
     uint32_t leader = group_wait_leader(&group);
     for (uint32_t i = 0; i < COUNT; i++) {
@@ -105,11 +98,10 @@ static void test_what_core_refuses_comes_back(void **state) {
     group_finish(&group);
 }
 
-static void test_invalid_is_not_proposed(void **state) {
+TEST(test_invalid_is_not_proposed) {
     struct group group;
     struct group_outcome outcomes[COUNT] = {0};
     struct command command;
-    (void)state;
     begin(&group);
     uint32_t leader = group_wait_leader(&group);
     group_fill_tick(&group, &command);
@@ -129,11 +121,10 @@ static bool has_lost(struct group *group, void *context) {
 
 /* Cut off, the leader can't commit; when it steps down, nobody knows what became of the proposals:
  * here, nothing, since the others have a new leader. */
-static void test_leadership_lost(void **state) {
+TEST(test_leadership_lost) {
     struct group group;
     struct group_outcome outcomes[COUNT] = {0};
     struct group_outcome late[COUNT] = {0};
-    (void)state;
     begin(&group);
     uint32_t old = group_wait_leader(&group);
     group_write(&group, 10, 1);
@@ -165,10 +156,9 @@ static void test_leadership_lost(void **state) {
 }
 
 /* The entry is committed by the others although its proposer never heard of it in time. */
-static void test_unknown_may_be_applied(void **state) {
+TEST(test_unknown_may_be_applied) {
     struct group group;
     struct group_outcome outcomes[COUNT] = {0};
-    (void)state;
     begin(&group);
     uint32_t old = group_wait_leader(&group);
     propose_many(&group, old, outcomes);
@@ -191,8 +181,7 @@ static void on_read(void *context, enum error_code code) {
     outcome->code = code;
 }
 
-static void test_stop_answers_everything(void **state) {
-    (void)state;
+TEST(test_stop_answers_everything) {
     for (uint32_t turns = 0; turns < 6; turns++) {
         struct group group;
         struct group_outcome outcomes[COUNT] = {0};
@@ -218,9 +207,8 @@ static void test_stop_answers_everything(void **state) {
     }
 }
 
-static void test_too_many_pending(void **state) {
+TEST(test_too_many_pending) {
     struct group group;
-    (void)state;
     begin(&group);
     uint32_t leader = group_wait_leader(&group);
     struct group_outcome *outcomes = calloc(REPLICA_PENDING_MAX + 1, sizeof *outcomes);
@@ -237,18 +225,4 @@ static void test_too_many_pending(void **state) {
     assert_int_equal(outcomes[REPLICA_PENDING_MAX].code, ERROR_LIMIT);
     free(outcomes);
     group_finish(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_turn_shares_entries),
-        cmocka_unit_test(test_followers_refuse),
-        cmocka_unit_test(test_what_core_refuses_comes_back),
-        cmocka_unit_test(test_invalid_is_not_proposed),
-        cmocka_unit_test(test_leadership_lost),
-        cmocka_unit_test(test_unknown_may_be_applied),
-        cmocka_unit_test(test_stop_answers_everything),
-        cmocka_unit_test(test_too_many_pending),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,15 +5,11 @@
  */
 #include <glob.h>
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "codec/state_codec.h"
 #include "group.h"
@@ -29,6 +25,8 @@ struct release {
     const struct group_node *node; /* whose states are looked at */
     char digests[INDEX_MAX][2 * DIGEST_BYTES + 1];
 };
+
+static const char *released_folder;
 
 static void on_applied(void *context, uint64_t index, const struct command *command,
                        enum core_error result, uint64_t proposed_ms) {
@@ -134,10 +132,10 @@ static void read_digests(struct release *release) {
     assert_true(release->last > 0);
 }
 
-static void stored_data_gives_the_same_states(void **state) {
+TEST(stored_data_gives_the_same_states) {
     char pattern[1024];
     glob_t found;
-    (void)snprintf(pattern, sizeof pattern, "%s/[0-9]*", (const char *)*state);
+    (void)snprintf(pattern, sizeof pattern, "%s/[0-9]*", released_folder);
     assert_int_equal(glob(pattern, 0, NULL, &found), 0);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         struct release *release = open_release(found.gl_pathv[i]);
@@ -155,8 +153,6 @@ int main(int argc, char **argv) {
         return 0;
     }
     assert_int_equal(argc, 2);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_prestate(stored_data_gives_the_same_states, argv[1]),
-    };
-    return cmocka_run_group_tests_name("released data", tests, NULL, NULL);
+    released_folder = argv[1];
+    return test_run_all(NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* A data directory that was put back from an older copy: what others remember of it, what they
  * refuse, and what they must not take for it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "group.h"
 #include "replica_private.h"
 
@@ -125,19 +120,17 @@ static void put_one_back(bool hot) {
     group_finish(&group);
 }
 
-static void test_copy_of_a_stopped_node(void **state) {
-    (void)state;
+TEST(test_copy_of_a_stopped_node) {
     put_one_back(false);
 }
 
-static void test_copy_of_a_running_node(void **state) {
-    (void)state;
+TEST(test_copy_of_a_running_node) {
     put_one_back(true);
 }
 
 /* One part of the directory comes from the copy, the rest is of today. Without its log the node
  * ends by its own mark; the others lose nothing of what it has acknowledged. */
-static void test_parts_of_a_copy(void **state) {
+TEST(test_parts_of_a_copy) {
     static const struct {
         const char *part;
         enum error_code code;
@@ -145,7 +138,6 @@ static void test_parts_of_a_copy(void **state) {
                 {"/high-water", ERROR_OK},
                 {"/peer-marks", ERROR_OK},
                 {"/meta", ERROR_OK}};
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct group group;
         uint32_t leader;
@@ -176,10 +168,9 @@ static void test_parts_of_a_copy(void **state) {
 }
 
 /* What a HELLO may say, and what it may not. */
-static void test_hello(void **state) {
+TEST(test_hello) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct replica *follower = group_open(&group, &with_notes, 3, &leader);
     uint32_t third = (leader + 2) % 3;
     group_wait(&group, all_know, NULL);
@@ -209,10 +200,9 @@ static void test_hello(void **state) {
 }
 
 /* A vote in a term is in no log: only the term shows that it was forgotten. */
-static void test_older_term(void **state) {
+TEST(test_older_term) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct replica *follower = group_open(&group, &with_notes, 3, &leader);
     uint32_t third = (leader + 2) % 3;
     group_wait(&group, all_know, NULL);
@@ -239,11 +229,10 @@ static void test_older_term(void **state) {
 }
 
 /* Where a majority was put back, refusing them all would leave no group. */
-static void test_majority(void **state) {
+TEST(test_majority) {
     struct group group;
     uint32_t leader;
     struct error reason;
-    (void)state;
     struct replica *follower = group_open(&group, &with_notes, 3, &leader);
     group_wait(&group, all_know, NULL);
     for (uint32_t i = 2; i <= 3; i++) { /* the third one, then the leader */
@@ -258,13 +247,12 @@ static void test_majority(void **state) {
 }
 
 /* What was written and never committed may go. */
-static void test_uncommitted_entries_may_go(void **state) {
+TEST(test_uncommitted_entries_may_go) {
     struct group group;
     uint32_t old;
     struct error error;
     struct group_outcome outcome = {0};
     struct command command;
-    (void)state;
     (void)group_open(&group, &with_notes, 3, &old);
     for (uint32_t i = 1; i < 3; i++) {
         mesh_cut(group.mesh, group.nodes[old].id, group.nodes[(old + i) % 3].id, true);
@@ -287,12 +275,11 @@ static void test_uncommitted_entries_may_go(void **state) {
 
 /* Without the file nothing is known, as after the version that had none; so it is with a damaged
  * one, for which no node may end. */
-static void test_no_file(void **state) {
+TEST(test_no_file) {
     struct group group;
     uint32_t leader;
     struct error error;
     char path[512];
-    (void)state;
     (void)group_open(&group, &with_notes, 1, &leader);
     group_wait(&group, all_know, NULL);
     stop_all(&group);
@@ -326,11 +313,10 @@ static bool on_note(void *context, uint64_t from, uint64_t to, enum peers_messag
 }
 
 /* The first release doesn't know them. */
-static void test_older_versions_get_no_notes(void **state) {
+TEST(test_older_versions_get_no_notes) {
     struct group group;
     const struct group_options options = {.count = 3, .feature_level = NOTES_LEVEL - 1};
     uint32_t count = 0;
-    (void)state;
     group_init(&group, &options);
     mesh_set_filter(group.mesh, on_note, &count);
     group_bootstrap(&group);
@@ -342,12 +328,11 @@ static void test_older_versions_get_no_notes(void **state) {
     group_finish(&group);
 }
 
-static void test_note_on_the_wire(void **state) {
+TEST(test_note_on_the_wire) {
     const struct wire_note note = {0x0102030405, WIRE_INDEX_MAX};
     struct wire_note back;
     struct error error;
     uint8_t bytes[WIRE_NOTE_BYTES + 1] = {0};
-    (void)state;
     wire_encode_note(&note, bytes);
     assert_int_equal(wire_decode_note(bytes, WIRE_NOTE_BYTES, &back, &error), ERROR_OK);
     assert_true(back.term == note.term && back.held == note.held);
@@ -358,20 +343,4 @@ static void test_note_on_the_wire(void **state) {
     bytes[WIRE_NOTE_BYTES - 1]--;
     bytes[0]++;
     assert_int_equal(wire_decode_note(bytes, WIRE_NOTE_BYTES, &back, &error), ERROR_PROTOCOL);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_copy_of_a_stopped_node),
-        cmocka_unit_test(test_copy_of_a_running_node),
-        cmocka_unit_test(test_parts_of_a_copy),
-        cmocka_unit_test(test_hello),
-        cmocka_unit_test(test_older_term),
-        cmocka_unit_test(test_majority),
-        cmocka_unit_test(test_uncommitted_entries_may_go),
-        cmocka_unit_test(test_no_file),
-        cmocka_unit_test(test_older_versions_get_no_notes),
-        cmocka_unit_test(test_note_on_the_wire),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

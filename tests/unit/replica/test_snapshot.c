@@ -1,14 +1,10 @@
 /* Snapshots: taken, loaded at a start, installed in mid-life and on an empty disk; who is let in
  * and who must stop; and messages that only a broken peer would send. Over the mesh. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
 #include "entry.h"
@@ -33,9 +29,8 @@ static void cut_off(struct group *group, uint32_t node, bool cut) {
     }
 }
 
-static void test_restart_from_snapshot(void **state) {
+TEST(test_restart_from_snapshot) {
     struct group group;
-    (void)state;
     begin(&group, &small_log);
     group_write(&group, 300, 1);
     group_wait_equal(&group);
@@ -73,9 +68,8 @@ static bool all_know_history(struct group *group, void *context) {
 
 /* A new leader doesn't know yet how much was committed before it: after a restart of all, its first
  * messages name what the snapshot holds. Nobody is caught up on that word. */
-static void test_caught_up_knows_what_was_committed(void **state) {
+TEST(test_caught_up_knows_what_was_committed) {
     struct group group;
-    (void)state;
     begin(&group, &small_log);
     group_write(&group, 50, 1);
     group_wait_equal(&group);
@@ -90,9 +84,8 @@ static void test_caught_up_knows_what_was_committed(void **state) {
 }
 
 /* A follower that missed more than the trailing entries gets a snapshot while it runs. */
-static void test_restore_in_mid_life(void **state) {
+TEST(test_restore_in_mid_life) {
     struct group group;
-    (void)state;
     begin(&group, &small_log);
     for (int round = 1; round <= 3; round++) {
         uint32_t late = (group_wait_leader(&group) + 1) % 3;
@@ -115,10 +108,9 @@ static bool has_failed(struct group *group, void *context) {
 
 /* The group doesn't know the disk of a follower yet (NODES names the first leader's only), so an
  * empty one may take its place. */
-static void test_empty_follower_joins(void **state) {
+TEST(test_empty_follower_joins) {
     struct group group;
     struct error error = {0};
-    (void)state;
     begin(&group, &small_log);
     uint32_t follower = (group_wait_leader(&group) + 1) % 3;
     group_stop_node(&group, follower);
@@ -177,10 +169,9 @@ static uint32_t begin_known(struct group *group) {
     return leader;
 }
 
-static void test_wiped_disk_is_refused(void **state) {
+TEST(test_wiped_disk_is_refused) {
     struct group group;
     struct error error = {0};
-    (void)state;
     uint32_t wiped = (begin_known(&group) + 1) % 3;
     group_stop_node(&group, wiped);
     group_wipe_node(&group, wiped);
@@ -196,10 +187,9 @@ static void test_wiped_disk_is_refused(void **state) {
 
 /* Whoever has just started doesn't know yet what is committed, and must not be elected by an empty
  * disk: what only that one and a third had acknowledged would be gone. */
-static void test_wiped_disk_has_no_vote(void **state) {
+TEST(test_wiped_disk_has_no_vote) {
     struct group group;
     struct error error = {0};
-    (void)state;
     uint32_t wiped = (begin_known(&group) + 1) % 3;
     uint32_t other = (wiped + 1) % 3;
     for (uint32_t i = 0; i < 3; i++) {
@@ -217,11 +207,10 @@ static void test_wiped_disk_has_no_vote(void **state) {
 }
 
 /* It was let in by those who knew nothing of it yet. */
-static void test_wiped_disk_learns_of_itself(void **state) {
+TEST(test_wiped_disk_learns_of_itself) {
     struct group group;
     struct command command;
     struct group_outcome outcome = {0};
-    (void)state;
     uint32_t leader = begin_known(&group);
     struct group_node *wiped = &group.nodes[(leader + 1) % 3];
     fill_nodes(&group, &command);
@@ -233,11 +222,10 @@ static void test_wiped_disk_learns_of_itself(void **state) {
     group_finish(&group);
 }
 
-static void test_hello(void **state) {
+TEST(test_hello) {
     struct group group;
     struct peer_hello hello = {0};
     struct error reason = {0};
-    (void)state;
     begin(&group, &small_log);
     uint32_t leader = group_wait_leader(&group);
     uint32_t follower = (leader + 1) % 3;
@@ -279,9 +267,8 @@ static void test_hello(void **state) {
 
 /* A leader that was deposed and doesn't know it remembers acknowledgements that its successor had
  * truncated: nobody's disk has lost anything. Of the present leader the same word is the end. */
-static void test_refusal_of_a_deposed_leader(void **state) {
+TEST(test_refusal_of_a_deposed_leader) {
     struct group group;
-    (void)state;
     begin(&group, &small_log);
     uint32_t leader = group_wait_leader(&group);
     struct group_node *follower = &group.nodes[(leader + 1) % 3];
@@ -303,11 +290,10 @@ static bool has_passed(struct group *group, void *context) {
 }
 
 /* Once failed, a node is mute: its proposals end, and the others elect without it. */
-static void test_failed_is_mute(void **state) {
+TEST(test_failed_is_mute) {
     struct group group;
     struct group_outcome outcome = {0};
     struct command command;
-    (void)state;
     begin(&group, &small_log);
     uint32_t leader = group_wait_leader(&group);
     group_write(&group, 10, 1);
@@ -345,10 +331,9 @@ static void inject(struct group_node *to, uint64_t from, const struct raft_messa
 }
 
 /* What the library would assert on. */
-static void test_impossible_messages_are_dropped(void **state) {
+TEST(test_impossible_messages_are_dropped) {
     struct group group;
     struct raft_message message;
-    (void)state;
     begin(&group, &small_log);
     uint32_t leader = group_wait_leader(&group);
     struct group_node *node = &group.nodes[leader];
@@ -378,12 +363,11 @@ static void test_impossible_messages_are_dropped(void **state) {
 }
 
 /* An entry of a newer version stops the node, with a line that says what to do. */
-static void test_newer_entry_stops_the_node(void **state) {
+TEST(test_newer_entry_stops_the_node) {
     struct group group;
     static uint8_t entry[32] = {9};
     struct raft_buffer buffer = {entry, sizeof entry};
     void *result = NULL;
-    (void)state;
     begin(&group, &small_log);
     struct replica *replica = group.nodes[0].replica;
     assert_int_equal(replica->fsm.apply(&replica->fsm, &buffer, &result), 0);
@@ -395,7 +379,7 @@ static void test_newer_entry_stops_the_node(void **state) {
 
 /* Applied here, a higher feature level would only be refused: the state would be another one than
  * everybody's. */
-static void test_higher_level_stops_the_node(void **state) {
+TEST(test_higher_level_stops_the_node) {
     struct group group;
     uint8_t entry[256];
     struct error error;
@@ -403,7 +387,6 @@ static void test_higher_level_stops_the_node(void **state) {
     const struct command *commands[] = {&command};
     struct buffer bytes;
     void *result = NULL;
-    (void)state;
     begin(&group, &small_log);
     struct replica *replica = group.nodes[0].replica;
     command.feature.level = FEATURE_LEVEL_NEWEST + 1;
@@ -422,23 +405,4 @@ static void test_higher_level_stops_the_node(void **state) {
     assert_int_equal(group.nodes[0].failure.code, ERROR_UNSUPPORTED);
     assert_non_null(strstr(group.nodes[0].failure.message, "is above"));
     group_finish(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_restart_from_snapshot),
-        cmocka_unit_test(test_caught_up_knows_what_was_committed),
-        cmocka_unit_test(test_restore_in_mid_life),
-        cmocka_unit_test(test_empty_follower_joins),
-        cmocka_unit_test(test_wiped_disk_is_refused),
-        cmocka_unit_test(test_wiped_disk_has_no_vote),
-        cmocka_unit_test(test_wiped_disk_learns_of_itself),
-        cmocka_unit_test(test_hello),
-        cmocka_unit_test(test_refusal_of_a_deposed_leader),
-        cmocka_unit_test(test_failed_is_mute),
-        cmocka_unit_test(test_impossible_messages_are_dropped),
-        cmocka_unit_test(test_newer_entry_stops_the_node),
-        cmocka_unit_test(test_higher_level_stops_the_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* The data directory: what is refused and in which words; the boot counter; the high-water mark;
  * and an entry of the log as bytes. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "../../support/refuse_call.h"
 #include "base/text.h"
 #include "entry.h"
@@ -48,9 +44,8 @@ static void assert_refused(struct group *group, enum error_code code, const char
     assert_null(group->nodes[0].replica);
 }
 
-static void test_not_bootstrapped(void **state) {
+TEST(test_not_bootstrapped) {
     struct group group;
-    (void)state;
     group_init(&group, &one_node);
     assert_refused(&group, ERROR_NOT_FOUND, "run 'noctuad bootstrap' once");
     assert_int_equal(mkdir(group.nodes[0].directory, 0700), 0);
@@ -70,11 +65,10 @@ static void test_not_bootstrapped(void **state) {
     group_finish(&group);
 }
 
-static void test_bootstrap_is_once(void **state) {
+TEST(test_bootstrap_is_once) {
     struct group group;
     struct error error;
     struct replica_peer peer;
-    (void)state;
     group_init(&group, &one_node);
     group_bootstrap(&group);
     memset(&peer, 0, sizeof peer);
@@ -89,11 +83,10 @@ static void test_bootstrap_is_once(void **state) {
     group_finish(&group);
 }
 
-static void test_locked(void **state) {
+TEST(test_locked) {
     struct group group;
     struct storage storage;
     struct error error;
-    (void)state;
     group_init(&group, &one_node);
     group_bootstrap(&group);
     assert_int_equal(storage_open(&storage, group.nodes[0].directory, GROUP_CLUSTER, "n1",
@@ -125,7 +118,7 @@ static void edit_meta(struct group *group, const char *from, const char *to) {
     write_file(path, edited);
 }
 
-static void test_foreign_newer_damaged(void **state) {
+TEST(test_foreign_newer_damaged) {
     static const struct {
         const char *from, *to;
         enum error_code code;
@@ -142,7 +135,6 @@ static void test_foreign_newer_damaged(void **state) {
         {"end\n", "", ERROR_CORRUPT, "damaged"},
         {"end\n", "end\nmore\n", ERROR_CORRUPT, "damaged"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct group group;
         group_init(&group, &one_node);
@@ -153,12 +145,11 @@ static void test_foreign_newer_damaged(void **state) {
     }
 }
 
-static void test_boot_counts(void **state) {
+TEST(test_boot_counts) {
     struct group group;
     struct error error;
     struct replica_status status;
     uint8_t storage[16];
-    (void)state;
     group_init(&group, &one_node);
     group_bootstrap(&group);
     uint64_t boot = 0;
@@ -179,8 +170,7 @@ static void test_boot_counts(void **state) {
 
 /* The time, so that a directory from a copy doesn't use a number again; where the clock is wrong,
  * and after a version that counted starts, it still rises. */
-static void test_next_boot(void **state) {
-    (void)state;
+TEST(test_next_boot) {
     assert_true(storage_next_boot(0, 1790000000000) == 1790000000000);
     assert_true(storage_next_boot(7, 1790000000000) == 1790000000000);
     assert_true(storage_next_boot(1790000000000, 1790000000000) == 1790000000001);
@@ -188,11 +178,10 @@ static void test_next_boot(void **state) {
     assert_true(storage_next_boot(7, UINT64_MAX) == 8); /* meta takes no such number */
 }
 
-static void test_log_behind_the_mark(void **state) {
+TEST(test_log_behind_the_mark) {
     struct group group;
     struct error error;
     struct mark mark;
-    (void)state;
     group_init(&group, &one_node);
     group_bootstrap(&group);
     assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
@@ -213,11 +202,10 @@ static void test_log_behind_the_mark(void **state) {
     group_finish(&group);
 }
 
-static void test_log_is_gone(void **state) {
+TEST(test_log_is_gone) {
     struct group group;
     struct error error;
     char command[PATH_MAX + 64];
-    (void)state;
     group_init(&group, &one_node);
     group_bootstrap(&group);
     assert_int_equal(group_start_node(&group, 0, &error), ERROR_OK);
@@ -229,12 +217,11 @@ static void test_log_is_gone(void **state) {
     group_finish(&group);
 }
 
-static void test_mark(void **state) {
+TEST(test_mark) {
     struct group group;
     struct error error;
     struct mark mark;
     char path[PATH_MAX];
-    (void)state;
     group_init(&group, &one_node);
     assert_int_equal(mkdir(group.nodes[0].directory, 0700), 0);
     const char *directory = group.nodes[0].directory;
@@ -265,13 +252,12 @@ static void test_mark(void **state) {
     group_finish(&group);
 }
 
-static void test_entry(void **state) {
+TEST(test_entry) {
     struct entry_writer writer;
     struct entry_reader reader;
     struct error error;
     const struct entry_head head = {3, UINT64_C(0x0123456789abcdef), 42};
     static const char *const commands[] = {"a", "four", "twelve bytes"};
-    (void)state;
     size_t size = entry_size_bytes(3, 1 + 4 + 12);
     assert_int_equal(size % 8, 0);
     uint8_t *bytes = malloc(size);
@@ -303,8 +289,7 @@ static void test_entry(void **state) {
     free(bytes);
 }
 
-static void test_node_ids(void **state) {
-    (void)state;
+TEST(test_node_ids) {
     uint64_t id = replica_node_id("prod", "n1");
     assert_true(id != 0 && id >> 63 == 0);
     assert_true(id == replica_node_id("prod", "n1"));
@@ -313,11 +298,10 @@ static void test_node_ids(void **state) {
     assert_true(replica_node_id("test-group", "n1") == UINT64_C(5349074875153848817));
 }
 
-static void test_bad_options(void **state) {
+TEST(test_bad_options) {
     static const struct {
         uint32_t heartbeat_ms, election_ms;
     } cases[] = {{9, 1000}, {100, 499}, {1000, 60001}, {100, 100}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct group group;
         struct group_options options = one_node;
@@ -331,11 +315,10 @@ static void test_bad_options(void **state) {
 }
 
 /* The kernel's answer when fs.aio-max-nr is used up. The filter stays: this test is the last. */
-static void test_no_asynchronous_io_is_left(void **state) {
+TEST(test_no_asynchronous_io_is_left) {
     struct group group;
     struct error error = {0};
     char path[PATH_MAX];
-    (void)state;
     group_init(&group, &one_node);
     group_bootstrap(&group);
     assert_true(refuse_system_call(SYS_io_setup, EAGAIN));
@@ -348,23 +331,4 @@ static void test_no_asynchronous_io_is_left(void **state) {
     assert_null(strstr(error.message, "ext4"));
     assert_refused(&group, ERROR_IO, "raise sysctl fs.aio-max-nr");
     group_finish(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_not_bootstrapped),
-        cmocka_unit_test(test_bootstrap_is_once),
-        cmocka_unit_test(test_locked),
-        cmocka_unit_test(test_foreign_newer_damaged),
-        cmocka_unit_test(test_boot_counts),
-        cmocka_unit_test(test_next_boot),
-        cmocka_unit_test(test_log_behind_the_mark),
-        cmocka_unit_test(test_log_is_gone),
-        cmocka_unit_test(test_mark),
-        cmocka_unit_test(test_entry),
-        cmocka_unit_test(test_node_ids),
-        cmocka_unit_test(test_bad_options),
-        cmocka_unit_test(test_no_asynchronous_io_is_left),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* The guards around libraft's elections, each seen to work: who is asked, who answers, and when. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "group.h"
 #include "replica_private.h"
@@ -16,10 +11,9 @@ static const struct group_options small_log = {.count = 3, .snapshot_threshold =
 /* An answer to a pre-vote is of the term that would be next, and comes when nobody stands any more.
  * The library looks for its candidacy where a follower has the second byte of its leader's address
  * (a place in memory): where that is 0, it takes the term over without the guard. */
-static void test_a_vote_that_comes_late(void **state) {
+TEST(test_a_vote_that_comes_late) {
     struct group group;
     uint32_t leader;
-    (void)state;
     struct raft *follower = &group_open(&group, &small_log, 1, &leader)->raft;
     char **address = &follower->follower_state.current_leader.address;
     char *aligned = aligned_alloc(1 << 16, 1 << 16);
@@ -100,9 +94,8 @@ static raft_term term_of_answer(struct group *group, struct replica *replica, ui
 }
 
 /* Whoever asks in an older term hears of the newer one. */
-static void test_pre_vote_tells_the_term(void **state) {
+TEST(test_pre_vote_tells_the_term) {
     struct group group;
-    (void)state;
     group_init(&group, &small_log);
     group_bootstrap(&group);
     group_start(&group);
@@ -146,9 +139,8 @@ static bool on_vote_wire(void *context, uint64_t from, uint64_t to, enum peers_m
 }
 
 /* libraft refuses its own first entry where a majority has no room, and then ends the process. */
-static void test_elected_by_a_full_disk(void **state) {
+TEST(test_elected_by_a_full_disk) {
     struct group group;
-    (void)state;
     group_init(&group, &small_log);
     group_bootstrap(&group);
     group_start(&group);
@@ -181,9 +173,8 @@ static bool votes_for(struct group *group, uint32_t place, uint32_t candidate, r
 }
 
 /* One that was made a voter, and hasn't heard of it: those who have may need its vote. */
-static void test_vote_of_one_that_is_not_told_yet(void **state) {
+TEST(test_vote_of_one_that_is_not_told_yet) {
     struct group group;
-    (void)state;
     group_init(&group, &small_log);
     group_bootstrap(&group);
     group_start(&group);
@@ -214,11 +205,10 @@ static bool has_stepped_down(struct group *group, void *context) {
 }
 
 /* The time without a quorum counts from the last answer of a majority, not from the election. */
-static void test_a_leader_that_steps_down_keeps_its_last_contact(void **state) {
+TEST(test_a_leader_that_steps_down_keeps_its_last_contact) {
     struct group group;
     struct replica_status status;
     uint32_t place;
-    (void)state;
     (void)group_open(&group, &small_log, 1, &place);
     group_run_ms(&group, 10);
     uint64_t written_ms = clock_boottime_ms(group.nodes[place].replica->clock);
@@ -231,15 +221,4 @@ static void test_a_leader_that_steps_down_keeps_its_last_contact(void **state) {
     replica_read_status(leader, &status);
     assert_true(status.quorum_contact_ms >= written_ms);
     group_finish(&group);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_vote_that_comes_late),
-        cmocka_unit_test(test_pre_vote_tells_the_term),
-        cmocka_unit_test(test_elected_by_a_full_disk),
-        cmocka_unit_test(test_vote_of_one_that_is_not_told_yet),
-        cmocka_unit_test(test_a_leader_that_steps_down_keeps_its_last_contact),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* Raft messages as bytes: each kind there and back, each field at its limit, and 60,000 seeded
  * damages that must neither crash nor let through what the library would assert on. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "core/limits.h"
 #include "wire.h"
 
@@ -72,12 +68,11 @@ static uint8_t *encode(const struct raft_message *message, uint32_t first, size_
     return bytes;
 }
 
-static void test_append_entries(void **state) {
+TEST(test_append_entries) {
     struct raft_message message;
     struct raft_message back;
     struct error error;
     size_t size = 0;
-    (void)state;
     fill_append(&message);
     uint8_t *bytes = encode(&message, 0, &size, NULL);
     assert_int_equal(wire_decode(bytes, size, &back, &error), ERROR_OK);
@@ -114,13 +109,12 @@ static void test_append_entries(void **state) {
     free(bytes);
 }
 
-static void test_long_append_goes_in_parts(void **state) {
+TEST(test_long_append_goes_in_parts) {
     struct raft_message message;
     struct raft_message back;
     struct error error;
     static struct raft_entry many[2000];
     uint8_t *big = calloc(1, WIRE_ENTRY_BYTES_MAX);
-    (void)state;
     fill_append(&message);
     /* By size: 2 MiB each; then by count. */
     const struct {
@@ -158,12 +152,11 @@ static void test_long_append_goes_in_parts(void **state) {
     free(big);
 }
 
-static void test_snapshot(void **state) {
+TEST(test_snapshot) {
     struct raft_message message;
     struct raft_message back;
     struct error error;
     size_t size = 0;
-    (void)state;
     fill_snapshot(&message);
     uint8_t *bytes = encode(&message, 0, &size, NULL);
     assert_int_equal(wire_decode(bytes, size, &back, &error), ERROR_OK);
@@ -204,10 +197,9 @@ static void fill_small(enum raft_message_type type, struct raft_message *message
     }
 }
 
-static void test_small_messages(void **state) {
+TEST(test_small_messages) {
     const enum raft_message_type types[] = {RAFT_REQUEST_VOTE, RAFT_REQUEST_VOTE_RESULT,
                                             RAFT_APPEND_ENTRIES_RESULT, RAFT_TIMEOUT_NOW};
-    (void)state;
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         struct raft_message message;
         struct raft_message back;
@@ -234,12 +226,11 @@ static void test_small_messages(void **state) {
 }
 
 /* libraft refuses an older term's entries without setting last_log_index. */
-static void test_refusal_with_an_unset_index_gets_through(void **state) {
+TEST(test_refusal_with_an_unset_index_gets_through) {
     struct raft_message message;
     struct raft_message back;
     struct error error;
     size_t size = 0;
-    (void)state;
     fill_small(RAFT_APPEND_ENTRIES_RESULT, &message);
     message.append_entries_result.last_log_index = UINT64_MAX - 7;
     uint8_t *bytes = encode(&message, 0, &size, NULL);
@@ -263,9 +254,8 @@ static enum error_code recode(const struct raft_message *message) {
 }
 
 /* What the library would assert on, each alone. */
-static void test_impossible_fields_are_refused(void **state) {
+TEST(test_impossible_fields_are_refused) {
     struct raft_message message;
-    (void)state;
     fill_append(&message);
     struct raft_append_entries *args = &message.append_entries;
     args->term = WIRE_INDEX_MAX + 1;
@@ -324,10 +314,9 @@ static void test_impossible_fields_are_refused(void **state) {
     assert_int_equal(recode(&message), ERROR_PROTOCOL);
 }
 
-static void test_configurations(void **state) {
+TEST(test_configurations) {
     struct raft_configuration configuration;
     struct raft_buffer encoded;
-    (void)state;
     raft_configuration_init(&configuration);
     for (raft_id id = 1; id <= NODE_MAX + 1; id++) {
         char name[8] = {'n', (char)('a' + id), '\0'};
@@ -374,11 +363,10 @@ static void damage(uint8_t *bytes, size_t *size, uint64_t *seed) {
     }
 }
 
-static void test_damaged_messages(void **state) {
+TEST(test_damaged_messages) {
     struct raft_message messages[6];
     uint64_t seed = UINT64_C(0x9e3779b97f4a7c15);
     uint32_t accepted = 0;
-    (void)state;
     fill_append(&messages[0]);
     fill_snapshot(&messages[1]);
     fill_small(RAFT_REQUEST_VOTE, &messages[2]);
@@ -407,18 +395,4 @@ static void test_damaged_messages(void **state) {
     }
     assert_true(accepted > 0 && accepted < 60000);
     raft_configuration_close(&messages[1].install_snapshot.conf);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_append_entries),
-        cmocka_unit_test(test_long_append_goes_in_parts),
-        cmocka_unit_test(test_snapshot),
-        cmocka_unit_test(test_small_messages),
-        cmocka_unit_test(test_refusal_with_an_unset_index_gets_through),
-        cmocka_unit_test(test_impossible_fields_are_refused),
-        cmocka_unit_test(test_configurations),
-        cmocka_unit_test(test_damaged_messages),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

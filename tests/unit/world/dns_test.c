@@ -94,7 +94,7 @@ static void assert_address(void **state, const char *name, unsigned a, unsigned 
     assert_memory_equal(answer + size - 6, expected, 6);
 }
 
-static void test_addresses(void **state) {
+TEST(test_addresses, setup, teardown) {
     assert_address(state, "www.nocturnal.com", 192, 0, 2, 1);
     assert_address(state, "WWW.nocturnal.com", 192, 0, 2, 1);
     assert_address(state, "c.nocturnal.com", 192, 0, 2, 1);
@@ -103,7 +103,7 @@ static void test_addresses(void **state) {
     assert_address(state, "deep.below.wild.nocturnal.com", 192, 0, 2, 2);
 }
 
-static void test_aliases(void **state) {
+TEST(test_aliases, setup, teardown) {
     assert_address(state, "nocturnal.com", 127, 0, 2, 1);
     assert_address(state, "n.nocturnal.com", 192, 0, 2, 9);
     assert_address(state, "i.nocturnal.com", 192, 0, 2, 1);
@@ -112,14 +112,14 @@ static void test_aliases(void **state) {
     assert_int_equal(count(0), 0);
 }
 
-static void test_text(void **state) {
+TEST(test_text, setup, teardown) {
     static const uint8_t data[] = {0, 6, 3, 'a', '"', 'b', 1, 'c'};
     size_t size = ask(state, "t.nocturnal.com", TYPE_TXT);
     assert_int_equal(count(0), 1);
     assert_memory_equal(answer + size - sizeof(data), data, sizeof(data));
 }
 
-static void test_what_is_not_there(void **state) {
+TEST(test_what_is_not_there, setup, teardown) {
     ask(state, "no.nocturnal.com", TYPE_A);
     assert_int_equal(code(), DNS_NXDOMAIN);
     assert_int_equal(count(1), 1); /* SOA */
@@ -135,7 +135,7 @@ static void test_what_is_not_there(void **state) {
     assert_int_equal(code(), DNS_SERVFAIL);
 }
 
-static void test_failover_answers_the_primary(void **state) {
+TEST(test_failover_answers_the_primary, setup, teardown) {
     struct world_of_dns *dns = *state;
     struct hosted_zone *zone = dns->zones.zones[0];
     for (int i = 0; i < 2; i++) {
@@ -172,7 +172,7 @@ static void add_half(struct hosted_zone *zone, const char *name, enum record_fai
     kit_change(zone, CHANGE_CREATE, set, NULL);
 }
 
-static void test_failover_by_health(void **state) {
+TEST(test_failover_by_health, setup, teardown) {
     struct world_of_dns *dns = *state;
     struct hosted_zone *zone = dns->zones.zones[0];
     struct health_checks checks = {0};
@@ -196,7 +196,7 @@ static bool has_targets(void *context, const char *region) {
     return text_equal(region, "us-west-2");
 }
 
-static void test_evaluate_target_health(void **state) {
+TEST(test_evaluate_target_health, setup, teardown) {
     struct world_of_dns *dns = *state;
     dns->view.has_targets = has_targets;
     for (int evaluates = 0; evaluates < 2; evaluates++) {
@@ -215,7 +215,7 @@ static void test_evaluate_target_health(void **state) {
     assert_address(state, "e.nocturnal.com", 127, 0, 2, 1);
 }
 
-static void test_insync_only(void **state) {
+TEST(test_insync_only, setup, teardown) {
     struct world_of_dns *dns = *state;
     dns->view.insync_only = true;
     ask(state, "www.nocturnal.com", TYPE_A);
@@ -224,7 +224,7 @@ static void test_insync_only(void **state) {
     assert_address(state, "www.nocturnal.com", 192, 0, 2, 1);
 }
 
-static void test_truncation_and_edns(void **state) {
+TEST(test_truncation_and_edns, setup, teardown) {
     struct world_of_dns *dns = *state;
     struct record_set *big = kit_set("big." KIT_ZONE, RECORD_A, "198.51.100.0");
     uint8_t query[512];
@@ -250,7 +250,7 @@ static void test_truncation_and_edns(void **state) {
     assert_int_equal(count(2), 1);
 }
 
-static void test_malformed_packets(void **state) {
+TEST(test_malformed_packets, setup, teardown) {
     const struct world_of_dns *dns = *state;
     uint8_t query[600];
     size_t size = make_query(query, "www.nocturnal.com", TYPE_A);
@@ -275,22 +275,4 @@ static void test_malformed_packets(void **state) {
     query[2] = 0x28; /* opcode 5 */
     assert_int_equal(dns_answer(&dns->view, query, size, false, answer), size);
     assert_int_equal(code(), DNS_NOTIMP);
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(test_addresses),
-        TEST(test_aliases),
-        TEST(test_text),
-        TEST(test_what_is_not_there),
-        TEST(test_failover_answers_the_primary),
-        TEST(test_failover_by_health),
-        TEST(test_evaluate_target_health),
-        TEST(test_insync_only),
-        TEST(test_truncation_and_edns),
-        TEST(test_malformed_packets),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,7 +76,7 @@ static void pass(struct bench *bench, uint64_t ms) {
     bench->now_ms = end_ms;
 }
 
-static void test_inverted_is_unhealthy_until_there_is_data(void **state) {
+TEST(test_inverted_is_unhealthy_until_there_is_data, setup, teardown) {
     struct bench *bench = *state;
     const struct health_check *plain = add(bench, "plain", false);
     assert_false(is_healthy(bench));
@@ -88,7 +88,7 @@ static void test_inverted_is_unhealthy_until_there_is_data(void **state) {
     assert_false(health_checks_is_healthy(&bench->checks, plain->id));
 }
 
-static void test_evict_turns_it_and_silence_does_not(void **state) {
+TEST(test_evict_turns_it_and_silence_does_not, setup, teardown) {
     struct bench *bench = *state;
     pass(bench, SETTLED_MS);
     bench->object = NULL;
@@ -105,7 +105,7 @@ static void test_evict_turns_it_and_silence_does_not(void **state) {
 }
 
 /* A look that says otherwise begins the count anew. */
-static void test_a_word_that_is_taken_back_in_time_turns_nothing(void **state) {
+TEST(test_a_word_that_is_taken_back_in_time_turns_nothing, setup, teardown) {
     struct bench *bench = *state;
     pass(bench, SETTLED_MS);
     for (int i = 0; i < 5; i++) {
@@ -117,7 +117,7 @@ static void test_a_word_that_is_taken_back_in_time_turns_nothing(void **state) {
     }
 }
 
-static void test_more_than_18_percent(void **state) {
+TEST(test_more_than_18_percent, setup, teardown) {
     struct bench *bench = *state;
     pass(bench, SETTLED_MS);
     bench->asked = 0;
@@ -129,7 +129,7 @@ static void test_more_than_18_percent(void **state) {
     assert_false(is_healthy(bench));
 }
 
-static void test_cut_off_checkers(void **state) {
+TEST(test_cut_off_checkers, setup, teardown) {
     struct bench *bench = *state;
     pass(bench, SETTLED_MS);
     for (size_t i = 0; i < 14; i++) {
@@ -144,7 +144,7 @@ static void test_cut_off_checkers(void **state) {
     assert_false(is_healthy(bench)); /* two of two */
 }
 
-static void test_disabled_and_deleted(void **state) {
+TEST(test_disabled_and_deleted, setup, teardown) {
     struct bench *bench = *state;
     pass(bench, SETTLED_MS);
     bench->check->config.disabled = true;
@@ -163,7 +163,7 @@ static void test_disabled_and_deleted(void **state) {
     "</HealthCheckConfig></CreateHealthCheckRequest>"
 #define HOST "<FullyQualifiedDomainName>b.s3.us-west-2.amazonaws.com</FullyQualifiedDomainName>"
 
-static void test_settings(void **state) {
+TEST(test_settings) {
     static const char body[] = CREATE("<Type>HTTPS</Type>" HOST);
     static const char *const bad[] = {
         "<CreateHealthCheckRequest/>",
@@ -181,7 +181,6 @@ static void test_settings(void **state) {
     struct health_creation creation;
     struct aws_refusal refusal;
     struct buffer out;
-    (void)state;
     assert_true(health_parse_creation(body, strlen(body), &creation, &refusal));
     buffer_init(&out, 0);
     health_render_config(&out, &creation.config);
@@ -196,19 +195,4 @@ static void test_settings(void **state) {
             fail_msg("taken: %s", bad[i]);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_inverted_is_unhealthy_until_there_is_data, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_evict_turns_it_and_silence_does_not, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_word_that_is_taken_back_in_time_turns_nothing, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(test_more_than_18_percent, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_cut_off_checkers, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_disabled_and_deleted, setup, teardown),
-        cmocka_unit_test(test_settings),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

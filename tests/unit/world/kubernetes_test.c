@@ -1,14 +1,9 @@
 /* The cluster's rules on virtual time: what a client is told, and what happens behind its back. */
 /* cmocka.h wants these first. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "kubernetes/cluster.h"
 #include "kubernetes/json_patch.h"
@@ -153,8 +148,7 @@ static void check_patch(const char *before, const char *patch, const char *after
     json_decref(document);
 }
 
-static void test_json_patch(void **state) {
-    (void)state;
+TEST(test_json_patch) {
     check_patch("{\"a\":{\"x/y\":1,\"~\":2}}",
                 "[{\"op\":\"test\",\"path\":\"/a/x~1y\",\"value\":1},"
                 "{\"op\":\"replace\",\"path\":\"/a/~0\",\"value\":3}]",
@@ -177,7 +171,7 @@ static void test_json_patch(void **state) {
     check_patch("{\"a\":1}", "[{\"op\":\"add\",\"path\":\"/b\"}]", NULL);
 }
 
-static void test_a_refused_patch_changes_nothing(void **state) {
+TEST(test_a_refused_patch_changes_nothing, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     const size_t lines = json_array_size(f->log);
     fixture_patch(f, APP,
@@ -195,7 +189,7 @@ static void test_a_refused_patch_changes_nothing(void **state) {
 
 /* --- copies --- */
 
-static void test_copies_become_ready_together(void **state) {
+TEST(test_copies_become_ready_together, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     assert_int_equal(fixture_number(f, APP, "status", "availableReplicas"), 2);
     fixture_patch(f, APP, "[{\"op\":\"replace\",\"path\":\"/spec/replicas\",\"value\":6}]", 200);
@@ -212,7 +206,7 @@ static void test_copies_become_ready_together(void **state) {
     assert_true(cluster_next_ms(f->cluster) == CLUSTER_NEVER_MS);
 }
 
-static void test_room_and_quota(void **state) {
+TEST(test_room_and_quota, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     fixture_change(f, "{\"room\": 3}");
     fixture_patch(f, APP, "[{\"op\":\"replace\",\"path\":\"/spec/replicas\",\"value\":5}]", 200);
@@ -237,7 +231,7 @@ static void test_room_and_quota(void **state) {
     assert_null(fixture_condition(f, "ReplicaFailure"));
 }
 
-static void test_a_restart_replaces_every_copy(void **state) {
+TEST(test_a_restart_replaces_every_copy, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     int status = 0;
     fixture_patch(f, APP, "[{\"op\":\"replace\",\"path\":\"/spec/replicas\",\"value\":8}]", 200);
@@ -264,7 +258,7 @@ static void test_a_restart_replaces_every_copy(void **state) {
     assert_int_equal(fixture_number(f, APP, "status", "availableReplicas"), 8);
 }
 
-static void test_a_statefulset(void **state) {
+TEST(test_a_statefulset, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     static const char database[] = "/apis/apps/v1/namespaces/nocturnal/statefulsets/db";
     fixture_change(f, "{\"object\": \"statefulsets/nocturnal/db\", \"create\": {\"replicas\": 3}}");
@@ -286,7 +280,7 @@ static void test_a_statefulset(void **state) {
 
 /* --- who interferes --- */
 
-static void test_an_autoscaler_keeps_its_bounds(void **state) {
+TEST(test_an_autoscaler_keeps_its_bounds, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     fixture_change(f, "{\"object\": \"horizontalpodautoscalers/nocturnal/app\", \"create\": "
                       "{\"minReplicas\": 2, \"maxReplicas\": 5, \"scaleTargetRef\": {\"kind\": "
@@ -312,7 +306,7 @@ static void test_an_autoscaler_keeps_its_bounds(void **state) {
                   422);
 }
 
-static void test_somebody_sets_it_back(void **state) {
+TEST(test_somebody_sets_it_back, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     fixture_change(f, "{\"object\": \"deployments/nocturnal/app\", \"undo\": {\"after_ms\": 500, "
                       "\"times\": 2}}");
@@ -333,7 +327,7 @@ static void test_somebody_sets_it_back(void **state) {
 
 /* --- mishaps --- */
 
-static void test_a_late_request(void **state) {
+TEST(test_a_late_request, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     static const char raise[] = "[{\"op\":\"test\",\"path\":\"/spec/replicas\",\"value\":2},"
                                 "{\"op\":\"replace\",\"path\":\"/spec/replicas\",\"value\":6}]";
@@ -348,7 +342,7 @@ static void test_a_late_request(void **state) {
     assert_string_equal(fixture_last(f, "late"), "delayed");
 }
 
-static void test_lost_replies_and_requests(void **state) {
+TEST(test_lost_replies_and_requests, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     fixture_change(f, "{\"mishap\": {\"kind\": \"lose_request\"}}");
     fixture_change(f, "{\"mishap\": {\"kind\": \"lose_reply\"}}");
@@ -358,7 +352,7 @@ static void test_lost_replies_and_requests(void **state) {
     assert_int_equal(fixture_number(f, APP, "spec", "replicas"), 4);
 }
 
-static void test_answers_on_command(void **state) {
+TEST(test_answers_on_command, fixture_set_up, fixture_tear_down) {
     struct fixture *f = *state;
     int status = 0;
     fixture_change(f, "{\"mishap\": {\"kind\": \"answer\", \"status\": 403}}");
@@ -378,7 +372,7 @@ static void test_answers_on_command(void **state) {
     json_decref(reply);
 }
 
-static void test_what_isnt_understood(void **state) {
+TEST(test_what_isnt_understood, fixture_set_up, fixture_tear_down) {
     static const char *const bodies[] = {
         "{}",
         "{\"ready\": 1}",
@@ -399,23 +393,4 @@ static void test_what_isnt_understood(void **state) {
         }
         json_decref(body);
     }
-}
-
-int main(void) {
-#define CASE(name) cmocka_unit_test_setup_teardown(name, fixture_set_up, fixture_tear_down)
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_json_patch),
-        CASE(test_a_refused_patch_changes_nothing),
-        CASE(test_copies_become_ready_together),
-        CASE(test_room_and_quota),
-        CASE(test_a_restart_replaces_every_copy),
-        CASE(test_a_statefulset),
-        CASE(test_an_autoscaler_keeps_its_bounds),
-        CASE(test_somebody_sets_it_back),
-        CASE(test_a_late_request),
-        CASE(test_lost_replies_and_requests),
-        CASE(test_answers_on_command),
-        CASE(test_what_isnt_understood),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* The replica set's promises under random faults, on virtual time: one primary a term, nothing lost
  * that was acknowledged with w:majority, the same history from the same seed. And w:1 does lose. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "mongo/set.h"
 
 #define MEMBERS_MAX 5
@@ -361,31 +356,26 @@ static int tell_seed(void **state) {
     return 0;
 }
 
-static void test_three_members_of_36(void **state) {
-    (void)state;
+TEST(test_three_members_of_36, NULL, tell_seed) {
     live_many(MONGO_RELEASE_3_6, 3);
 }
 
-static void test_three_members_of_44(void **state) {
-    (void)state;
+TEST(test_three_members_of_44, NULL, tell_seed) {
     live_many(MONGO_RELEASE_4_4, 3);
 }
 
-static void test_five_members_of_36(void **state) {
-    (void)state;
+TEST(test_five_members_of_36, NULL, tell_seed) {
     live_many(MONGO_RELEASE_3_6, 5);
 }
 
-static void test_five_members_of_44(void **state) {
-    (void)state;
+TEST(test_five_members_of_44, NULL, tell_seed) {
     live_many(MONGO_RELEASE_4_4, 5);
 }
 
 /* A new primary that caught up for ever with another history; votes of one term that were counted
  * in the next. */
-static void test_worlds_that_were_broken_once(void **state) {
+TEST(test_worlds_that_were_broken_once) {
     struct world *world = malloc(sizeof(*world));
-    (void)state;
     assert_non_null(world);
     (void)live(MONGO_RELEASE_4_4, 3, 158ULL * SEED_STEP, world);
     (void)live(MONGO_RELEASE_3_6, 3, 277ULL * SEED_STEP, world);
@@ -393,9 +383,8 @@ static void test_worlds_that_were_broken_once(void **state) {
     free(world);
 }
 
-static void test_a_seed_is_a_history(void **state) {
+TEST(test_a_seed_is_a_history) {
     struct world *world = malloc(sizeof(*world));
-    (void)state;
     assert_non_null(world);
     uint64_t one = live(MONGO_RELEASE_4_4, 3, 7, world);
     assert_true(one == live(MONGO_RELEASE_4_4, 3, 7, world));
@@ -438,8 +427,7 @@ static void see_a_lonely_write(enum mongo_release release) {
     free(world);
 }
 
-static void test_a_read_of_a_majority_sees_no_lonely_write(void **state) {
-    (void)state;
+TEST(test_a_read_of_a_majority_sees_no_lonely_write) {
     see_a_lonely_write(MONGO_RELEASE_3_6);
     see_a_lonely_write(MONGO_RELEASE_4_4);
 }
@@ -455,9 +443,8 @@ static void assert_counts(struct world *world, size_t process, int64_t inserts, 
 }
 
 /* Statements of clients: nothing that comes by replication, and from the start of the process. */
-static void test_a_server_counts_writes(void **state) {
+TEST(test_a_server_counts_writes) {
     struct world *world = malloc(sizeof(*world));
-    (void)state;
     assert_non_null(world);
     begin(world, MONGO_RELEASE_4_4, 3, 5);
     size_t primary = writable_process(world);
@@ -484,10 +471,9 @@ static void test_a_server_counts_writes(void **state) {
     free(world);
 }
 
-static void test_w1_of_a_cut_off_primary_is_lost(void **state) {
+TEST(test_w1_of_a_cut_off_primary_is_lost) {
     struct world *world = malloc(sizeof(*world));
     struct mongo_view view;
-    (void)state;
     assert_non_null(world);
     begin(world, MONGO_RELEASE_3_6, 3, 5);
     size_t old = writable_process(world);
@@ -535,24 +521,7 @@ static void check_candidacy_ends_with_its_config(enum mongo_release release) {
     free(world);
 }
 
-static void test_a_candidacy_ends_with_its_config(void **state) {
-    (void)state;
+TEST(test_a_candidacy_ends_with_its_config) {
     check_candidacy_ends_with_its_config(MONGO_RELEASE_3_6);
     check_candidacy_ends_with_its_config(MONGO_RELEASE_4_4);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(test_three_members_of_36, tell_seed),
-        cmocka_unit_test_teardown(test_three_members_of_44, tell_seed),
-        cmocka_unit_test_teardown(test_five_members_of_36, tell_seed),
-        cmocka_unit_test_teardown(test_five_members_of_44, tell_seed),
-        cmocka_unit_test(test_worlds_that_were_broken_once),
-        cmocka_unit_test(test_a_seed_is_a_history),
-        cmocka_unit_test(test_a_read_of_a_majority_sees_no_lonely_write),
-        cmocka_unit_test(test_a_server_counts_writes),
-        cmocka_unit_test(test_w1_of_a_cut_off_primary_is_lost),
-        cmocka_unit_test(test_a_candidacy_ends_with_its_config),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

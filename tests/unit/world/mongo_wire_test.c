@@ -1,13 +1,8 @@
 /* MongoDB's frames: whole, cut short at every byte, and malformed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "mongo_wire.h"
 
 struct frame {
@@ -73,13 +68,12 @@ static void make_insert(struct frame *frame, uint32_t flags) {
     bson_destroy(document);
 }
 
-static void test_a_sequence_becomes_an_array(void **state) {
+TEST(test_a_sequence_becomes_an_array) {
     struct frame frame;
     struct mongo_wire_request request;
     bson_iter_t iter;
     bson_iter_t element;
     unsigned count = 0;
-    (void)state;
     make_insert(&frame, 1U | 1U << 1 | 1U << 16);
     assert_int_equal(read_frame(&frame, &request), MONGO_WIRE_WHOLE);
     assert_string_equal(request.database, "app");
@@ -96,10 +90,9 @@ static void test_a_sequence_becomes_an_array(void **state) {
     bson_destroy(request.command);
 }
 
-static void test_a_frame_is_partial_until_its_last_byte(void **state) {
+TEST(test_a_frame_is_partial_until_its_last_byte) {
     struct frame frame;
     struct mongo_wire_request request;
-    (void)state;
     make_insert(&frame, 0);
     for (size_t i = 0; i < frame.size_bytes; i++) {
         size_t used_bytes = 0;
@@ -109,11 +102,10 @@ static void test_a_frame_is_partial_until_its_last_byte(void **state) {
 }
 
 /* Whatever byte is wrong: it is read or refused, and never read beyond its end (under ASan). */
-static void test_every_byte_may_be_wrong(void **state) {
+TEST(test_every_byte_may_be_wrong) {
     struct frame good;
     struct mongo_wire_request request;
     unsigned broken = 0;
-    (void)state;
     make_insert(&good, 0);
     for (size_t i = 0; i < good.size_bytes; i++) {
         for (unsigned value = 0; value < 256; value += 5) {
@@ -143,11 +135,10 @@ static void expect_broken(const struct frame *frame) {
     assert_int_equal(read_frame(frame, &request), MONGO_WIRE_BROKEN);
 }
 
-static void test_malformed_frames_are_refused(void **state) {
+TEST(test_malformed_frames_are_refused) {
     struct frame frame;
     bson_t *body = BCON_NEW("ping", BCON_INT32(1), "$db", BCON_UTF8("admin"));
     bson_t *lost = BCON_NEW("ping", BCON_INT32(1));
-    (void)state;
     make_insert(&frame, 1U << 2); /* a flag that must be known */
     expect_broken(&frame);
     begin(&frame, 2013); /* nothing in it */
@@ -179,13 +170,12 @@ static void test_malformed_frames_are_refused(void **state) {
     bson_destroy(lost);
 }
 
-static void test_an_old_query_is_unwrapped(void **state) {
+TEST(test_an_old_query_is_unwrapped) {
     struct frame frame;
     struct mongo_wire_request request;
     bson_iter_t iter;
     bson_t *query = BCON_NEW("$query", "{", "isMaster", BCON_INT32(1), "}", "$readPreference", "{",
                              "mode", BCON_UTF8("secondaryPreferred"), "}");
-    (void)state;
     begin(&frame, 2004);
     put_u32(&frame, 4);
     put(&frame, "admin.$cmd", sizeof("admin.$cmd"));
@@ -204,11 +194,10 @@ static void test_an_old_query_is_unwrapped(void **state) {
     bson_destroy(query);
 }
 
-static void test_replies_carry_the_document(void **state) {
+TEST(test_replies_carry_the_document) {
     bson_t *reply = BCON_NEW("ok", BCON_DOUBLE(1));
     size_t size_bytes = 0;
     uint32_t number = 0;
-    (void)state;
     uint8_t *frame = mongo_wire_write(false, 5, 77, true, reply, &size_bytes);
     assert_int_equal(size_bytes, 16 + 5 + reply->len);
     memcpy(&number, frame + 16, sizeof(number));
@@ -222,16 +211,4 @@ static void test_replies_carry_the_document(void **state) {
     assert_memory_equal(frame + 36, bson_get_data(reply), reply->len);
     free(frame);
     bson_destroy(reply);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_sequence_becomes_an_array),
-        cmocka_unit_test(test_a_frame_is_partial_until_its_last_byte),
-        cmocka_unit_test(test_every_byte_may_be_wrong),
-        cmocka_unit_test(test_malformed_frames_are_refused),
-        cmocka_unit_test(test_an_old_query_is_unwrapped),
-        cmocka_unit_test(test_replies_carry_the_document),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 
 #define NAMESPACE "xmlns=\"https://route53.amazonaws.com/doc/2013-04-01/\""
 
-static void test_names_are_canonical(void **state) {
+TEST(test_names_are_canonical) {
     static const struct {
         const char *text;
         const char *canonical;
@@ -24,7 +24,6 @@ static void test_names_are_canonical(void **state) {
         {"\\101.c", "a.c."},
         {"a\\056b.c", "a\\056b.c."},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         char name[DNS_NAME_SIZE];
         uint8_t wire[DNS_WIRE_MAX];
@@ -40,11 +39,10 @@ static void test_names_are_canonical(void **state) {
     }
 }
 
-static void test_bad_names_are_refused(void **state) {
+TEST(test_bad_names_are_refused) {
     static const char *const rows[] = {"", ".", "a..b", ".a", "\\05.a", "\\999.a"};
     struct error error;
     char name[DNS_NAME_SIZE];
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         assert_int_equal(dns_name_canonicalize(rows[i], name, &error), ERROR_INVALID);
     }
@@ -63,10 +61,9 @@ static void make_long_name(char *to, size_t last) {
     to[last] = '\0';
 }
 
-static void test_limits_of_names(void **state) {
+TEST(test_limits_of_names) {
     char text[400];
     char name[DNS_NAME_SIZE];
-    (void)state;
     make_long_name(text, 61); /* 3 * 64 + 62 + 1 = 255 on the wire */
     assert_int_equal(dns_name_canonicalize(text, name, NULL), ERROR_OK);
     make_long_name(text, 62);
@@ -77,11 +74,10 @@ static void test_limits_of_names(void **state) {
     assert_int_equal(dns_name_canonicalize(text + 1, name, NULL), ERROR_OK);
 }
 
-static void test_names_are_sorted_by_reversed_labels(void **state) {
+TEST(test_names_are_sorted_by_reversed_labels) {
     /* A dash sorts before the dot that ends a label. */
     static const char *const sorted[] = {"com.",     "b-x.com.", "b.com.",
                                          "a.b.com.", "z.b.com.", "c.com."};
-    (void)state;
     for (size_t i = 0; i < 6; i++) {
         for (size_t j = 0; j < 6; j++) {
             int order = dns_name_compare(sorted[i], sorted[j]);
@@ -110,7 +106,7 @@ static const char *refusal_of(const char *body, struct aws_refusal *refusal) {
 #define RECORDS                                                                                    \
     "<ResourceRecords><ResourceRecord><Value>192.0.2.1</Value></ResourceRecord></ResourceRecords>"
 
-static void test_batch_is_parsed(void **state) {
+TEST(test_batch_is_parsed) {
     static const char body[] = REQUEST("\n  " CHANGE(
         "<Name>*.A.com</Name><Type>TXT</Type><SetIdentifier>x &amp; y</SetIdentifier>"
         "<Weight>3</Weight><TTL>60</TTL><ResourceRecords><ResourceRecord><Value>"
@@ -127,7 +123,6 @@ static void test_batch_is_parsed(void **state) {
                                                             "</Change>");
     struct change_batch batch;
     struct aws_refusal refusal;
-    (void)state;
     assert_true(route53_parse_batch(body, sizeof(body) - 1, &batch, &refusal));
     assert_string_equal(batch.comment, "eid");
     assert_int_equal(batch.count, 2);
@@ -142,13 +137,12 @@ static void test_batch_is_parsed(void **state) {
     change_batch_finish(&batch);
 }
 
-static void test_elements_come_in_any_order(void **state) {
+TEST(test_elements_come_in_any_order) {
     static const char sorted[] =
         REQUEST(CHANGE("<Name>a.com</Name>" RECORDS "<TTL>60</TTL><Type>A</Type>"));
     static const char twice[] =
         REQUEST(CHANGE("<TTL>60</TTL><Name>a.com</Name><Type>A</Type>" RECORDS "<TTL>60</TTL>"));
     struct aws_refusal refusal;
-    (void)state;
     assert_string_equal(refusal_of(sorted, &refusal), "OK");
     assert_string_equal(refusal_of(twice, &refusal), "InvalidInput");
     assert_int_equal(refusal.status, 400);
@@ -158,7 +152,7 @@ static void test_elements_come_in_any_order(void **state) {
                                             "\":SetIdentifier"));
 }
 
-static void test_bad_batches_are_refused(void **state) {
+TEST(test_bad_batches_are_refused) {
     static const struct {
         const char *body;
         const char *code;
@@ -183,24 +177,22 @@ static void test_bad_batches_are_refused(void **state) {
         {REQUEST(CHANGE("<Name>a.com</Name><Type>A</Type><TTL>60</TTL>" RECORDS)), "OK"},
     };
     struct aws_refusal refusal;
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         assert_string_equal(refusal_of(rows[i].body, &refusal), rows[i].code);
     }
 }
 
-static void test_every_cut_batch_is_refused(void **state) {
+TEST(test_every_cut_batch_is_refused) {
     static const char body[] =
         REQUEST(CHANGE("<Name>a.com</Name><Type>A</Type><TTL>60</TTL>" RECORDS));
     struct aws_refusal refusal;
     struct change_batch batch;
-    (void)state;
     for (size_t size = 0; size < sizeof(body) - 1; size++) {
         assert_false(route53_parse_batch(body, size, &batch, &refusal));
     }
 }
 
-static void test_document_type_is_refused(void **state) {
+TEST(test_document_type_is_refused) {
     static const char valid[] =
         "<ChangeResourceRecordSetsRequest " NAMESPACE "><ChangeBatch><Comment>%s</Comment>"
         "<Changes>" CHANGE(
@@ -211,18 +203,16 @@ static void test_document_type_is_refused(void **state) {
     char plain[1024];
     char with_entity[2048];
     struct aws_refusal refusal;
-    (void)state;
     (void)snprintf(plain, sizeof(plain), valid, "c");
     (void)snprintf(with_entity, sizeof(with_entity), "<!DOCTYPE r [<!ENTITY c \"c\">]>%s", plain);
     assert_string_equal(refusal_of(plain, &refusal), "OK");
     assert_string_equal(refusal_of(with_entity, &refusal), "MalformedInput");
 }
 
-static void test_comment_limit(void **state) {
+TEST(test_comment_limit) {
     char body[1024];
     char comment[CHANGE_BATCH_COMMENT_MAX + 2];
     struct aws_refusal refusal;
-    (void)state;
     for (size_t length = CHANGE_BATCH_COMMENT_MAX; length <= CHANGE_BATCH_COMMENT_MAX + 1;
          length++) {
         memset(comment, 'c', length);
@@ -237,12 +227,11 @@ static void test_comment_limit(void **state) {
     }
 }
 
-static void test_record_json_goes_both_ways(void **state) {
+TEST(test_record_json_goes_both_ways) {
     static const char text[] =
         "{\"Name\":\"a.com.\",\"Type\":\"A\",\"SetIdentifier\":\"x\",\"Failover\":\"PRIMARY\","
         "\"TTL\":60,\"Values\":[\"192.0.2.1\",\"192.0.2.2\"],\"HealthCheckId\":\"h\"}";
     struct record_set *set = NULL;
-    (void)state;
     json_t *json = json_loads(text, 0, NULL);
     assert_int_equal(record_json_parse(json, &set, NULL), ERROR_OK);
     json_t *dumped = record_json_dump(set);
@@ -269,12 +258,11 @@ static struct fault *arm(struct fault_table *table, const char *text) {
     return armed;
 }
 
-static void test_fault_fires_for_what_matches(void **state) {
+TEST(test_fault_fires_for_what_matches) {
     struct fault_table *table = test_calloc(1, sizeof(*table));
     const struct fault_subject change = {FAULT_OPERATION_CHANGE, "Z1", "eid 1.2/0", NULL};
     const struct fault_subject other = {FAULT_OPERATION_CHANGE, "Z2", "eid 1.2/0", NULL};
     const struct fault_subject list = {FAULT_OPERATION_LIST, "Z1", "", NULL};
-    (void)state;
     struct fault *fault = arm(table, "{\"kind\":\"drop_reply\",\"operation\":\"change\","
                                      "\"zone\":\"Z1\",\"comment\":\"1.2/0\",\"skip\":1,"
                                      "\"count\":2}");
@@ -289,12 +277,11 @@ static void test_fault_fires_for_what_matches(void **state) {
     test_free(table);
 }
 
-static void test_fault_of_a_bucket(void **state) {
+TEST(test_fault_of_a_bucket) {
     struct fault_table *table = test_calloc(1, sizeof(*table));
     const struct fault_subject object = {FAULT_OPERATION_PUTOBJECT, "", "EVICT\nfence: 1.2/0", "b"};
     const struct fault_subject other = {FAULT_OPERATION_PUTOBJECT, "", "EVICT\nfence: 1.2/0", "c"};
     const struct fault_subject zone = {FAULT_OPERATION_CHANGE, "Z1", "1.2/0", NULL};
-    (void)state;
     struct fault *fault =
         arm(table, "{\"kind\":\"error\",\"code\":\"ConditionalRequestConflict\",\"bucket\":\"b\","
                    "\"comment\":\"1.2/0\"}");
@@ -305,7 +292,7 @@ static void test_fault_of_a_bucket(void **state) {
     test_free(table);
 }
 
-static void test_bad_faults_are_refused(void **state) {
+TEST(test_bad_faults_are_refused) {
     static const char *const rows[] = {
         "[]",
         "{}",
@@ -318,7 +305,6 @@ static void test_bad_faults_are_refused(void **state) {
         "{\"kind\":\"delay\",\"operation\":\"write\"}",
     };
     struct fault fault;
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         json_t *json = json_loads(rows[i], 0, NULL);
         assert_int_equal(fault_parse(json, &fault, NULL), ERROR_INVALID);
@@ -326,12 +312,11 @@ static void test_bad_faults_are_refused(void **state) {
     }
 }
 
-static void test_spent_faults_make_room(void **state) {
+TEST(test_spent_faults_make_room) {
     struct fault_table *table = test_calloc(1, sizeof(*table));
     const struct fault_subject subject = {FAULT_OPERATION_CHANGE, "", "", NULL};
     struct fault fault = {.operation = FAULT_OPERATION_ANY, .count = 1};
     struct fault *armed = NULL;
-    (void)state;
     for (int i = 0; i < FAULTS_MAX; i++) {
         assert_int_equal(faults_arm(table, &fault, &armed, NULL), ERROR_OK);
     }
@@ -342,9 +327,8 @@ static void test_spent_faults_make_room(void **state) {
     test_free(table);
 }
 
-static void test_uri_parameters(void **state) {
+TEST(test_uri_parameters) {
     struct uri_parameters parameters;
-    (void)state;
     assert_true(uri_parameters_parse("a=1&b&c=%2Fx+y&&a=2", &parameters));
     assert_int_equal(parameters.count, 4);
     assert_string_equal(uri_parameters_get(&parameters, "a"), "1");
@@ -355,26 +339,4 @@ static void test_uri_parameters(void **state) {
     assert_false(uri_parameters_parse("a=%2", &parameters));
     assert_false(uri_parameters_parse("a=%00", &parameters));
     assert_false(uri_parameters_parse("a=%zz", &parameters));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_names_are_canonical),
-        cmocka_unit_test(test_bad_names_are_refused),
-        cmocka_unit_test(test_limits_of_names),
-        cmocka_unit_test(test_names_are_sorted_by_reversed_labels),
-        cmocka_unit_test(test_batch_is_parsed),
-        cmocka_unit_test(test_elements_come_in_any_order),
-        cmocka_unit_test(test_bad_batches_are_refused),
-        cmocka_unit_test(test_every_cut_batch_is_refused),
-        cmocka_unit_test(test_document_type_is_refused),
-        cmocka_unit_test(test_comment_limit),
-        cmocka_unit_test(test_record_json_goes_both_ways),
-        cmocka_unit_test(test_fault_fires_for_what_matches),
-        cmocka_unit_test(test_fault_of_a_bucket),
-        cmocka_unit_test(test_bad_faults_are_refused),
-        cmocka_unit_test(test_spent_faults_make_room),
-        cmocka_unit_test(test_uri_parameters),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -83,12 +83,12 @@ static void set_header(struct http_request *request, const char *name, const cha
     http_request_add_header(request, name, value);
 }
 
-static void test_good_signature(void **state) {
+TEST(test_good_signature, setup, teardown) {
     const struct world_of_keys *keys = *state;
     assert_string_equal(verify(keys, &keys->plain, SIGNED_AT_MS), "");
 }
 
-static void test_token(void **state) {
+TEST(test_token, setup, teardown) {
     struct world_of_keys *keys = *state;
     /* The key on the list has no token. */
     assert_string_equal(verify(keys, &keys->with_token, SIGNED_AT_MS), "InvalidClientTokenId");
@@ -100,14 +100,14 @@ static void test_token(void **state) {
     assert_string_equal(verify(keys, &keys->with_token, SIGNED_AT_MS - 1), "");
 }
 
-static void test_unsigned_token_is_refused(void **state) {
+TEST(test_unsigned_token_is_refused, setup, teardown) {
     struct world_of_keys *keys = *state;
     assert_true(TEXT_COPY(keys->credentials.items[0]->token, "tok/en+=="));
     set_header(&keys->plain, "x-amz-security-token", "tok/en+==");
     assert_string_equal(verify(keys, &keys->plain, SIGNED_AT_MS), "SignatureDoesNotMatch");
 }
 
-static void test_every_part_is_signed(void **state) {
+TEST(test_every_part_is_signed, setup, teardown) {
     struct world_of_keys *keys = *state;
     char **parts[] = {&keys->plain.method, &keys->plain.path, &keys->plain.query};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
@@ -130,13 +130,13 @@ static void test_every_part_is_signed(void **state) {
     assert_string_equal(verify(keys, &keys->plain, SIGNED_AT_MS), "SignatureDoesNotMatch");
 }
 
-static void test_host_is_signed(void **state) {
+TEST(test_host_is_signed, setup, teardown) {
     struct world_of_keys *keys = *state;
     set_header(&keys->plain, "host", "127.0.0.1:8081");
     assert_string_equal(verify(keys, &keys->plain, SIGNED_AT_MS), "SignatureDoesNotMatch");
 }
 
-static void test_time_bounds_a_signature(void **state) {
+TEST(test_time_bounds_a_signature, setup, teardown) {
     const struct world_of_keys *keys = *state;
     struct aws_refusal refusal;
     const uint64_t skew_ms = SIGV4_SKEW_MAX_MS;
@@ -155,7 +155,7 @@ static void test_time_bounds_a_signature(void **state) {
                         "20261123T030740Z (20261123T030240Z + 5 min.)");
 }
 
-static void test_scope(void **state) {
+TEST(test_scope, setup, teardown) {
     const struct world_of_keys *keys = *state;
     const struct sigv4_scope sts = {"sts", NULL};
     const struct sigv4_scope elsewhere = {"route53", "us-west-2"};
@@ -167,7 +167,7 @@ static void test_scope(void **state) {
                         "Credential should be scoped to a valid region, not 'us-east-1'. ");
 }
 
-static void test_malformed_headers(void **state) {
+TEST(test_malformed_headers, setup, teardown) {
     static const struct {
         const char *authorization;
         const char *code;
@@ -196,20 +196,4 @@ static void test_malformed_headers(void **state) {
         set_header(&keys->plain, "authorization", rows[i].authorization);
         assert_string_equal(verify(keys, &keys->plain, SIGNED_AT_MS), rows[i].code);
     }
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(test_good_signature),
-        TEST(test_token),
-        TEST(test_unsigned_token_is_refused),
-        TEST(test_every_part_is_signed),
-        TEST(test_host_is_signed),
-        TEST(test_time_bounds_a_signature),
-        TEST(test_scope),
-        TEST(test_malformed_headers),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -39,7 +39,7 @@ static int put(struct bucket *bucket, const char *text, const char *if_match,
     return bucket_put(bucket, KEY, &version, &condition, &refusal) ? 200 : refusal.status;
 }
 
-static void test_conditions(void **state) {
+TEST(test_conditions, setup, teardown) {
     struct bucket *bucket = object_store_find(*state, BUCKET);
     char first[OBJECT_ETAG_SIZE];
     assert_int_equal(put(bucket, "one", "\"anything\"", NULL), 404);
@@ -69,7 +69,7 @@ static void set_policy(struct bucket *bucket, const char *text) {
     }
 }
 
-static void test_anonymous_readers(void **state) {
+TEST(test_anonymous_readers, setup, teardown) {
     struct bucket *bucket = object_store_find(*state, BUCKET);
     const struct object_version *version = NULL;
     assert_int_equal(put(bucket, "KEEP", NULL, NULL), 200);
@@ -93,7 +93,7 @@ static void test_anonymous_readers(void **state) {
     assert_int_equal(bucket_read_anonymously(bucket, KEY, CHECKER, &version), 403);
 }
 
-static void test_kms_shuts_the_checkers_out(void **state) {
+TEST(test_kms_shuts_the_checkers_out, setup, teardown) {
     struct bucket *bucket = object_store_find(*state, BUCKET);
     const struct object_version *read = NULL;
     const struct object_version version = {
@@ -104,7 +104,7 @@ static void test_kms_shuts_the_checkers_out(void **state) {
     assert_int_equal(bucket_read_anonymously(bucket, KEY, CHECKER, &read), 400);
 }
 
-static void test_bad_policies(void **state) {
+TEST(test_bad_policies, setup, teardown) {
     static const char *const rows[] = {
         "",
         "{}",
@@ -118,7 +118,6 @@ static void test_bad_policies(void **state) {
         POLICY(ALLOW RESOURCE
                ",\"Condition\":{\"IpAddress\":{\"aws:SourceIp\":[\"15.177.2.0/33\"]}}}"),
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct aws_refusal refusal = {0};
         json_t *policy = NULL;
@@ -127,7 +126,7 @@ static void test_bad_policies(void **state) {
     }
 }
 
-static void test_names_of_buckets(void **state) {
+TEST(test_names_of_buckets, setup, teardown) {
     struct aws_refusal refusal;
     assert_false(object_store_add(*state, BUCKET, "us-west-2", &refusal));
     assert_int_equal(refusal.status, 409);
@@ -135,15 +134,4 @@ static void test_names_of_buckets(void **state) {
     assert_false(object_store_add(*state, "ab", "us-west-2", &refusal));
     assert_false(object_store_add(*state, "-ab", "us-west-2", &refusal));
     assert_int_equal(refusal.status, 400);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_conditions, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_anonymous_readers, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_kms_shuts_the_checkers_out, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_bad_policies, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_names_of_buckets, setup, teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,10 @@
 /* The limits of an account: what is saved up, how it comes back, and what is written on the command
  * line. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "throttle.h"
 
-static void test_burst_and_rate(void **state) {
-    (void)state;
+TEST(test_burst_and_rate) {
     struct throttle_bucket bucket = {0};
     const struct throttle_limit limit = {.per_second = 10, .burst = 50};
     for (int i = 0; i < 50; i++) {
@@ -25,8 +19,7 @@ static void test_burst_and_rate(void **state) {
     assert_false(throttle_take(&bucket, &limit, 1, 60000));
 }
 
-static void test_no_limit(void **state) {
-    (void)state;
+TEST(test_no_limit) {
     struct throttle_bucket bucket = {0};
     const struct throttle_limit none = {0};
     for (int i = 0; i < 1000; i++) {
@@ -34,8 +27,7 @@ static void test_no_limit(void **state) {
     }
 }
 
-static void test_parse(void **state) {
-    (void)state;
+TEST(test_parse) {
     struct throttle_limit limit;
     assert_true(throttle_parse("10:50", &limit));
     assert_int_equal(limit.per_second, 10);
@@ -46,13 +38,4 @@ static void test_parse(void **state) {
     assert_false(throttle_parse("0", &limit));
     assert_false(throttle_parse("10:", &limit));
     assert_false(throttle_parse("11111111111111111111", &limit));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_burst_and_rate),
-        cmocka_unit_test(test_no_limit),
-        cmocka_unit_test(test_parse),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

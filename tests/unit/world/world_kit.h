@@ -3,15 +3,10 @@
 #define WORLD_KIT_H
 
 /* cmocka.h wants these first. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include <stdint.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "change_batch.h"
 #include "hosted_zone.h"

@@ -43,14 +43,14 @@ static void begin(struct hosted_zone *zone) {
     kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_A, "192.0.2.1"), NULL);
 }
 
-static void test_new_zone_has_soa_and_ns(void **state) {
+TEST(test_new_zone_has_soa_and_ns, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     assert_int_equal(zone->newest->count, 2);
     assert_non_null(kit_value(zone->newest, KIT_ZONE, RECORD_SOA));
     assert_string_equal(kit_value(zone->newest, KIT_ZONE, RECORD_NS), hosted_zone_name_servers[0]);
 }
 
-static void test_create_twice(void **state) {
+TEST(test_create_twice, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_A, "192.0.2.1"), NULL);
     kit_change(zone, CHANGE_CREATE, kit_set("WWW.Nocturnal.com.", RECORD_A, "192.0.2.2"),
@@ -58,7 +58,7 @@ static void test_create_twice(void **state) {
     assert_string_equal(kit_value(zone->newest, WWW, RECORD_A), "192.0.2.1");
 }
 
-static void test_delete_must_match(void **state) {
+TEST(test_delete_must_match, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     static const char mismatch[] = "Tried to delete resource record set " WWW_SET
                                    " but the values provided do not match the current values";
@@ -78,7 +78,7 @@ static void test_delete_must_match(void **state) {
     assert_null(kit_value(zone->newest, WWW, RECORD_A));
 }
 
-static void test_delete_matches_values_as_a_set(void **state) {
+TEST(test_delete_matches_values_as_a_set, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     struct record_set *set = kit_set(WWW, RECORD_A, "192.0.2.1");
     record_set_add_value(set, "192.0.2.2");
@@ -91,7 +91,7 @@ static void test_delete_matches_values_as_a_set(void **state) {
     kit_change(zone, CHANGE_DELETE, turned, NULL);
 }
 
-static void test_compare_and_swap(void **state) {
+TEST(test_compare_and_swap, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     begin(zone);
     struct change_batch move = swap("\"1\"", "\"2\"", "192.0.2.1", "192.0.2.2");
@@ -107,7 +107,7 @@ static void test_compare_and_swap(void **state) {
     assert_string_equal(kit_value(zone->newest, WWW, RECORD_A), "192.0.2.2");
 }
 
-static void test_batch_is_all_or_none(void **state) {
+TEST(test_batch_is_all_or_none, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     begin(zone);
     struct zone_state *before = zone_state_ref(zone->newest);
@@ -120,7 +120,7 @@ static void test_batch_is_all_or_none(void **state) {
     zone_state_unref(before);
 }
 
-static void test_every_failure_has_its_message(void **state) {
+TEST(test_every_failure_has_its_message, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     begin(zone);
     struct change_batch batch = swap("\"7\"", "\"2\"", "192.0.2.9", "192.0.2.2");
@@ -135,7 +135,7 @@ static void test_every_failure_has_its_message(void **state) {
     change_batch_finish(&batch);
 }
 
-static void test_order_within_a_batch(void **state) {
+TEST(test_order_within_a_batch, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     struct change_batch batch;
     begin(zone);
@@ -151,14 +151,14 @@ static void test_order_within_a_batch(void **state) {
     kit_apply(zone, &batch, 0, NULL);
 }
 
-static void test_upsert_takes_anything(void **state) {
+TEST(test_upsert_takes_anything, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     kit_change(zone, CHANGE_UPSERT, kit_set(WWW, RECORD_A, "192.0.2.1"), NULL);
     kit_change(zone, CHANGE_UPSERT, kit_alias(WWW, "lb.us-east-1.test"), NULL);
     assert_int_equal(zone->newest->count, 3);
 }
 
-static void test_policies_dont_mix(void **state) {
+TEST(test_policies_dont_mix, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_A, "192.0.2.1"), NULL);
     kit_change(zone, CHANGE_CREATE, kit_weighted(WWW, "a", 1, "192.0.2.1"),
@@ -176,7 +176,7 @@ static void test_policies_dont_mix(void **state) {
                "as weighted sets must contain the same TTL.");
 }
 
-static void test_a_primary_needs_a_health_check(void **state) {
+TEST(test_a_primary_needs_a_health_check, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     const unsigned pair = RECORD_FIELD_FAILOVER | RECORD_FIELD_SET_IDENTIFIER;
     for (int checked = 0; checked < 2; checked++) {
@@ -202,7 +202,7 @@ static void test_a_primary_needs_a_health_check(void **state) {
     kit_change(zone, CHANGE_CREATE, alias, NULL);
 }
 
-static void test_cname_stands_alone(void **state) {
+TEST(test_cname_stands_alone, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_A, "192.0.2.1"), NULL);
     kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_CNAME, "a.test"),
@@ -213,7 +213,7 @@ static void test_cname_stands_alone(void **state) {
                "nocturnal.com.");
 }
 
-static void test_zone_keeps_soa_and_ns(void **state) {
+TEST(test_zone_keeps_soa_and_ns, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     struct record_set *key = kit_set(KIT_ZONE, RECORD_SOA, "1");
     kit_change(zone, CHANGE_DELETE, record_set_ref(zone_state_find(zone->newest, key)),
@@ -223,7 +223,7 @@ static void test_zone_keeps_soa_and_ns(void **state) {
                "RRSet with DNS name www.other.com. is not permitted in zone nocturnal.com.");
 }
 
-static void test_values_are_checked(void **state) {
+TEST(test_values_are_checked, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_A, "192.0.2"),
                "Invalid Resource Record: 'FATAL problem: ARRDATAIllegalIPv4Address (Value is not a "
@@ -234,7 +234,7 @@ static void test_values_are_checked(void **state) {
     kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_TXT, "\"a\" \"b\\\"c\""), NULL);
 }
 
-static void test_shape_is_checked(void **state) {
+TEST(test_shape_is_checked, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     struct record_set *both = kit_alias(WWW, "lb.test");
     both->fields |= RECORD_FIELD_TTL;
@@ -262,7 +262,7 @@ static void check_records(struct hosted_zone *zone, enum change_action action, u
     kit_apply(zone, &batch, 0, expected);
 }
 
-static void test_limits_of_a_batch(void **state) {
+TEST(test_limits_of_a_batch, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     check_records(zone, CHANGE_CREATE, CHANGE_BATCH_RECORDS_MAX + 1,
                   "Number of records limit of 1000 exceeded.");
@@ -290,12 +290,12 @@ static void check_characters(struct hosted_zone *zone, unsigned last_length, con
     kit_apply(zone, &batch, 0, expected);
 }
 
-static void test_characters_of_a_batch(void **state) {
+TEST(test_characters_of_a_batch, setup, teardown) {
     check_characters(zone_of(state), 1, "Number of characters limit of 32000 exceeded.");
     check_characters(zone_of(state), 0, NULL);
 }
 
-static void test_pending_then_insync(void **state) {
+TEST(test_pending_then_insync, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     struct hosted_change *change =
         kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_A, "192.0.2.1"), NULL);
@@ -310,7 +310,7 @@ static void test_pending_then_insync(void **state) {
     assert_null(hosted_zones_find_change(*state, "C0", NULL));
 }
 
-static void test_forget_takes_later_changes_along(void **state) {
+TEST(test_forget_takes_later_changes_along, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     begin(zone);
     hosted_zone_settle(zone, 1000);
@@ -332,39 +332,11 @@ static void test_forget_takes_later_changes_along(void **state) {
     assert_int_equal(zone->first_open, zone->change_count);
 }
 
-static void test_forgotten_change_may_stay_pending(void **state) {
+TEST(test_forgotten_change_may_stay_pending, setup, teardown) {
     struct hosted_zone *zone = zone_of(state);
     struct hosted_change *change =
         kit_change(zone, CHANGE_CREATE, kit_set(WWW, RECORD_A, "192.0.2.1"), NULL);
     assert_int_equal(hosted_zone_forget(zone, change, false), 1);
     assert_ptr_equal(hosted_zones_find_change(*state, change->id, NULL), change);
     assert_null(kit_value(zone->newest, WWW, RECORD_A));
-}
-
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(test_new_zone_has_soa_and_ns),
-        TEST(test_create_twice),
-        TEST(test_delete_must_match),
-        TEST(test_delete_matches_values_as_a_set),
-        TEST(test_compare_and_swap),
-        TEST(test_batch_is_all_or_none),
-        TEST(test_every_failure_has_its_message),
-        TEST(test_order_within_a_batch),
-        TEST(test_upsert_takes_anything),
-        TEST(test_policies_dont_mix),
-        TEST(test_a_primary_needs_a_health_check),
-        TEST(test_cname_stands_alone),
-        TEST(test_zone_keeps_soa_and_ns),
-        TEST(test_values_are_checked),
-        TEST(test_shape_is_checked),
-        TEST(test_limits_of_a_batch),
-        TEST(test_characters_of_a_batch),
-        TEST(test_pending_then_insync),
-        TEST(test_forget_takes_later_changes_along),
-        TEST(test_forgotten_change_may_stay_pending),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #ifndef TEST_SPEC_SCENE_H
 #define TEST_SPEC_SCENE_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "yaml/spec.h"
 

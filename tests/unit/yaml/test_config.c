@@ -1,15 +1,10 @@
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 #include "yaml/config.h"
 #include "yaml/secret.h"
@@ -33,8 +28,7 @@ static enum error_code parse(const char *text, struct node_config *ret) {
     return config_parse(text, strlen(text), "noctuad.yaml", ret, &findings);
 }
 
-static void a_short_file_gets_the_defaults(void **state) {
-    (void)state;
+TEST(a_short_file_gets_the_defaults) {
     struct node_config config;
     assert_int_equal(parse(good, &config), ERROR_OK);
     assert_int_equal(findings.count, 0);
@@ -67,8 +61,7 @@ static void a_short_file_gets_the_defaults(void **state) {
     assert_int_equal(config.control[0].port, 443);
 }
 
-static void every_key_is_read(void **state) {
-    (void)state;
+TEST(every_key_is_read) {
     static const char text[] =
         "cluster: c\nnode: a\nregion: r\npeers: {a: 127.0.0.1:1}\n"
         "data: /d\ntls: /t\nsecrets: /s\nprograms: /p\n"
@@ -110,10 +103,9 @@ static void every_key_is_read(void **state) {
     assert_true(config_has_alarm(&config));
 }
 
-static void the_name_server_is_a_word_or_an_address(void **state) {
+TEST(the_name_server_is_a_word_or_an_address) {
     static const char *const texts[] = {"zone",     "none",          "10.0.0.2:53", "[::1]:5353",
                                         "10.0.0.2", "ns.example:53", "zones"};
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct node_config config;
         char text[256];
@@ -131,8 +123,7 @@ static void the_name_server_is_a_word_or_an_address(void **state) {
     }
 }
 
-static void a_group_may_be_none(void **state) {
-    (void)state;
+TEST(a_group_may_be_none) {
     struct node_config config;
     assert_int_equal(parse("cluster: c\nnode: a\nregion: r\npeers: {a: 127.0.0.1:1}\n"
                            "alarm: none\nheartbeat: none\n",
@@ -143,8 +134,7 @@ static void a_group_may_be_none(void **state) {
 }
 
 /* Good but for the last lines. Exactly one finding, there, in these words. */
-static void each_mistake_is_told_once(void **state) {
-    (void)state;
+TEST(each_mistake_is_told_once) {
     static const struct {
         const char *before, *after; /* a line of `good` is replaced, or one is added */
         uint32_t line, column;
@@ -256,8 +246,7 @@ static void each_mistake_is_told_once(void **state) {
     }
 }
 
-static void many_mistakes_are_told_in_order(void **state) {
-    (void)state;
+TEST(many_mistakes_are_told_in_order) {
     struct node_config config;
     assert_int_equal(parse("node: X\ncluster: Y\npeers: 5\nraft: {election: 5}\nbla: 1\n", &config),
                      ERROR_INVALID);
@@ -283,7 +272,7 @@ static void many_mistakes_are_told_in_order(void **state) {
 }
 
 /* What a name tells of where a control target stands, without a spec. */
-static void control_targets_stand_elsewhere(void **state) {
+TEST(control_targets_stand_elsewhere) {
     static const struct {
         const char *control, *words; /* "": nothing is said */
     } rows[] = {
@@ -298,7 +287,6 @@ static void control_targets_stand_elsewhere(void **state) {
         {"[a.example.com:443, '[::1]:443', 192.0.2.1:443]", ""},
     };
     static const char line[] = "control: [sts.us-west-2.amazonaws.com:443]\n";
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct node_config config;
         char text[1024];
@@ -315,11 +303,10 @@ static void control_targets_stand_elsewhere(void **state) {
     }
 }
 
-static void control_targets_are_held_against_a_spec(void **state) {
+TEST(control_targets_are_held_against_a_spec) {
     struct spec *spec = calloc(1, sizeof *spec);
     struct node_config config;
     char text[FINDING_MESSAGE_SIZE];
-    (void)state;
     assert_non_null(spec);
     assert_int_equal(parse(good, &config), ERROR_OK);
     spec->region_count = 1;
@@ -339,8 +326,7 @@ static void control_targets_are_held_against_a_spec(void **state) {
     free(spec);
 }
 
-static void findings_are_kept_once(void **state) {
-    (void)state;
+TEST(findings_are_kept_once) {
     findings_init(&findings, "f");
     findings_add(&findings, FINDING_ERROR, 2, 1, "%s", "b");
     findings_add(&findings, FINDING_ERROR, 2, 1, "%s", "b");
@@ -357,8 +343,7 @@ static void findings_are_kept_once(void **state) {
     }
 }
 
-static void an_error_goes_before_warnings(void **state) {
-    (void)state;
+TEST(an_error_goes_before_warnings) {
     findings_init(&findings, "f");
     for (uint32_t i = 0; i <= FINDING_MAX; i++) {
         findings_add(&findings, FINDING_WARNING, i + 1, 1, "doubt");
@@ -369,8 +354,7 @@ static void an_error_goes_before_warnings(void **state) {
     assert_string_equal(findings.items[FINDING_MAX - 1].message, "mistake");
 }
 
-static void findings_are_bounded(void **state) {
-    (void)state;
+TEST(findings_are_bounded) {
     struct buffer text;
     buffer_init(&text, 0);
     for (int i = 0; i < 100; i++) {
@@ -391,8 +375,7 @@ static void findings_are_bounded(void **state) {
     buffer_finish(&text);
 }
 
-static void files_are_read(void **state) {
-    (void)state;
+TEST(files_are_read) {
     char path[] = "/tmp/noctua-config-XXXXXX";
     int fd = mkstemp(path);
     assert_true(fd >= 0);
@@ -410,8 +393,7 @@ static void files_are_read(void **state) {
     assert_int_equal(config_read_file("/", &config, &findings), ERROR_IO);
 }
 
-static void only_some_keys_can_be_reloaded(void **state) {
-    (void)state;
+TEST(only_some_keys_can_be_reloaded) {
     struct node_config now;
     struct node_config next;
     assert_int_equal(parse(good, &now), ERROR_OK);
@@ -432,8 +414,7 @@ static void only_some_keys_can_be_reloaded(void **state) {
     assert_false(config_can_reload(&now, &next, NULL));
 }
 
-static void the_reference_names_every_key(void **state) {
-    (void)state;
+TEST(the_reference_names_every_key) {
     struct buffer page;
     buffer_init(&page, 0);
     config_print_reference(&page);
@@ -453,8 +434,7 @@ static void the_reference_names_every_key(void **state) {
     buffer_finish(&page);
 }
 
-static void secrets_are_named(void **state) {
-    (void)state;
+TEST(secrets_are_named) {
     struct secret_reference secret;
     struct error error;
     assert_int_equal(secret_reference_parse("file:pagerduty.key", &secret, &error), ERROR_OK);
@@ -474,8 +454,7 @@ static void secrets_are_named(void **state) {
     assert_string_equal(secret.name, "PAGER_KEY");
 }
 
-static void trees_have_limits(void **state) {
-    (void)state;
+TEST(trees_have_limits) {
     struct yaml_tree tree;
     char deep[64];
     for (unsigned depth = YAML_DEPTH_MAX; depth <= YAML_DEPTH_MAX + 1; depth++) {
@@ -511,8 +490,7 @@ static void trees_have_limits(void **state) {
     yaml_tree_finish(&tree);
 }
 
-static void damaged_files_never_crash(void **state) {
-    (void)state;
+TEST(damaged_files_never_crash) {
     uint64_t seed = 5;
     struct node_config config;
     uint32_t accepted = 0;
@@ -526,27 +504,4 @@ static void damaged_files_never_crash(void **state) {
         free(damaged);
     }
     assert_in_range(accepted, 1, 19999);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_short_file_gets_the_defaults),
-        cmocka_unit_test(every_key_is_read),
-        cmocka_unit_test(a_group_may_be_none),
-        cmocka_unit_test(the_name_server_is_a_word_or_an_address),
-        cmocka_unit_test(each_mistake_is_told_once),
-        cmocka_unit_test(many_mistakes_are_told_in_order),
-        cmocka_unit_test(control_targets_stand_elsewhere),
-        cmocka_unit_test(control_targets_are_held_against_a_spec),
-        cmocka_unit_test(findings_are_kept_once),
-        cmocka_unit_test(an_error_goes_before_warnings),
-        cmocka_unit_test(findings_are_bounded),
-        cmocka_unit_test(files_are_read),
-        cmocka_unit_test(only_some_keys_can_be_reloaded),
-        cmocka_unit_test(the_reference_names_every_key),
-        cmocka_unit_test(secrets_are_named),
-        cmocka_unit_test(trees_have_limits),
-        cmocka_unit_test(damaged_files_never_crash),
-    };
-    return cmocka_run_group_tests_name("node config", tests, NULL, NULL);
 }

@@ -8,7 +8,7 @@
 #define ARN "arn:aws:cloudwatch:us-east-1:111122223333:alarm:a"
 #define SAME "us-east-1 and us-west-2 have the same one"
 
-static void test_one_place_in_any_spelling_warns(void **state) {
+TEST(test_one_place_in_any_spelling_warns) {
     static const struct row rows[] = {
         {URL, URLS("https://a.example/h", "https://a.example/h"), 14, 9, SAME},
         {URL, URLS("https://a.example/h", "https://A.example:443/h"), 14, 9, SAME},
@@ -19,13 +19,12 @@ static void test_one_place_in_any_spelling_warns(void **state) {
          CHECK(URLS("http://p", "http://p") ", prometheus: {query: errors, above: 1}"), 17, 14,
          SAME},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         assert_true(is_told(&rows[i], FINDING_WARNING));
     }
 }
 
-static void test_checks_that_tell_regions_apart(void **state) {
+TEST(test_checks_that_tell_regions_apart) {
     static const struct row rows[] = {
         {.from = URL, .to = URLS("https://a.example/east", "https://a.example/west")},
         {.from = URL, .to = URLS("https://a.example:1/h", "https://a.example:2/h")},
@@ -34,7 +33,6 @@ static void test_checks_that_tell_regions_apart(void **state) {
          .to = CHECK(
              URLS("http://p", "http://p") ", prometheus: {query: 'e{r=\"$region\"}', above: 1}")},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char *text = change(&rows[i]);
         assert_int_equal(parse(text), ERROR_OK);
@@ -44,9 +42,5 @@ static void test_checks_that_tell_regions_apart(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_place_in_any_spelling_warns),
-        cmocka_unit_test(test_checks_that_tell_regions_apart),
-    };
-    return cmocka_run_group_tests(tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

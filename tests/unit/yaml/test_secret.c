@@ -2,17 +2,12 @@
  */
 #include "yaml/secret.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 
 #define ROOM 24
@@ -79,8 +74,7 @@ static void check(size_t row, const char *reference) {
     }
 }
 
-static void test_files_and_variables(void **state) {
-    (void)state;
+TEST(test_files_and_variables) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         save(rows[i].saved, rows[i].length);
         check(i, "file:key");
@@ -89,10 +83,9 @@ static void test_files_and_variables(void **state) {
     }
 }
 
-static void test_missing(void **state) {
+TEST(test_missing) {
     char to[ROOM];
     struct error error;
-    (void)state;
     assert_int_equal(secret_read("file:other", directory, to, sizeof to, &error), ERROR_NOT_FOUND);
     assert_non_null(strstr(error.message, "/other"));
     assert_int_equal(secret_read("env:NOCTUA_TEST_NONE", directory, to, sizeof to, &error),
@@ -105,9 +98,5 @@ static void test_missing(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_files_and_variables),
-        cmocka_unit_test(test_missing),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return test_run_all(set_up, tear_down);
 }

@@ -4,8 +4,7 @@
 #include "spec_scene.h"
 #include "../same.h"
 
-static void a_good_spec_is_read(void **state) {
-    (void)state;
+TEST(a_good_spec_is_read) {
     enum error_code code = parse(good);
     print_findings();
     assert_int_equal(code, ERROR_OK);
@@ -60,8 +59,7 @@ static void a_good_spec_is_read(void **state) {
 }
 
 /* What is left out is what the page says that it is. */
-static void a_short_spec_gets_the_defaults(void **state) {
-    (void)state;
+TEST(a_short_spec_gets_the_defaults) {
     enum error_code code = parse("version: 1\n"
                                  "regions:\n"
                                  "  a:\n"
@@ -94,7 +92,7 @@ static void a_short_spec_gets_the_defaults(void **state) {
 }
 
 /* Terraform's yamlencode writes each optional attribute that isn't set. */
-static void null_is_as_if_left_out(void **state) {
+TEST(null_is_as_if_left_out) {
     static const char head[] =
         "version: 1\nregions: {a: , b: null, c: {role: witness}}\nservices:\n"
         "  s:\n    home: a\n";
@@ -112,7 +110,6 @@ static void null_is_as_if_left_out(void **state) {
         "null, "
         "routing: null, sets: null}}\n"};
     static struct spec short_one;
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(forms); i++) {
         char text[4096];
         (void)snprintf(text, sizeof text, "%s%s", head, forms[i]);
@@ -127,10 +124,9 @@ static void null_is_as_if_left_out(void **state) {
     assert_memory_equal(spec, &short_one, sizeof *spec);
 }
 
-static void a_spec_may_have_no_services_yet(void **state) {
+TEST(a_spec_may_have_no_services_yet) {
     static const char *const forms[] = {"services:", "services: {}", "services: null",
                                         "services: ~"};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(forms); i++) {
         char text[128];
         (void)snprintf(text, sizeof text, "version: 1\nregions: {a: , b: , c: }\n%s\n", forms[i]);
@@ -143,8 +139,7 @@ static void a_spec_may_have_no_services_yet(void **state) {
     assert_int_equal(parse("version: 1\nregions: null\nservices: null\n"), ERROR_INVALID);
 }
 
-static void every_form_is_read(void **state) {
-    (void)state;
+TEST(every_form_is_read) {
     enum error_code code =
         parse("version: 1\n"
               "regions: {a: {}, b: {}, c: {role: witness}}\n"
@@ -245,8 +240,7 @@ static void every_form_is_read(void **state) {
     buffer_finish(&bytes);
 }
 
-static void wildcards_are_names(void **state) {
-    (void)state;
+TEST(wildcards_are_names) {
     static const char *const spellings[] = {"'*.Nocturnal.com.'", "'\\052.nocturnal.com'"};
     for (size_t i = 0; i < ARRAY_LENGTH(spellings); i++) {
         char key[64];
@@ -262,8 +256,7 @@ static void wildcards_are_names(void **state) {
 }
 
 /* Each address goes to the record of its type. */
-static void a_name_has_addresses_of_both_types(void **state) {
-    (void)state;
+TEST(a_name_has_addresses_of_both_types) {
     struct row row = {ALIAS,
                       "          types: [A, AAAA]\n          values:\n"
                       "            us-east-1: ['2001:db8::1', 192.0.2.1, '2001:db8::2']\n"
@@ -282,8 +275,7 @@ static void a_name_has_addresses_of_both_types(void **state) {
     assert_string_equal(s->records[1].value[1].text, "::ffff:192.0.2.2");
 }
 
-static void text_values_in_quotes_are_checked(void **state) {
-    (void)state;
+TEST(text_values_in_quotes_are_checked) {
     char longest[256];
     memset(longest, 'x', 255);
     longest[255] = '\0';
@@ -313,8 +305,7 @@ static void text_values_in_quotes_are_checked(void **state) {
     }
 }
 
-static void one_zone_is_one_batch(void **state) {
-    (void)state;
+TEST(one_zone_is_one_batch) {
     struct buffer text;
     buffer_init(&text, 0);
     for (int extra = 0; extra < 2; extra++) {
@@ -336,8 +327,7 @@ static void one_zone_is_one_batch(void **state) {
     buffer_finish(&text);
 }
 
-static void many_mistakes_are_told_in_one_pass(void **state) {
-    (void)state;
+TEST(many_mistakes_are_told_in_one_pass) {
     assert_int_equal(parse("version: 1\n"
                            "regions: {a: {}, b: {rol: x}, c: {role: witness}}\n"
                            "services:\n"
@@ -360,8 +350,7 @@ static void many_mistakes_are_told_in_one_pass(void **state) {
     buffer_finish(&told);
 }
 
-static void odd_texts_are_refused(void **state) {
-    (void)state;
+TEST(odd_texts_are_refused) {
     static const char *const texts[] = {
         "",
         "5",
@@ -389,8 +378,7 @@ static void odd_texts_are_refused(void **state) {
 
 /* A finding quotes what was written, cut to a length: never within a character, which would make
  * the message no text for JSON. */
-static void what_is_quoted_stays_text(void **state) {
-    (void)state;
+TEST(what_is_quoted_stays_text) {
     for (unsigned shift = 0; shift < 4; shift++) {
         struct buffer text, told;
         buffer_init(&text, 0);
@@ -410,8 +398,7 @@ static void what_is_quoted_stays_text(void **state) {
     }
 }
 
-static void limits_hold(void **state) {
-    (void)state;
+TEST(limits_hold) {
     struct buffer text;
     buffer_init(&text, 0);
     for (uint32_t count = SERVICE_MAX; count <= SERVICE_MAX + 1; count++) {
@@ -454,8 +441,7 @@ static void limits_hold(void **state) {
     buffer_finish(&text);
 }
 
-static void damaged_specs_never_crash(void **state) {
-    (void)state;
+TEST(damaged_specs_never_crash) {
     uint64_t seed = 12;
     uint32_t accepted = 0;
     struct buffer bytes;
@@ -488,21 +474,5 @@ static void damaged_specs_never_crash(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_good_spec_is_read),
-        cmocka_unit_test(a_short_spec_gets_the_defaults),
-        cmocka_unit_test(null_is_as_if_left_out),
-        cmocka_unit_test(a_spec_may_have_no_services_yet),
-        cmocka_unit_test(every_form_is_read),
-        cmocka_unit_test(wildcards_are_names),
-        cmocka_unit_test(a_name_has_addresses_of_both_types),
-        cmocka_unit_test(text_values_in_quotes_are_checked),
-        cmocka_unit_test(one_zone_is_one_batch),
-        cmocka_unit_test(many_mistakes_are_told_in_one_pass),
-        cmocka_unit_test(odd_texts_are_refused),
-        cmocka_unit_test(what_is_quoted_stays_text),
-        cmocka_unit_test(limits_hold),
-        cmocka_unit_test(damaged_specs_never_crash),
-    };
-    return cmocka_run_group_tests_name("spec", tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

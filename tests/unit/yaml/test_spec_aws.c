@@ -6,7 +6,7 @@
 static const char owner[] = "    owner: platform\n";
 #define ARN "arn:aws:iam::111122223333:role/noctua"
 
-static void each_form_has_one_text(void **state) {
+TEST(each_form_has_one_text) {
     static const struct {
         const char *capacity, *settings;
         enum target_kind kind;
@@ -29,7 +29,6 @@ static void each_form_has_one_text(void **state) {
          KIND_AUTOSCALING,
          {.region = "us-west-2", .name = "web/us-west-2+1"}},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char line[512];
         struct aws_place place;
@@ -48,7 +47,7 @@ static void each_form_has_one_text(void **state) {
     }
 }
 
-static void mistakes_are_told(void **state) {
+TEST(mistakes_are_told) {
 #define ECS(section) "    capacity: {api: {ecs: " section "}}\n"
 #define AT 27 /* the section's column */
     static const struct row rows[] = {
@@ -63,16 +62,14 @@ static void mistakes_are_told(void **state) {
         {owner, "    capacity: {web: {autoscaling: {group: 'a:b'}}}\n", 8, 43,
          "not the name of an Auto Scaling group"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         assert_true(is_told(&rows[i], FINDING_ERROR));
     }
 }
 
-static void other_settings_are_refused(void **state) {
+TEST(other_settings_are_refused) {
     static const char *const texts[] = {"", "cluster a\n", "cluster a\nservice b\nshape c\n",
                                         "cluster a\nservice \"b\n"};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         struct aws_place place = {.region = "untouched"};
         assert_int_equal(aws_settings_read(texts[i], "b", &place, NULL), ERROR_INVALID);
@@ -81,10 +78,5 @@ static void other_settings_are_refused(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_form_has_one_text),
-        cmocka_unit_test(mistakes_are_told),
-        cmocka_unit_test(other_settings_are_refused),
-    };
-    return cmocka_run_group_tests_name("spec_aws", tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

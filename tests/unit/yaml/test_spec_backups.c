@@ -14,8 +14,7 @@ static enum error_code parse_backups(const char *backups) {
     return parse(text);
 }
 
-static void test_defaults_and_values(void **state) {
-    (void)state;
+TEST(test_defaults_and_values) {
     assert_int_equal(parse_backups("{db: {s3: my-backups/a/b, " WHEN
                                    "}, files: {s3: 's3://x.y.z', " WHEN
                                    ", grace: 5m, min_size: 80%, suffix: .gz, external_id: xy, "
@@ -36,7 +35,7 @@ static void test_defaults_and_values(void **state) {
     assert_int_equal(files->min_size_percent, 80);
 }
 
-static void test_mistakes_are_named(void **state) {
+TEST(test_mistakes_are_named) {
     static const char *const rows[][2] = {
         {"{db: {" WHEN "}}", "s3"},
         {"{db: {s3: 'https://b.s3.amazonaws.com/', " WHEN "}}", "a bucket's name"},
@@ -50,7 +49,6 @@ static void test_mistakes_are_named(void **state) {
         {"{DB: {s3: bucket, " WHEN "}}", "not a backup's name"},
         {"{a: {}, b: {}, c: {}, d: {}, e: {}, f: {}, g: {}, h: {}, i: {}}", "more than 8"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         bool is_found = false;
         (void)parse_backups(rows[i][0]);
@@ -65,7 +63,5 @@ static void test_mistakes_are_named(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_defaults_and_values),
-                                       cmocka_unit_test(test_mistakes_are_named)};
-    return cmocka_run_group_tests(tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

@@ -31,7 +31,7 @@ static void check(const struct doubt *doubts, size_t count) {
     assert_int_equal(wrong, 0);
 }
 
-static void no_shell_reads_a_program(void **state) {
+TEST(no_shell_reads_a_program) {
     static const struct doubt doubts[] = {
         {"", STEP("run: a.sh && b.sh"), "gets && as plain text; write a step for each program"},
         {"", STEP("run: a.sh || true"), "use `on_failure`"},
@@ -59,11 +59,10 @@ static void no_shell_reads_a_program(void **state) {
         {"", STEP("run: a.sh 'x && y' \"a|b\" \\; '$(date)' --to=1 a#b x~/y"), NULL},
         {"", STEP("run: a.sh https://example.org/?a=1&b=2"), NULL},
     };
-    (void)state;
     check(doubts, ARRAY_LENGTH(doubts));
 }
 
-static void lines_are_one_command(void **state) {
+TEST(lines_are_one_command) {
     static const struct doubt doubts[] = {
         {"", STEP("run: |" LINE "stop" LINE "restore latest"), "'restore' is an argument"},
         {"", STEP("run: >" LINE "stop.sh" LINE "restore.sh latest"), "'restore.sh' is an argument"},
@@ -74,11 +73,10 @@ static void lines_are_one_command(void **state) {
         {"", STEP("run: >" LINE "a.sh --from" LINE "production"), NULL},
         {"", STEP("run: |" LINE "a.sh"), NULL},
     };
-    (void)state;
     check(doubts, ARRAY_LENGTH(doubts));
 }
 
-static void text_is_cut_at_a_comment(void **state) {
+TEST(text_is_cut_at_a_comment) {
     static const struct doubt doubts[] = {
         {"", STEP("approve: Restore backup #12 now?"), "ends before '#12 now?'"},
         {"", STEP("approve: Restore backup # 12 now?"), "ends before '# 12 now?'"},
@@ -92,11 +90,10 @@ static void text_is_cut_at_a_comment(void **state) {
         {"", STEP("approve: Go on? #"), NULL},
         {"", STEP("wait: 10m #long"), NULL},
     };
-    (void)state;
     check(doubts, ARRAY_LENGTH(doubts));
 }
 
-static void variables_of_other_tools_stay(void **state) {
+TEST(variables_of_other_tools_stay) {
     static const struct doubt doubts[] = {
         {"/api/health", "/${service}",
          "url: ${service} isn't replaced, and stays as it is; write $service"},
@@ -116,11 +113,10 @@ static void variables_of_other_tools_stay(void **state) {
         {CHECK("match: '<service>'"), NULL},
         {"", MESSAGE("Down [again], 5% of $service, {sorry}"), NULL},
     };
-    (void)state;
     check(doubts, ARRAY_LENGTH(doubts));
 }
 
-static void a_word_is_no_message(void **state) {
+TEST(a_word_is_no_message) {
     static const struct doubt doubts[] = {
         {"", STEP("notify: Resolution"), "write `notify: resolution`"},
         {"", STEP("notify: resolved"), "write `notify: resolution`"},
@@ -138,15 +134,9 @@ static void a_word_is_no_message(void **state) {
         {"", STEP("notify: Done."), NULL},
         {"", STEP("notify: Progress is slow \xe2\x80\x93 sorry"), NULL},
     };
-    (void)state;
     check(doubts, ARRAY_LENGTH(doubts));
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_shell_reads_a_program), cmocka_unit_test(lines_are_one_command),
-        cmocka_unit_test(text_is_cut_at_a_comment), cmocka_unit_test(variables_of_other_tools_stay),
-        cmocka_unit_test(a_word_is_no_message),
-    };
-    return cmocka_run_group_tests(tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

@@ -9,8 +9,7 @@
 #define SECOND_SERVICE(rest)                                                                       \
     "  other:\n    home: us-east-1\n    checks: {x: {url: 'http://$region:1'}}\n" rest
 
-static void each_mistake_is_told_once(void **state) {
-    (void)state;
+TEST(each_mistake_is_told_once) {
     static const struct row rows[] = {
         /* the whole */
         {"version: 1\n", "version: 2\n", 1, 10, "version: this Noctua reads version 1"},
@@ -369,8 +368,7 @@ static void each_mistake_is_told_once(void **state) {
     print_message("%zu mistakes\n", ARRAY_LENGTH(rows));
 }
 
-static void each_doubt_is_told_once(void **state) {
-    (void)state;
+TEST(each_doubt_is_told_once) {
     static const struct row rows[] = {
         {"  eu-west-1: {role: witness}\n", "", 2, 1, "regions: 2 are too few for automatic moves"},
         {"https://$region.api.nocturnal.com/api/health", "https://api.test/", 14, 14,
@@ -408,7 +406,7 @@ static void each_doubt_is_told_once(void **state) {
 }
 
 /* A health URL gets slow under load. */
-static void slow_checks_are_taken(void **state) {
+TEST(slow_checks_are_taken) {
 #define SLOW(pace)                                                                                 \
     "version: 1\nregions: {us-east-1: {}, us-west-2: {}, eu-west-1: {role: witness}}\nservices: "  \
     "{geo: {mode: auto, home: us-east-1, dns: none, checks: {api: {url: 'tcp://$region:1', " pace  \
@@ -416,7 +414,6 @@ static void slow_checks_are_taken(void **state) {
     static const char *const texts[] = {SLOW("interval: 5s, timeout: 4800ms"),
                                         SLOW("interval: 15s, timeout: 10s"), SLOW("timeout: 10s"),
                                         SLOW("interval: 30s, timeout: 30s, fall: 2")};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         assert_int_equal(parse(texts[i]), ERROR_OK);
         assert_int_equal(findings.count, 0);
@@ -424,13 +421,12 @@ static void slow_checks_are_taken(void **state) {
 }
 
 /* `fall` probes must fail twice: for the suspicion, and for the decision. */
-static void the_rto_is_held_against_what_status_promises(void **state) {
+TEST(the_rto_is_held_against_what_status_promises) {
 #define WITH_RTO(rto)                                                                              \
     "version: 1\nregions: {us-east-1: {}, us-west-2: {}, eu-west-1: {role: witness}}\nservices: "  \
     "{geo: {mode: auto, home: us-east-1, dns: none, objectives: {api: {rto: " rto "}}, checks: "   \
     "{api: {url: 'tcp://$region:1', interval: 2s, timeout: 15s}}}}\n"
     char text[FINDING_TEXT_SIZE];
-    (void)state;
     assert_int_equal(parse(WITH_RTO("125s")), ERROR_OK);
     assert_int_equal(findings.count, 0);
     assert_int_equal(parse(WITH_RTO("100s")), ERROR_OK);
@@ -439,12 +435,11 @@ static void the_rto_is_held_against_what_status_promises(void **state) {
 }
 
 /* Tools sort keys, so only `targets` says the order for sure. */
-static void the_order_of_regions_is_doubted(void **state) {
+TEST(the_order_of_regions_is_doubted) {
 #define WHOLE(eu_west_1, targets)                                                                  \
     "version: 1\nregions: {us-west-2: {}, us-east-1: {}, eu-west-1: " eu_west_1 "}\nservices: "    \
     "{geo: {home: us-east-1, " targets "dns: none, checks: {api: {url: 'tcp://$region:1'}}}}\n"
     char text[FINDING_TEXT_SIZE];
-    (void)state;
     assert_int_equal(parse(WHOLE("{role: witness}", "")), ERROR_OK);
     assert_int_equal(findings.count, 0);
     assert_int_equal(parse(WHOLE("{}", "targets: [us-west-2, eu-west-1], ")), ERROR_OK);
@@ -456,12 +451,5 @@ static void the_order_of_regions_is_doubted(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_mistake_is_told_once),
-        cmocka_unit_test(each_doubt_is_told_once),
-        cmocka_unit_test(slow_checks_are_taken),
-        cmocka_unit_test(the_rto_is_held_against_what_status_promises),
-        cmocka_unit_test(the_order_of_regions_is_doubted),
-    };
-    return cmocka_run_group_tests_name("spec_findings", tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

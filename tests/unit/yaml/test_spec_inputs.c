@@ -13,8 +13,7 @@ static enum error_code parse_runbook(const char *keys) {
     return code;
 }
 
-static void test_what_is_read(void **state) {
-    (void)state;
+TEST(test_what_is_read) {
     assert_int_equal(
         parse_runbook("every: 1h, inputs: {to_day: {pattern: '[0-9]+', default: 007}}, steps: "
                       "[{approve: 'Take $to_day?', by: another}, {run: x $to_day, on: n2}]"),
@@ -26,7 +25,7 @@ static void test_what_is_read(void **state) {
     assert_string_equal(runbook->steps[1].on, "n2");
 }
 
-static void test_what_is_refused(void **state) {
+TEST(test_what_is_refused) {
     static const char *const rows[][2] = {
         {"steps: [{run: x $backup}]", "$backup is none of the runbook's `inputs`"},
         {INPUT "steps: [{run: x $backups}]", "$backups is none of"},
@@ -42,7 +41,6 @@ static void test_what_is_refused(void **state) {
         {"steps: [{wait: 1s, on: n1}]", "on says nothing of a step that is wait"},
         {"steps: [{run: x, by: another}]", "by says nothing of a step that is run"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         if (parse_runbook(rows[i][0]) == ERROR_OK ||
             strstr(findings.items[0].message, rows[i][1]) == NULL) {
@@ -52,7 +50,7 @@ static void test_what_is_refused(void **state) {
     }
 }
 
-static void test_the_whole_value_matches(void **state) {
+TEST(test_the_whole_value_matches) {
     static const char *const rows[][3] = {
         {"[0-9]{8}_[0-9]{6}", "20261123_040000", "20261123_040000 --drop"},
         {"^[a-z]+$", "abc", "1abc"},
@@ -60,14 +58,13 @@ static void test_the_whole_value_matches(void **state) {
         {"[]{[:digit:](]+(\\.gz)?", "]{1(.gz", "1xgz"},
         {"[^/]+\\$", "a$", "a"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         assert_true(input_pattern_matches(rows[i][0], rows[i][1]));
         assert_false(input_pattern_matches(rows[i][0], rows[i][2]));
     }
 }
 
-static void test_costly_and_broken_patterns(void **state) {
+TEST(test_costly_and_broken_patterns) {
     static const char *const patterns[] = {
         "(a{99}){99}",
         "a{99}{99}",
@@ -86,7 +83,6 @@ static void test_costly_and_broken_patterns(void **state) {
         "a\\",
         "[z-a]",
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(patterns); i++) {
         if (input_pattern_mistake(patterns[i]) == NULL) {
             fail_msg("%s", patterns[i]);
@@ -95,11 +91,5 @@ static void test_costly_and_broken_patterns(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_is_read),
-        cmocka_unit_test(test_what_is_refused),
-        cmocka_unit_test(test_the_whole_value_matches),
-        cmocka_unit_test(test_costly_and_broken_patterns),
-    };
-    return cmocka_run_group_tests(tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

@@ -140,9 +140,8 @@ static const struct spec_check *check_named(const char *name) {
     return &spec->services[0].checks[place];
 }
 
-static void keys_of_regions_and_services(void **state) {
+TEST(keys_of_regions_and_services) {
     const struct spec_service *shop = &spec->services[0];
-    (void)state;
     assert_string_equal(spec->regions[WEST].risk_group, "coast");
     assert_int_equal(spec->regions[WEST].max_active, 7);
     assert_int_equal(spec->regions[WEST].role, REGION_SERVE);
@@ -165,10 +164,9 @@ static void keys_of_regions_and_services(void **state) {
     assert_int_equal(shop->database_rpo_ms, 33 * MINUTE);
 }
 
-static void keys_of_checks(void **state) {
+TEST(keys_of_checks) {
     const struct spec_check *api = check_named("api"), *rate = check_named("rate"),
                             *alarm = check_named("alarm");
-    (void)state;
     assert_string_equal(api->url[WEST], "https://us-west-2/health");
     assert_int_equal(api->expect[0].low, 201);
     assert_int_equal(api->expect[0].high, 203);
@@ -199,9 +197,8 @@ static void keys_of_checks(void **state) {
     }
 }
 
-static void keys_of_replica_sets(void **state) {
+TEST(keys_of_replica_sets) {
     const struct spec_mongo *set = &spec->services[0].mongo;
-    (void)state;
     assert_string_equal(set->uri, "mongodb://db/?replicaSet=rs");
     assert_string_equal(set->credentials, "file:mongo");
     assert_string_equal(set->region_tag, "site");
@@ -218,10 +215,9 @@ static void keys_of_replica_sets(void **state) {
     assert_int_equal(spec->services[1].mongo.on_own_election, MONGO_ELECTION_FOLLOW);
 }
 
-static void keys_of_zones_and_records(void **state) {
+TEST(keys_of_zones_and_records) {
     const struct spec_service *shop = &spec->services[0];
     const struct spec_record *records = shop->records;
-    (void)state;
     assert_string_equal(shop->zones[0].id, "Z1");
     assert_string_equal(shop->zones[0].role, "arn:aws:iam::111122223333:role/dns");
     assert_string_equal(shop->zones[0].external_id, "id-dns");
@@ -241,9 +237,8 @@ static void keys_of_zones_and_records(void **state) {
     assert_string_equal(spec->services[1].latch.bucket.id, "bucket");
 }
 
-static void keys_of_capacity(void **state) {
+TEST(keys_of_capacity) {
     const struct spec_capacity *all = spec->services[0].capacity;
-    (void)state;
     assert_string_equal(all[0].settings, "cluster eks/main\nnamespace ns\ndeployment web\nrole "
                                          "arn:aws:iam::111122223333:role/k\nexternal_id id-k\n");
     assert_int_equal(all[0].replicas, 12);
@@ -263,9 +258,8 @@ static void keys_of_capacity(void **state) {
                         "group g\nrole arn:aws:iam::111122223333:role/a\nexternal_id id-a\n");
 }
 
-static void keys_of_runbooks(void **state) {
+TEST(keys_of_runbooks) {
     const struct spec_runbook *all = &spec->services[0].runbooks[0], *held = all + 1;
-    (void)state;
     assert_int_equal(all->schedule.week, 2);
     assert_int_equal(all->schedule.weekday, 2);
     assert_int_equal(all->schedule.minute, 190);
@@ -299,12 +293,11 @@ static void keys_of_runbooks(void **state) {
     assert_string_equal(all->steps[RUN_SWITCHOVER].text, "us-west-2");
 }
 
-static void keys_of_messages(void **state) {
+TEST(keys_of_messages) {
     static struct notify notify;
     const struct notify_receiver *chat = notify.receivers, *hook = chat + 1, *page = chat + 2,
                                  *mail = chat + 3;
     const struct notify_service *own = notify.services;
-    (void)state;
     assert_int_equal(notify_parse(all_keys, strlen(all_keys), &notify), ERROR_OK);
     assert_string_equal(chat->slack, "file:chat");
     assert_int_equal(chat->severity, SEVERITY_P1);
@@ -395,21 +388,10 @@ static unsigned check_table(const struct value_table *table) {
     return count;
 }
 
-static void no_key_writes_beside_its_field(void **state) {
-    (void)state;
+TEST(no_key_writes_beside_its_field) {
     assert_true(check_table(&spec_keys) > 50);
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keys_of_regions_and_services),
-        cmocka_unit_test(keys_of_checks),
-        cmocka_unit_test(keys_of_replica_sets),
-        cmocka_unit_test(keys_of_zones_and_records),
-        cmocka_unit_test(keys_of_capacity),
-        cmocka_unit_test(keys_of_runbooks),
-        cmocka_unit_test(keys_of_messages),
-        cmocka_unit_test(no_key_writes_beside_its_field),
-    };
-    return cmocka_run_group_tests(tests, parse_all_keys, free_spec);
+    return test_run_all(parse_all_keys, free_spec);
 }

@@ -18,7 +18,7 @@ static enum error_code parse_section(const char *section) {
     return code;
 }
 
-static void each_form_has_one_text(void **state) {
+TEST(each_form_has_one_text) {
     static const struct {
         const char *section, *settings;
     } rows[] = {
@@ -40,7 +40,6 @@ static void each_form_has_one_text(void **state) {
          "cluster arn:aws-cn:eks:$region:111122223333:cluster/A_1\nnamespace default\n"
          "deployment a\n"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         assert_int_equal(parse_section(rows[i].section), ERROR_OK);
         if (findings.count > 0) {
@@ -53,7 +52,7 @@ static void each_form_has_one_text(void **state) {
 }
 
 /* Exactly one finding each, at the place of `at` in the section. */
-static void mistakes_are_told(void **state) {
+TEST(mistakes_are_told) {
 #define ONE_FOR_ALL "this is one object for all regions"
 #define LETTERS_16 "abcdefghijklmnop"
 #define LETTERS_64 LETTERS_16 LETTERS_16 LETTERS_16 LETTERS_16
@@ -107,7 +106,6 @@ static void mistakes_are_told(void **state) {
         {"{cluster: in-cluster, deployment: a}", NULL, ONE_FOR_ALL},
         {"{kubeconfig: file:a, deployment: a}", NULL, ONE_FOR_ALL},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         bool is_warning = text_equal(rows[i].words, ONE_FOR_ALL);
         enum error_code code = parse_section(rows[i].section);
@@ -123,8 +121,7 @@ static void mistakes_are_told(void **state) {
     }
 }
 
-static void eks_needs_regions_of_aws(void **state) {
-    (void)state;
+TEST(eks_needs_regions_of_aws) {
     assert_int_equal(parse("version: 1\nregions: {us-east-1: {}, west: {}, c: {role: witness}}\n"
                            "services: {s: {home: us-east-1, checks: {x: {url: 'tcp://$region:1'}}, "
                            "capacity: {a: {kubernetes: {cluster: eks/a, deployment: a}}}}}\n"),
@@ -133,10 +130,9 @@ static void eks_needs_regions_of_aws(void **state) {
     assert_non_null(strstr(findings.items[0].message, "'west' is not a region of AWS"));
 }
 
-static void settings_are_read_for_a_region(void **state) {
+TEST(settings_are_read_for_a_region) {
     struct kubernetes_place place;
     struct error error;
-    (void)state;
     assert_int_equal(parse_section("{kubeconfig: file:kube-$region, context: $region of $service, "
                                    "namespace: x-$region, statefulset: app.$region}"),
                      ERROR_OK);
@@ -151,7 +147,7 @@ static void settings_are_read_for_a_region(void **state) {
     assert_string_equal(place.name, "app.us-west-2");
 }
 
-static void other_settings_are_refused(void **state) {
+TEST(other_settings_are_refused) {
     static const char *const texts[] = {
         "",
         "cluster eks/a\n",
@@ -162,7 +158,6 @@ static void other_settings_are_refused(void **state) {
         "cluster eks/a\nnamespace a\ndeployment a\nrollout x\n",
         "cluster eks/a\nnamespace a\ndeployment a\nrollout\n",
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         struct kubernetes_place place = {.region = "untouched"};
         struct error error = {ERROR_OK, ""};
@@ -173,12 +168,5 @@ static void other_settings_are_refused(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_form_has_one_text),
-        cmocka_unit_test(mistakes_are_told),
-        cmocka_unit_test(eks_needs_regions_of_aws),
-        cmocka_unit_test(settings_are_read_for_a_region),
-        cmocka_unit_test(other_settings_are_refused),
-    };
-    return cmocka_run_group_tests_name("spec_kubernetes", tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

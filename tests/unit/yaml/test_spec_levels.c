@@ -9,7 +9,7 @@ static enum error_code check(const char *text, uint32_t level, struct error *err
     return spec_check_keys_of_level(text, strlen(text), level, error);
 }
 
-static void new_keys_and_words_are_named(void **state) {
+TEST(new_keys_and_words_are_named) {
     static const struct {
         const char *text;
         uint32_t level; /* the first that reads it */
@@ -43,7 +43,6 @@ static void new_keys_and_words_are_named(void **state) {
         {SERVICE("auto: a"), 4, "`services.shop.auto`"},
         {SERVICE("mode: home"), 4, "`services.shop.mode: home`"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
         struct error error = {ERROR_OK, ""};
         assert_int_equal(check(table[i].text, table[i].level - 1, &error), ERROR_UNSUPPORTED);
@@ -52,23 +51,14 @@ static void new_keys_and_words_are_named(void **state) {
     }
 }
 
-static void old_specs_pass(void **state) {
+TEST(old_specs_pass) {
     static const char *const texts[] = {
         good,
         "services: null",
         "services: {errors: {mode: auto, checks: {steer: {url: {delay: 'tcp://a:1'}}}}}",
         SERVICE("mode: null, policy: {failback: manual, foreign_change: page}"),
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         assert_int_equal(check(texts[i], 1, NULL), ERROR_OK);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(new_keys_and_words_are_named),
-        cmocka_unit_test(old_specs_pass),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

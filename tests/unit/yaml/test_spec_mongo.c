@@ -16,8 +16,7 @@ static enum error_code parse_with_mongo(const char *mongo) {
     return code;
 }
 
-static void a_replica_set_is_read(void **state) {
-    (void)state;
+TEST(a_replica_set_is_read) {
     assert_int_equal(parse_with_mongo("{uri: 'mongodb://db-1,db-2:27018,[::1]/?replicaSet=rs0&"
                                       "tls=true', write_check: n.c}"),
                      ERROR_OK);
@@ -50,7 +49,7 @@ static void a_replica_set_is_read(void **state) {
 }
 
 /* Each gives exactly one finding, with these words. */
-static void replica_sets_are_refused(void **state) {
+TEST(replica_sets_are_refused) {
     static const struct {
         const char *mongo, *words;
         bool is_warning;
@@ -94,7 +93,6 @@ static void replica_sets_are_refused(void **state) {
         {"{uri: 'mongodb://a/?replicaSet=rs0', write_check: local.x}", "not in admin", false},
         {"{uri: 'mongodb://a/?replicaSet=rs0'}", "write_check: none, so only a move shows", true},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         enum error_code code = parse_with_mongo(rows[i].mongo);
         if (findings.count != 1 || strstr(findings.items[0].message, rows[i].words) == NULL ||
@@ -107,12 +105,11 @@ static void replica_sets_are_refused(void **state) {
 }
 
 /* The set is a critical check by itself, and its name is taken. */
-static void a_replica_set_is_a_critical_check(void **state) {
+TEST(a_replica_set_is_a_critical_check) {
     static const char head[] = "version: 1\nregions: {a: {}, b: {}, c: {role: witness}}\n"
                                "services:\n  s:\n    home: a\n";
     static const char set[] = "    mongo: {uri: 'mongodb://a/?replicaSet=r', write_check: n.c}\n";
     char text[1024];
-    (void)state;
     (void)snprintf(text, sizeof text, "%s%s", head, set);
     assert_int_equal(parse(text), ERROR_OK);
     print_findings();
@@ -131,7 +128,7 @@ static void a_replica_set_is_a_critical_check(void **state) {
     assert_non_null(strstr(findings.items[0].message, "the replica set's own check"));
 }
 
-static void only_one_service_steers_a_set(void **state) {
+TEST(only_one_service_steers_a_set) {
     static const struct {
         const char *first, *second, *host, *words; /* words NULL: no finding */
     } rows[] = {
@@ -143,7 +140,6 @@ static void only_one_service_steers_a_set(void **state) {
         {"config", "none", "a.x.mongodb.net", NULL},
     };
     char text[1024];
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
 #define SERVICE(name, hosts)                                                                       \
     "  " name ": {home: a, checks: {web: {url: 'tcp://$region:1'}}, mongo: {steer: %s, "           \
@@ -161,8 +157,7 @@ static void only_one_service_steers_a_set(void **state) {
     assert_int_equal(spec->services[1].mongo.steer, MONGO_STEER_NONE);
 }
 
-static void a_set_that_is_not_steered_judges_no_region(void **state) {
-    (void)state;
+TEST(a_set_that_is_not_steered_judges_no_region) {
     assert_int_equal(parse("version: 1\nregions: {a: {}, b: {}, c: {role: witness}}\nservices:\n"
                            "  s: {home: a, mongo: {uri: 'mongodb://a/?replicaSet=r', write_check: "
                            "n.c, steer: none}}\n"),
@@ -172,12 +167,5 @@ static void a_set_that_is_not_steered_judges_no_region(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_replica_set_is_read),
-        cmocka_unit_test(replica_sets_are_refused),
-        cmocka_unit_test(a_replica_set_is_a_critical_check),
-        cmocka_unit_test(only_one_service_steers_a_set),
-        cmocka_unit_test(a_set_that_is_not_steered_judges_no_region),
-    };
-    return cmocka_run_group_tests_name("spec_mongo", tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

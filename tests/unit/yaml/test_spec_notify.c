@@ -17,12 +17,11 @@ static const struct notify *read_notify(const char *added) {
 }
 
 /* A leader of feature level 2 would tell nobody under a spec that it can't read. */
-static void addresses_are_read_as_people_write_them(void **state) {
+TEST(addresses_are_read_as_people_write_them) {
     static const char *const old[] = {MAIL("'a@b, c@d'"), MAIL("'a@b,c@d'"), MAIL("' a@b , c@d '")};
     static const char *const new[] = {MAIL("a@b; c@d"),   MAIL("'a@b;c@d;'"), MAIL("'a@b, c@d,'"),
                                       MAIL("',a@b c@d'"), MAIL("[a@b, c@d]"), MAIL("\"a@b\\nc@d\""),
                                       MAIL("a@b c@d")};
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(old) + ARRAY_LENGTH(new); i++) {
         bool is_new = i >= ARRAY_LENGTH(old);
         const struct notify *notify = read_notify(is_new ? new[i - ARRAY_LENGTH(old)] : old[i]);
@@ -31,7 +30,7 @@ static void addresses_are_read_as_people_write_them(void **state) {
     }
 }
 
-static void mistakes_are_told(void **state) {
+TEST(mistakes_are_told) {
     static const struct row rows[] = {
         {"", MAIL("[]"), 40, 39, "email has no value"},
         {"", MAIL("{a: b}"), 40, 46, "a text or a list of texts"},
@@ -46,7 +45,6 @@ static void mistakes_are_told(void **state) {
     static const struct row unheard = {"", HOOK("severity: P1, delay: {P2: 1h}"), 40, 46,
                                        "'a' hears nothing of P2"};
     bool fine = is_told(&unheard, FINDING_WARNING);
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         fine = is_told(&rows[i], FINDING_ERROR) && fine;
     }
@@ -54,9 +52,5 @@ static void mistakes_are_told(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(addresses_are_read_as_people_write_them),
-        cmocka_unit_test(mistakes_are_told),
-    };
-    return cmocka_run_group_tests(tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

@@ -30,9 +30,8 @@ static void expect_finding(const char *words) {
     buffer_finish(&told);
 }
 
-static void a_query_is_made_for_each_region(void **state) {
+TEST(a_query_is_made_for_each_region) {
     char query[QUERY_SIZE];
-    (void)state;
     const struct spec_check *check = parse_check(
         PROMETHEUS("{query: 'e{s=\"$service\",r=\"$region\",c=~\"5..$\"}', above: 0.2}"), ERROR_OK);
     assert_int_equal(findings.count, 0);
@@ -47,9 +46,8 @@ static void a_query_is_made_for_each_region(void **state) {
     assert_int_equal(check->interval_ms, 3000);
 }
 
-static void an_alarm_is_named_or_has_an_arn(void **state) {
+TEST(an_alarm_is_named_or_has_an_arn) {
     struct source_alarm alarm;
-    (void)state;
     const struct spec_check *check = parse_check(
         "{cloudwatch: {alarm: {us-east-1: $service 5xx, us-west-2: '" ARN "a:$region'}}}",
         ERROR_OK);
@@ -63,15 +61,14 @@ static void an_alarm_is_named_or_has_an_arn(void **state) {
     assert_string_equal(check->url[2], "");
 }
 
-static void one_answer_for_all_regions_is_a_warning(void **state) {
-    (void)state;
+TEST(one_answer_for_all_regions_is_a_warning) {
     (void)parse_check(PROMETHEUS("{query: up, below: 1}"), ERROR_OK);
     expect_finding("the same for every region");
     (void)parse_check("{cloudwatch: {alarm: '" ARN "a'}}", ERROR_OK);
     expect_finding("the same for every region");
 }
 
-static void mistakes_are_told(void **state) {
+TEST(mistakes_are_told) {
     static const char *const rows[][2] = {
         {PROMETHEUS("{query: a$region}"), "say which values fail"},
         {PROMETHEUS("{query: a$region, above: 20%}"), "a share of 20% is 0.2"},
@@ -92,7 +89,6 @@ static void mistakes_are_told(void **state) {
         {"{cloudwatch: {alarm: a, external_id: xy}}", "only with `role`"},
     };
     char check[QUERY_SIZE + 128];
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         (void)parse_check(rows[i][0], ERROR_INVALID);
         expect_finding(rows[i][1]);
@@ -105,8 +101,7 @@ static void mistakes_are_told(void **state) {
     expect_finding("over 1023 characters");
 }
 
-static void sources_alone_are_refused(void **state) {
-    (void)state;
+TEST(sources_alone_are_refused) {
     char *text = change(&(struct row){.from = "      api:\n        url",
                                       .to = "      alarm: {cloudwatch: {alarm: a}}\n      api:\n   "
                                             "     critical: false\n        url"});
@@ -116,12 +111,5 @@ static void sources_alone_are_refused(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_query_is_made_for_each_region),
-        cmocka_unit_test(an_alarm_is_named_or_has_an_arn),
-        cmocka_unit_test(one_answer_for_all_regions_is_a_warning),
-        cmocka_unit_test(mistakes_are_told),
-        cmocka_unit_test(sources_alone_are_refused),
-    };
-    return cmocka_run_group_tests_name("spec_sources", tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

@@ -16,7 +16,7 @@ static enum error_code parse_runbook(const char *of_service, const char *keys) {
     return code;
 }
 
-static void test_what_is_read(void **state) {
+TEST(test_what_is_read) {
     static const char *const rows[][3] = {
         {"", "at: 'last fri 10:00', " STEPS, "last fri 10:00"},
         {"", "at: 'day 31 03:00', time_zone: UTC, " STEPS, "day 31 03:00"},
@@ -29,7 +29,6 @@ static void test_what_is_read(void **state) {
     };
     const struct spec_runbook *runbook = &spec->services[0].runbooks[0];
     char text[SCHEDULE_TEXT_SIZE];
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         assert_int_equal(parse_runbook(rows[i][0], rows[i][1]), ERROR_OK);
         assert_string_equal(schedule_format_starts(runbook, text), rows[i][2]);
@@ -40,7 +39,7 @@ static void test_what_is_read(void **state) {
     assert_non_null(strstr(findings.items[0].message, "a move waits only 10m"));
 }
 
-static void test_what_is_refused(void **state) {
+TEST(test_what_is_refused) {
     static const char *const rows[][3] = {
         {"", "at: 'day 32 03:00', " STEPS, "is no time"},
         {"", "at: 'day 03:00', " STEPS, "is no time"},
@@ -63,7 +62,6 @@ static void test_what_is_refused(void **state) {
         {BEFORE, "moves: hold, expect: 1m, " STEPS, "is part of a move"},
         {BEFORE, "inputs: {b: {pattern: a}}, steps: [{run: x $b}]", "needs a `default`"},
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         if (parse_runbook(rows[i][0], rows[i][1]) == ERROR_OK ||
             strstr(findings.items[0].message, rows[i][2]) == NULL) {
@@ -73,7 +71,7 @@ static void test_what_is_refused(void **state) {
     }
 }
 
-static void test_rules_of_time_zones(void **state) {
+TEST(test_rules_of_time_zones) {
     static const char *const wrong[] = {"",
                                         "EST",
                                         "EST5EDT",
@@ -86,7 +84,6 @@ static void test_rules_of_time_zones(void **state) {
                                         "A0B,M1.0.0,M2.1.0",
                                         "A0B,M1.1.0,M2.1.0/168"};
     struct spec_time_zone zone = {.name = "a"};
-    (void)state;
     assert_true(time_zone_parse_rule("<-02>2<-01>,M3.5.0/-1,M10.4.6", &zone));
     const struct spec_time_zone nuuk = {ZONE_MINUTES_ZERO - 120,
                                         ZONE_MINUTES_ZERO - 60,
@@ -106,10 +103,5 @@ static void test_rules_of_time_zones(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_is_read),
-        cmocka_unit_test(test_what_is_refused),
-        cmocka_unit_test(test_rules_of_time_zones),
-    };
-    return cmocka_run_group_tests(tests, make_spec, free_spec);
+    return test_run_all(make_spec, free_spec);
 }

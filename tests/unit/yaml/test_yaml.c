@@ -1,15 +1,10 @@
 /* YAML as people, editors and tools save it: the same tree, or the cause at its place. */
 #include "yaml/tree.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
+#include "test.h"
 #include "base/text.h"
 
 #define LIMIT 4096
@@ -25,7 +20,7 @@ static struct yaml_tree read_text(const char *text, size_t size) {
 }
 
 /* All of these are {a: x, b: [y z]}. */
-static void test_forms(void **state) {
+TEST(test_forms) {
     static const struct {
         const char *text;
         size_t size;
@@ -48,7 +43,6 @@ static void test_forms(void **state) {
         FORM("a: 'x\n\n  '\nb: [y z]\n"), /* `a: |`, saved again by PyYAML and yq */
         FORM("a: x # caf\xc3\xa9" NBSP "!\nb: [y z]\n"),
     };
-    (void)state;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct yaml_tree tree = read_text(rows[i].text, rows[i].size);
         const struct yaml_node *a = tree.root == NULL ? NULL : yaml_find(tree.root, "a");
@@ -85,7 +79,7 @@ static void check_told(const struct told *rows, size_t count) {
     }
 }
 
-static void test_what_passes_for_another_character(void **state) {
+TEST(test_what_passes_for_another_character) {
     static const struct told rows[] = {
         {"a: 1\nb:" NBSP "2\nc: 3\n", FINDING_ERROR, 2, 3, "a no-break space (U+00A0)"},
         {"a: 1\n" NBSP NBSP "b: 2\n", FINDING_WARNING, 2, 1, "a no-break space (U+00A0)"},
@@ -110,11 +104,10 @@ static void test_what_passes_for_another_character(void **state) {
         {"a:\n  b: 1\n \xe2\x80\x85 c: 2\n", FINDING_ERROR, 3, 2, "a narrow blank (U+2005)"},
     };
     check_told(rows, ARRAY_LENGTH(rows));
-    (void)state;
 }
 
 /* Each says what to do, at the place where a person must do it. */
-static void test_syntax_errors(void **state) {
+TEST(test_syntax_errors) {
     static const struct told rows[] = {
         {"```yaml\na: 1\n```\n", FINDING_ERROR, 1, 1, "a backtick: delete lines of ```"},
         {"a: 1\nb: [\n", FINDING_ERROR, 3, 1, "a bracket or brace isn't closed"},
@@ -140,14 +133,4 @@ static void test_syntax_errors(void **state) {
         {"a: {{ b }}\n", FINDING_ERROR, 1, 5, "if {{ }} belongs to a template, render it first"},
     };
     check_told(rows, ARRAY_LENGTH(rows));
-    (void)state;
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forms),
-        cmocka_unit_test(test_what_passes_for_another_character),
-        cmocka_unit_test(test_syntax_errors),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
