@@ -268,6 +268,18 @@ static void take_answer(struct replica_set *set, struct set_member *member,
     set_trouble(member, "");
 }
 
+bool set_answer_config_is_ahead(const struct set_answer *answer) {
+    const struct mongo_config *config = &answer->config;
+    for (uint32_t i = 0; i < answer->status.member_count; i++) {
+        const struct mongo_status_member *self = &answer->status.members[i];
+        if (self->self && self->config_version != 0 &&
+            is_newer(config->version, config->term, self->config_version, self->config_term)) {
+            return true;
+        }
+    }
+    return answer->hello.config_version != 0 && answer->hello.config_version < config->version;
+}
+
 bool replica_set_take(struct replica_set *set, const char *host, const struct set_answer *answer) {
     const struct mongo_config *config = &answer->config;
     bool ours = text_equal(config->set_name, set->name);

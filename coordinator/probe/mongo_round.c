@@ -384,8 +384,10 @@ static void on_config(void *context, const struct mongo_reply *reply) {
         return;
     }
     if (reply->result == MONGO_RESULT_OK) {
+        /* A config that is ahead of the other replies is read again in the next round. */
         link->answer.has_config =
-            mongo_read_config(reply->document, link->set->spec.region_tag, &link->answer.config);
+            mongo_read_config(reply->document, link->set->spec.region_tag, &link->answer.config) &&
+            !set_answer_config_is_ahead(&link->answer);
     } else if (reply->result == MONGO_RESULT_AUTH) {
         link->answer.status_result = MONGO_RESULT_AUTH; /* it may see less than it must */
     }

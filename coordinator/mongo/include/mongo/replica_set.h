@@ -77,6 +77,9 @@ const char *set_answer_trouble(const struct set_answer *answer, const char *set_
 bool set_answer_take_hello(struct set_answer *answer, const bson_t *reply, bool is_anonymous);
 /* Whether the server says that it has no config: its data directory is empty, or it is starting. */
 bool set_answer_is_uninitiated(const struct set_answer *answer);
+/* Whether the member's config changed between its replies to hello or replSetGetStatus and its
+ * reply to replSetGetConfig. Such an answer can't tell which members were just added. */
+bool set_answer_config_is_ahead(const struct set_answer *answer);
 
 void replica_set_init(struct replica_set *set, const char *name);
 /* The spec's regions; members are placed anew. */
