@@ -1,18 +1,14 @@
+/* Reads the state of one CloudWatch alarm (aws/cloudwatch.h), for checks that follow an alarm. */
 #include "aws/cloudwatch.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/text.h"
 #include "base/allocate.h"
-#include "aws/endpoint.h"
-#include "aws/error.h"
-#include "aws/partition.h"
 #include "aws/text.h"
 #include "aws/xml_document.h"
 
 struct call {
-    struct aws_client *client;
     struct cloudwatch_question question;
     cloudwatch_cb on_answer;
     void *context;
@@ -86,44 +82,9 @@ enum cloudwatch_answer cloudwatch_read(long status, const char *body, size_t siz
 
 /* --- one call --- */
 
-static void end_call(struct call *call, enum cloudwatch_answer answer) {
-    call->on_answer(call->context, answer);
-    free(call);
-}
-
-static void on_response(void *context, const struct http_response *response) {
-    struct call *call = context;
-    const struct cloudwatch_question *question = &call->question;
-    enum cloudwatch_answer answer =
-        response->error.code != ERROR_OK
-            ? CLOUDWATCH_NO_ANSWER
-            : cloudwatch_read(response->status, response->body, response->body_size_bytes,
-                              question->alarm.name);
-    if (answer == CLOUDWATCH_KEYS_REFUSED) {
-        credentials_distrust(call->client->credentials, question->role, question->external_id);
-    }
-    end_call(call, answer);
-}
-
-static bool find_url(const char *region, char url[AWS_URL_SIZE + 1]) {
-    const struct aws_partition *partition = aws_partition_find(region);
-    char usual[AWS_URL_SIZE];
-    char base[AWS_URL_SIZE];
-    struct error error;
-    if (partition == NULL) {
-        return false;
-    }
-    (void)snprintf(usual, sizeof usual, "https://monitoring.%s.%s", region, partition->domain);
-    if (aws_endpoint_find("CLOUDWATCH", usual, base, &error) != ERROR_OK) {
-        return false;
-    }
-    (void)snprintf(url, AWS_URL_SIZE + 1, "%s/", base);
-    return true;
-}
-
-/* False: nothing was sent. */
-static bool send_request(struct call *call, const struct aws_keys *keys) {
-    const struct cloudwatch_question *question = &call->question;
+static enum error_code write_request(void *context, struct aws_call_request *request,
+                                     struct error *error) {
+    const struct cloudwatch_question *question = &((struct call *)context)->question;
     const struct aws_parameter parameters[] = {
         {"Action", "DescribeAlarms"},
         {"AlarmNames.member.1", question->alarm.name},
@@ -131,43 +92,34 @@ static bool send_request(struct call *call, const struct aws_keys *keys) {
         {"AlarmTypes.member.2", "CompositeAlarm"},
         {"Version", "2010-08-01"},
     };
-    char url[AWS_URL_SIZE + 1];
-    struct buffer form;
-    buffer_init(&form, 0);
-    bool is_made = find_url(question->alarm.region, url) &&
-                   aws_append_query(&form, parameters, ARRAY_LENGTH(parameters));
-    if (is_made) {
-        const struct aws_request request = {
-            .http = {.method = "POST",
-                     .url = url,
-                     .body = form.data,
-                     .body_size_bytes = form.size_bytes,
-                     .headers = {"Content-Type: application/x-www-form-urlencoded"},
-                     .timeout_ms = question->timeout_ms,
-                     .connect_timeout_ms = question->timeout_ms},
-            .keys = keys,
-            .sign_service = "monitoring",
-            .sign_region = question->alarm.region,
-        };
-        aws_http_send(call->client->http, &request, on_response, call);
-    }
-    buffer_finish(&form);
-    return is_made;
+    request->service = AWS_CLOUDWATCH;
+    request->region = question->alarm.region;
+    request->method = "POST";
+    request->headers[0] = AWS_FORM_HEADER;
+    request->timeout_ms = question->timeout_ms;
+    request->connect_timeout_ms = question->timeout_ms;
+    return aws_append_query(&request->body, parameters, ARRAY_LENGTH(parameters))
+               ? ERROR_OK
+               : error_set(error, ERROR_NO_MEMORY, "out of memory");
 }
 
-static void on_keys(void *context, const struct error *error, const struct aws_keys *keys) {
+static void on_reply(void *context, const struct aws_reply *reply) {
     struct call *call = context;
-    bool is_closing = call->client->on_closed != NULL;
-    if (!is_closing && error != NULL) {
-        end_call(call, CLOUDWATCH_NO_CREDENTIALS);
-    } else if (is_closing || !send_request(call, keys)) {
-        end_call(call, CLOUDWATCH_NO_ANSWER);
+    const struct http_response *http = reply->http;
+    enum cloudwatch_answer answer = CLOUDWATCH_NO_ANSWER;
+    if (reply->outcome == AWS_SUCCEEDED || reply->outcome == AWS_REFUSED) {
+        answer = cloudwatch_read(http->status, http->body, http->body_size_bytes,
+                                 call->question.alarm.name);
+    } else if (reply->outcome == AWS_NO_KEYS) {
+        answer = CLOUDWATCH_NO_CREDENTIALS;
     }
+    call->on_answer(call->context, answer);
+    free(call);
 }
 
 void cloudwatch_ask(struct aws_client *client, const struct cloudwatch_question *question,
                     cloudwatch_cb on_answer, void *context) {
     struct call *call = allocate_zeroed(sizeof *call);
-    *call = (struct call){client, *question, on_answer, context};
-    credentials_get(client->credentials, question->role, question->external_id, on_keys, call);
+    *call = (struct call){*question, on_answer, context};
+    aws_call(client, question->role, question->external_id, write_request, on_reply, call);
 }

@@ -1,3 +1,4 @@
+/* Finds the addresses of AWS's services, for aws/client.c and for the calls to STS. */
 #include "aws/endpoint.h"
 
 #include <stdio.h>
@@ -5,7 +6,21 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "aws/partition.h"
 #include "http/client.h"
+
+#define PUBLIC_S3_URL "https://s3.amazonaws.com"
+
+const struct aws_service_facts aws_services[AWS_SERVICE_COUNT] = {
+    [AWS_ROUTE53] = {"route53", "ROUTE_53", false},
+    [AWS_S3] = {"s3", "S3", false},
+    [AWS_STS] = {"sts", "STS", false},
+    [AWS_CLOUDWATCH] = {"monitoring", "CLOUDWATCH", false},
+    [AWS_AUTO_SCALING] = {"autoscaling", "AUTO_SCALING", false},
+    [AWS_APPLICATION_AUTO_SCALING] = {"application-autoscaling", "APPLICATION_AUTO_SCALING", true},
+    [AWS_ECS] = {"ecs", "ECS", true},
+    [AWS_EKS] = {"eks", "EKS", true},
+};
 
 enum error_code aws_endpoint_find(const char *suffix, const char *otherwise,
                                   char ret_url[AWS_URL_SIZE], struct error *error) {
@@ -34,5 +49,49 @@ enum error_code aws_endpoint_find(const char *suffix, const char *otherwise,
         copy[--length] = '\0';
     }
     memcpy(ret_url, copy, sizeof copy);
+    return ERROR_OK;
+}
+
+enum error_code aws_service_url(enum aws_service service, const char *region,
+                                char ret_url[AWS_URL_SIZE], struct error *error) {
+    const struct aws_partition *partition = aws_partition_find(region);
+    char regional[AWS_URL_SIZE];
+    if (partition == NULL) {
+        return error_set(error, ERROR_INVALID, "AWS has no region of that name");
+    }
+    (void)snprintf(regional, sizeof regional, "https://%s.%s.%s", aws_services[service].name,
+                   region, partition->domain);
+    return aws_endpoint_find(aws_services[service].variable,
+                             service == AWS_ROUTE53 ? partition->route53_url : regional, ret_url,
+                             error);
+}
+
+enum error_code aws_custom_s3_url(char ret_url[AWS_URL_SIZE], struct error *error) {
+    enum error_code code =
+        aws_endpoint_find(aws_services[AWS_S3].variable, PUBLIC_S3_URL, ret_url, error);
+    if (code == ERROR_OK && text_equal(ret_url, PUBLIC_S3_URL)) {
+        ret_url[0] = '\0';
+    }
+    return code;
+}
+
+/* No certificate of S3 covers a bucket name with dots, so such a name goes into the path. */
+enum error_code aws_append_s3_url(struct buffer *url, const char *region, const char *bucket,
+                                  const char *host, const char *path, struct error *error) {
+    char base[AWS_URL_SIZE];
+    enum error_code code = aws_custom_s3_url(base, error);
+    if (code != ERROR_OK) {
+        return code;
+    }
+    bool is_at_aws = base[0] == '\0';
+    if (is_at_aws && host != NULL) {
+        buffer_append_format(url, "https://%s/%s", host, path);
+    } else if (is_at_aws && aws_service_url(AWS_S3, region, base, error) != ERROR_OK) {
+        return error->code;
+    } else if (is_at_aws && strchr(bucket, '.') == NULL) {
+        buffer_append_format(url, "https://%s.%s/%s", bucket, base + strlen("https://"), path);
+    } else {
+        buffer_append_format(url, "%s/%s%s%s", base, bucket, path[0] == '?' ? "" : "/", path);
+    }
     return ERROR_OK;
 }

@@ -9,12 +9,18 @@
 #include "base/log.h"
 #include "base/text.h"
 
+/* AWS's wall clock at a moment of CLOCK_BOOTTIME. It is used once the local clock has proved to be
+ * wrong. */
+struct aws_clock {
+    bool is_used;
+    uint64_t wall_ms, boottime_ms;
+};
+
 struct aws_http {
     const struct clock *clock;
     struct http_client *client;
-    /* AWS's wall clock at a moment of ours, once ours has proved to be off. */
-    bool has_aws_clock;
-    uint64_t aws_wall_ms, aws_boottime_ms;
+    struct aws_clock own_aws_clock;
+    struct aws_clock *aws_clock; /* its own, or the one that it shares */
     void (*on_closed)(void *context);
     void *close_context;
 };
@@ -42,9 +48,13 @@ static uint64_t difference(uint64_t a, uint64_t b) {
 }
 
 uint64_t aws_http_wall_ms(const struct aws_http *http) {
-    return !http->has_aws_clock
-               ? clock_wall_ms(http->clock)
-               : http->aws_wall_ms + (clock_boottime_ms(http->clock) - http->aws_boottime_ms);
+    const struct aws_clock *aws = http->aws_clock;
+    return aws->is_used ? aws->wall_ms + (clock_boottime_ms(http->clock) - aws->boottime_ms)
+                        : clock_wall_ms(http->clock);
+}
+
+void aws_http_share_clock(struct aws_http *http, struct aws_http *owner) {
+    http->aws_clock = owner->aws_clock;
 }
 
 /* --- the clock ------------------------------------------------------------------------------ */
@@ -71,10 +81,10 @@ static bool learn_clock(struct aws_http *http, uint64_t aws_wall_ms) {
         return false;
     }
     /* A request that lay here for long is refused, too, also when our clock is right. */
-    http->has_aws_clock = off_ms >= AWS_CLOCK_SKEW_MIN_MS;
-    http->aws_wall_ms = aws_wall_ms;
-    http->aws_boottime_ms = clock_boottime_ms(http->clock);
-    if (http->has_aws_clock) {
+    *http->aws_clock = (struct aws_clock){.is_used = off_ms >= AWS_CLOCK_SKEW_MIN_MS,
+                                          .wall_ms = aws_wall_ms,
+                                          .boottime_ms = clock_boottime_ms(http->clock)};
+    if (http->aws_clock->is_used) {
         LOG_EVENT(AWS_CLOCK_DIFFERS, LOG_U64("off_ms", off_ms),
                   LOG_TEXT("ours", ours_ms > aws_wall_ms ? "ahead" : "behind"));
     }
@@ -190,6 +200,7 @@ enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
         return error_set(error, ERROR_NO_MEMORY, "out of memory");
     }
     http->clock = clock;
+    http->aws_clock = &http->own_aws_clock;
     enum error_code code =
         http_client_create(loop, clock, getenv("AWS_CA_BUNDLE"), &http->client, error);
     if (code != ERROR_OK) {
@@ -209,6 +220,7 @@ static void on_client_closed(void *context) {
 }
 
 void aws_http_close(struct aws_http *http, void (*on_closed)(void *context), void *context) {
+    http->aws_clock = &http->own_aws_clock; /* the owner of a shared clock may be freed first */
     http->on_closed = on_closed;
     http->close_context = context;
     http_client_close(http->client, on_client_closed, http);

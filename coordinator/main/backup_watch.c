@@ -25,7 +25,7 @@ struct place {
 
 struct backup_watch {
     const struct clock *clock;
-    struct aws_client *client; /* NULL: it couldn't be made yet */
+    struct aws_client *client;
     struct place *places;
     uint32_t listing_count;
 };
@@ -79,27 +79,11 @@ static void on_listed(void *context, const struct error *error, const struct s3_
     place->trouble[0] = '\0';
 }
 
-static void list(struct noctuad *node, struct place *place) {
-    const struct credentials_options options = {.loop = node->loop,
-                                                .clock = node->clock,
-                                                .entropy = node->entropy,
-                                                .node = node->config.node,
-                                                .region = node->config.region};
-    struct backup_watch *watch = place->watch;
-    struct error error;
-    if (watch->client == NULL && aws_client_create(&options, &watch->client, &error) != ERROR_OK) {
-        note_trouble(place, &error);
-        return;
-    }
-    place->is_listed = true;
-    watch->listing_count++;
-    s3_list(watch->client, &place->backup, on_listed, place);
-}
-
 static void want(struct noctuad *node, const struct spec_backup *backup) {
     if (node->backup_watch == NULL) {
         node->backup_watch = allocate_zeroed(sizeof *node->backup_watch);
         node->backup_watch->clock = node->clock;
+        node->backup_watch->client = aws_client_create(node->aws);
     }
     struct backup_watch *watch = node->backup_watch;
     struct place *place = find_place(watch, backup);
@@ -160,7 +144,9 @@ void node_watch_backups(struct noctuad *node) {
         struct place *due = find_due(watch);
         if (due != NULL) {
             due->next_ms = clock_boottime_ms(node->clock) + 1;
-            list(node, due);
+            due->is_listed = true;
+            watch->listing_count++;
+            s3_list(watch->client, &due->backup, on_listed, due);
         }
     }
 }
@@ -181,15 +167,12 @@ void node_backup_facts(const void *context, uint32_t service, uint32_t backup,
 void node_close_backup_watch(struct noctuad *node, void (*on_closed)(void *context),
                              void *context) {
     struct backup_watch *watch = node->backup_watch;
-    struct aws_client *client = watch == NULL ? NULL : watch->client;
-    if (watch != NULL) {
-        drop_unwanted(watch);
+    if (watch == NULL) {
+        on_closed(context);
+        return;
     }
+    drop_unwanted(watch);
+    aws_client_close(watch->client, on_closed, context);
     free(watch);
     node->backup_watch = NULL;
-    if (client == NULL) {
-        on_closed(context);
-    } else {
-        aws_client_close(client, on_closed, context);
-    }
 }

@@ -77,24 +77,14 @@ static void on_timer(uv_timer_t *timer) {
     }
 }
 
-static enum error_code start(struct noctuad *node, struct error *error) {
-    const struct credentials_options options = {.loop = node->loop,
-                                                .clock = node->clock,
-                                                .entropy = node->entropy,
-                                                .node = node->config.node,
-                                                .region = node->config.region};
-    struct aws_client *cloudwatch = NULL;
-    if (aws_client_create(&options, &cloudwatch, error) != ERROR_OK) {
-        return error->code;
-    }
+static void start(struct noctuad *node) {
     struct cloudwatch_checks *checks = allocate_zeroed(sizeof *checks);
     checks->node = node;
-    checks->cloudwatch = cloudwatch;
+    checks->cloudwatch = aws_client_create(node->aws);
     (void)uv_timer_init(node->loop, &checks->timer);
     checks->timer.data = checks;
     (void)uv_timer_start(&checks->timer, on_timer, LOOK_EVERY_MS, LOOK_EVERY_MS);
     node->cloudwatch_checks = checks;
-    return ERROR_OK;
 }
 
 static void drop_all(struct cloudwatch_checks *checks) {
@@ -135,19 +125,18 @@ static void add(struct cloudwatch_checks *checks, const struct spec *spec,
     checks->alarms = alarm;
 }
 
-enum error_code node_configure_cloudwatch(struct noctuad *node, const struct probe_target *targets,
-                                          uint32_t count, struct error *error) {
+void node_configure_cloudwatch(struct noctuad *node, const struct probe_target *targets,
+                               uint32_t count) {
     drop_all(node->cloudwatch_checks);
     for (uint32_t i = 0; i < count; i++) {
         if (targets[i].type != PROBE_TYPE_FED || !targets[i].is_source) {
             continue;
         }
-        if (node->cloudwatch_checks == NULL && start(node, error) != ERROR_OK) {
-            return error->code;
+        if (node->cloudwatch_checks == NULL) {
+            start(node);
         }
         add(node->cloudwatch_checks, &replica_state(node->replica)->spec, &targets[i]);
     }
-    return ERROR_OK;
 }
 
 static void on_timer_closed(uv_handle_t *handle) {

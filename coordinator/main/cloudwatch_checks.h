@@ -5,8 +5,8 @@
 #include "node.h"
 
 /* From now on the node asks CloudWatch for the alarms among these check addresses. */
-enum error_code node_configure_cloudwatch(struct noctuad *node, const struct probe_target *targets,
-                                          uint32_t count, struct error *error);
+void node_configure_cloudwatch(struct noctuad *node, const struct probe_target *targets,
+                               uint32_t count);
 void node_close_cloudwatch(struct noctuad *node, void (*on_closed)(void *context), void *context);
 
 #endif

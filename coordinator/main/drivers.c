@@ -1,36 +1,37 @@
 #include "drivers.h"
 
 #include "base/text.h"
+#include "aws/client.h"
 #include "driver/capacity.h"
 #include "driver/latch.h"
 #include "driver/route53.h"
 
 enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
-    struct route53_options route53 = {
+    const struct credentials_options credentials = {
         .loop = node->loop,
         .clock = node->clock,
         .entropy = node->entropy,
         .node = node->config.node,
         .region = node->config.region,
+    };
+    if (aws_session_create(&credentials, &node->aws, error) != ERROR_OK) {
+        return error->code;
+    }
+    struct route53_options route53 = {
+        .loop = node->loop,
+        .clock = node->clock,
+        .entropy = node->entropy,
+        .aws = node->aws,
         .name_server = node->config.inspect.name_server,
     };
     struct capacity_options capacity = {
         .loop = node->loop,
         .clock = node->clock,
-        .entropy = node->entropy,
-        .node = node->config.node,
-        .region = node->config.region,
+        .aws = node->aws,
         .secrets = node->config.secrets,
         .data = node->config.data,
     };
-    struct latch_options latch = {
-        .loop = node->loop,
-        .clock = node->clock,
-        .entropy = node->entropy,
-        .cluster = node->config.cluster,
-        .node = node->config.node,
-        .region = node->config.region,
-    };
+    struct latch_options latch = {.aws = node->aws, .cluster = node->config.cluster};
     enum error_code code = route53_create(&route53, &node->drivers[KIND_ROUTE53], error);
     code = code == ERROR_OK ? latch_create(&latch, &node->drivers[KIND_LATCH], error) : code;
 #define CAPACITY_KINDS_ONLY

@@ -7,6 +7,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "aws/client.h"
 #include "notify/messenger.h"
 #include "backup_watch.h"
 #include "cloudwatch_checks.h"
@@ -73,6 +74,7 @@ static void stop(struct noctuad *node) {
     }
     node_close_backup_watch(node, on_part_closed, one_more(node));
     node_close_cloudwatch(node, on_part_closed, one_more(node));
+    aws_session_release(node->aws);
     probe_mongo_destroy(node->sets, on_part_closed, one_more(node));
     mongo_client_destroy(node->mongo, on_part_closed, one_more(node));
     probe_engine_destroy(node->probes, on_part_closed, one_more(node));

@@ -53,6 +53,7 @@ struct noctuad {
     /* The modules that work on every node. */
     struct tls_identity *identity;
     struct replica *replica;
+    struct aws_session *aws; /* the credentials that all callers of AWS share */
     struct driver *drivers[TARGET_KIND_COUNT];
     struct mongo_client *mongo;
     struct probe_engine *probes;

@@ -219,11 +219,7 @@ void node_configure_checks(struct noctuad *node) {
         free(targets);
         return;
     }
-    /* Without CloudWatch its checks stay unknown, and are left out. */
-    if (node_configure_cloudwatch(node, targets, count, &error) != ERROR_OK) {
-        LOG_EVENT(PROBES_NOT_CONFIGURED, LOG_TEXT("why", error.message),
-                  LOG_U64("spec", state->spec_index));
-    }
+    node_configure_cloudwatch(node, targets, count);
     free(targets);
     node->probing->spec_index = state->spec_index;
     node->probing->feature_level = state->feature_level;

@@ -21,7 +21,7 @@ static void change(const struct scaler_kind *kind, struct scaler_reading reading
     static const struct aws_place place = {.cluster = "main", .name = "web"};
     const struct scaler_reading before = reading;
     struct scaler_numbers numbers;
-    struct scaler_request request = {.service = ""};
+    struct scaler_request request = {.target = NULL};
     if (!scaler_find_change(&reading, aim, number, &numbers)) {
         return;
     }

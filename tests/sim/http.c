@@ -150,6 +150,15 @@ enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
     return code;
 }
 
+void aws_http_share_clock(struct aws_http *http, struct aws_http *owner) {
+    (void)http;
+    (void)owner;
+}
+
+uint64_t aws_http_wall_ms(const struct aws_http *http) {
+    return clock_wall_ms(&((const struct http_client *)http)->node->clock);
+}
+
 void aws_http_send(struct aws_http *http, const struct aws_request *request,
                    http_response_cb on_response, void *context) {
     http_client_send((struct http_client *)http, &request->http, on_response, context);

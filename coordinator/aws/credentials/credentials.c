@@ -1,3 +1,6 @@
+/* The cache of credentials (aws/credentials.h). It has one entry for the node's own identity and
+ * one for each role. A single timer renews the entries and serves the callers that wait for them.
+ */
 #include "aws/credentials.h"
 
 #include <assert.h>
@@ -16,10 +19,13 @@ enum {
     RETRY_LAST_MS = 60 * 1000,
     LIFE_WITHOUT_CLOCK_MS = 15 * 60 * 1000, /* an end that already is in the past, by our clock */
     FORGET_MS = 24 * 60 * 60 * 1000,        /* not asked for: no longer renewed */
+    ROLE_FETCHER =
+        0, /* the cache as its own user, when it needs the node's keys to assume a role */
 };
 
 struct waiter {
     struct waiter *next;
+    uint32_t user_bit;
     credentials_cb on_keys;
     void *context;
 };
@@ -27,9 +33,10 @@ struct waiter {
 struct entry {
     struct credentials *owner;
     struct entry *next;
-    char role_arn[256], external_id[128];
+    char role_arn[256], external_id[CREDENTIALS_EXTERNAL_ID_SIZE];
     struct aws_keys keys;
-    bool have, fetching, distrusted;
+    uint32_t distrusted_by; /* the bits of the users whom these keys were refused to */
+    bool have, fetching;
     bool expires;
     uint64_t expires_at_ms, renew_at_ms; /* CLOCK_BOOTTIME */
     uint64_t retry_at_ms;                /* after a failure */
@@ -50,7 +57,14 @@ struct credentials {
     void *close_context;
 };
 
+static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
+
 static void on_timer(uv_timer_t *timer);
+
+/* Two users with the same bit only wait for each other's new keys, which is harmless. */
+static uint32_t bit_of(unsigned user) {
+    return UINT32_C(1) << (user % 32);
+}
 
 static uint64_t now_ms(const struct credentials *credentials) {
     return clock_boottime_ms(credentials->options.clock);
@@ -81,7 +95,7 @@ static void entry_store(struct entry *entry, const struct credential_result *res
     uint64_t life_ms = 0;
     entry->keys = credential->keys;
     entry->have = true;
-    entry->distrusted = false;
+    entry->distrusted_by = 0;
     entry->failures = 0;
     entry->expires = credential->expires;
     if (!credential->expires) {
@@ -130,7 +144,7 @@ static void on_fetched(void *context, const struct credential_result *result) {
     } else {
         entry_fail(entry, result->error);
         if (result->keys_refused && entry->role_arn[0] != '\0') {
-            credentials_distrust(owner, "", "");
+            credentials_distrust(owner, ROLE_FETCHER, "", "");
         }
     }
     wake(owner, 0);
@@ -140,8 +154,6 @@ static void on_base_keys(void *context, const struct error *error, const struct 
     struct entry *entry = context;
     struct credentials *owner = entry->owner;
     if (error != NULL || owner->stopped) {
-        struct error cancelled;
-        error_set(&cancelled, ERROR_CANCELLED, "cancelled");
         on_fetched(entry, &(struct credential_result){.error = error != NULL ? error : &cancelled});
         return;
     }
@@ -157,42 +169,59 @@ static void entry_fetch(struct entry *entry) {
     if (entry->role_arn[0] == '\0') {
         credential_source_fetch(&entry->owner->source, on_fetched, entry);
     } else {
-        credentials_get(entry->owner, "", "", on_base_keys, entry);
+        credentials_get(entry->owner, ROLE_FETCHER, "", "", on_base_keys, entry);
     }
 }
 
 /* --- serving -------------------------------------------------------------------------------- */
 
-static void serve_waiters(struct entry *entry, const struct error *error) {
+static void add_waiter(struct entry *entry, struct waiter *waiter) {
+    waiter->next = NULL;
+    *entry->waiters_end = waiter;
+    entry->waiters_end = &waiter->next;
+}
+
+/* Gives the keys, or the error, to every waiter except those of the users in `still_waiting`. */
+static void serve_waiters(struct entry *entry, uint32_t still_waiting, const struct error *error) {
     struct waiter *waiter = entry->waiters;
     entry->waiters = NULL;
     entry->waiters_end = &entry->waiters;
     while (waiter != NULL) {
         struct waiter *next = waiter->next;
-        waiter->on_keys(waiter->context, error, error == NULL ? &entry->keys : NULL);
-        free(waiter);
+        if ((waiter->user_bit & still_waiting) != 0) {
+            add_waiter(entry, waiter);
+        } else {
+            waiter->on_keys(waiter->context, error, error == NULL ? &entry->keys : NULL);
+            free(waiter);
+        }
         waiter = next;
     }
 }
 
+static bool has_valid_keys(const struct entry *entry, uint64_t now) {
+    return entry->have && (!entry->expires || now < entry->expires_at_ms);
+}
+
+static bool has_fresh_keys(const struct entry *entry, uint64_t now) {
+    return has_valid_keys(entry, now) && entry->distrusted_by == 0;
+}
+
+/* Returns the time after which the entry needs attention again; UINT64_MAX: no timer is needed. */
 static uint64_t entry_serve(struct entry *entry) {
     uint64_t now = now_ms(entry->owner);
     bool stopped = entry->owner->stopped;
-    bool fresh =
-        entry->have && !entry->distrusted && (!entry->expires || now < entry->expires_at_ms);
     bool may_fetch = !stopped && !entry->fetching && now >= entry->retry_at_ms;
     bool wanted = entry->waiters != NULL ||
                   ((entry->have || entry->failures > 0) && now < entry->asked_at_ms + FORGET_MS);
-    if (wanted && may_fetch && (!fresh || now >= entry->renew_at_ms)) {
+    if (wanted && may_fetch && (!has_fresh_keys(entry, now) || now >= entry->renew_at_ms)) {
         entry_fetch(entry); /* may be over already */
-        fresh =
-            entry->have && !entry->distrusted && (!entry->expires || now < entry->expires_at_ms);
     }
-    if (entry->waiters != NULL && (fresh || !entry->fetching)) {
+    bool fresh = has_fresh_keys(entry, now);
+    if (!entry->fetching) {
         /* After a failed renewal old keys are better than none: the service will tell. */
-        struct error cancelled;
-        error_set(&cancelled, ERROR_CANCELLED, "cancelled");
-        serve_waiters(entry, entry->have ? NULL : stopped ? &cancelled : &entry->last_error);
+        serve_waiters(entry, 0, entry->have ? NULL : stopped ? &cancelled : &entry->last_error);
+    } else if (has_valid_keys(entry, now)) {
+        serve_waiters(entry, entry->distrusted_by, NULL);
     }
     if (stopped || entry->fetching || !wanted) {
         return UINT64_MAX;
@@ -225,9 +254,7 @@ static void on_timer(uv_timer_t *timer) {
     /* Entries are only ever added, at the end: safe against callbacks that ask for more. */
     for (struct entry *entry = credentials->entries; entry != NULL; entry = entry->next) {
         if (credentials->closing) {
-            struct error cancelled;
-            error_set(&cancelled, ERROR_CANCELLED, "cancelled");
-            serve_waiters(entry, &cancelled);
+            serve_waiters(entry, 0, &cancelled);
         } else {
             uint64_t delay_ms = entry_serve(entry);
             soonest_ms = delay_ms < soonest_ms ? delay_ms : soonest_ms;
@@ -298,8 +325,8 @@ static struct entry *add_entry(struct credentials *credentials, const char *role
     return entry;
 }
 
-void credentials_get(struct credentials *credentials, const char *role_arn, const char *external_id,
-                     credentials_cb on_keys, void *context) {
+void credentials_get(struct credentials *credentials, unsigned user, const char *role_arn,
+                     const char *external_id, credentials_cb on_keys, void *context) {
     assert(!credentials->closing);
     const char *external = role_arn[0] == '\0' ? "" : external_id;
     struct entry *entry = find_entry(credentials, role_arn, external);
@@ -308,35 +335,28 @@ void credentials_get(struct credentials *credentials, const char *role_arn, cons
     }
     entry->asked_at_ms = now_ms(credentials);
     struct waiter *waiter = allocate_zeroed(sizeof *waiter);
-    waiter->on_keys = on_keys;
-    waiter->context = context;
-    *entry->waiters_end = waiter;
-    entry->waiters_end = &waiter->next;
+    *waiter = (struct waiter){.user_bit = bit_of(user), .on_keys = on_keys, .context = context};
+    add_waiter(entry, waiter);
     wake(credentials, 0);
 }
 
-void credentials_distrust(struct credentials *credentials, const char *role_arn,
+void credentials_distrust(struct credentials *credentials, unsigned user, const char *role_arn,
                           const char *external_id) {
     struct entry *entry = find_entry(credentials, role_arn, role_arn[0] == '\0' ? "" : external_id);
     if (entry != NULL) {
-        entry->distrusted = true;
+        entry->distrusted_by |= bit_of(user);
     }
 }
 
-enum error_code credentials_create(const struct credentials_options *options,
-                                   struct credentials **ret_credentials, struct error *error) {
-    struct credentials *credentials = calloc(1, sizeof *credentials);
-    if (credentials == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
+struct credentials *credentials_create(const struct credentials_options *options) {
+    struct credentials *credentials = allocate_zeroed(sizeof *credentials);
     credentials->options = *options;
     credential_source_init(&credentials->source, options->loop, options->http, options->node,
                            options->region);
     add_entry(credentials, "", "");
     uv_timer_init(options->loop, &credentials->timer);
     credentials->timer.data = credentials;
-    *ret_credentials = credentials;
-    return ERROR_OK;
+    return credentials;
 }
 
 void credentials_stop(struct credentials *credentials) {

@@ -59,11 +59,8 @@ static void finish(struct sts_call *call, const struct credential_result *result
 }
 
 static enum error_code find_url(const char *region, char url[AWS_URL_SIZE], struct error *error) {
-    char otherwise[AWS_URL_SIZE];
-    (void)snprintf(otherwise, sizeof otherwise, "https://sts.%s.%s", region,
-                   aws_partition_find(region)->domain);
     char base[AWS_URL_SIZE];
-    enum error_code code = aws_endpoint_find("STS", otherwise, base, error);
+    enum error_code code = aws_service_url(AWS_STS, region, base, error);
     if (code == ERROR_OK && snprintf(url, AWS_URL_SIZE, "%s/", base) >= AWS_URL_SIZE) {
         code = error_set(error, ERROR_LIMIT, "the endpoint of STS is too long");
     }

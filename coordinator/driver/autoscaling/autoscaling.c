@@ -15,8 +15,7 @@ enum { GROUP, ACTIVITY, REFRESH, POLICY, QUESTION_COUNT };
 /* `parameters`: room for two before those that are given. */
 static void write_form(struct scaler_request *request, const char *action,
                        struct aws_parameter *parameters, uint32_t count) {
-    request->service = "autoscaling";
-    request->variable = "AUTO_SCALING";
+    request->service = AWS_AUTO_SCALING;
     parameters[0] = (struct aws_parameter){"Action", action};
     parameters[1] = (struct aws_parameter){"Version", "2011-01-01"};
     (void)aws_append_query(&request->body, parameters, count);
@@ -196,5 +195,7 @@ const struct scaler_kind autoscaling_kind = {QUESTION_COUNT, ask, hear, change};
 
 enum error_code autoscaling_create(const struct capacity_options *options,
                                    struct driver **ret_driver, struct error *error) {
-    return scaler_create(&autoscaling_kind, options, ret_driver, error);
+    (void)error;
+    *ret_driver = scaler_create(&autoscaling_kind, options);
+    return ERROR_OK;
 }

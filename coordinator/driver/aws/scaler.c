@@ -1,3 +1,6 @@
+/* The driver that ECS services and Auto Scaling groups share (scaler.h). An operation asks its
+ * kind's questions one after the other. A look then reports the answers, and an act sends at most
+ * one change. */
 #include "scaler.h"
 
 #include <assert.h>
@@ -7,11 +10,7 @@
 
 #include "base/text.h"
 #include "base/allocate.h"
-#include "aws/endpoint.h"
-#include "aws/error.h"
-#include "aws/http.h"
-#include "aws/partition.h"
-#include "aws/credentials.h"
+#include "aws/client.h"
 
 enum { BODY_MAX = 4096, REQUEST_TIMEOUT_MS = 5000, CONNECT_TIMEOUT_MS = 2000 };
 
@@ -26,22 +25,20 @@ struct scaler {
     struct driver base;
     const struct scaler_kind *kind;
     const struct clock *clock;
-    struct aws_http *http;
-    struct credentials *credentials;
-    bool closing;
-    driver_closed_cb on_closed;
-    void *closed_context;
+    struct aws_client *aws;
 };
 
 struct operation {
-    struct scaler *scaler;
+    struct scaler scaler; /* a copy, because the driver is freed as soon as it begins to close */
     struct aws_place place;
-    struct error early; /* it can't begin; ends when there are keys, or none */
+    struct error early; /* why the operation can't begin; its first call ends with this error */
     enum driver_aim aim;
     uint32_t number;
     unsigned question; /* that is asked; question_count: the change */
     struct scaler_reading reading;
-    bool has_new_keys, rehearses;
+    struct scaler_request request; /* the one under way */
+    char target_header[128];
+    bool rehearses;
     uint64_t begun_ms, deadline_ms; /* CLOCK_BOOTTIME */
     uint64_t asked_ms_ago;          /* when it began */
     uint64_t now_ms, asked_ms;      /* by AWS's clock, at the last answer */
@@ -154,11 +151,13 @@ static void see(const struct operation *op, struct driver_seen *ret) {
 static void end_look(struct operation *op, const struct error *error,
                      const struct driver_seen *seen) {
     op->on_look(op->context, error, seen);
+    buffer_finish(&op->request.body);
     free(op);
 }
 
 static void end_act(struct operation *op, const struct driver_sent *sent) {
     op->on_sent(op->context, sent);
+    buffer_finish(&op->request.body);
     free(op);
 }
 
@@ -168,129 +167,106 @@ static void end_accepted(struct operation *op, const char *words) {
     end_act(op, &sent);
 }
 
-static void end_failed(struct operation *op, const struct error *error,
-                       const struct driver_sent *known) {
-    struct error told = *error;
-    struct driver_sent sent =
-        known == NULL ? (struct driver_sent){.reply = DRIVER_REPLY_NOT_SENT} : *known;
+static bool is_changing(const struct operation *op) {
+    return op->question == op->scaler.kind->question_count;
+}
+
+/* What a failed call means for an act. As long as the act only reads, it has sent nothing. */
+static struct driver_sent judge_failure(const struct operation *op, const struct aws_reply *reply) {
+    struct driver_sent sent = {.reply = DRIVER_REPLY_NOT_SENT};
+    enum aws_error_class class = reply->refusal.class;
+    bool is_refused = reply->outcome == AWS_REFUSED;
+    sent.retry_later = is_refused && (class == AWS_ERROR_THROTTLED || class == AWS_ERROR_BUSY);
+    if (is_changing(op) && is_refused && class != AWS_ERROR_SERVER && class != AWS_ERROR_STRANGE) {
+        sent.reply = DRIVER_REPLY_REFUSED;
+        sent.for_good = aws_error_is_of_content(class);
+    } else if (is_changing(op) && (is_refused || reply->http->sent)) {
+        sent.reply = DRIVER_REPLY_UNKNOWN;
+    }
+    return sent;
+}
+
+static void end_failed(struct operation *op, const struct aws_reply *reply, struct error *error) {
     if (op->place.name[0] != '\0') {
-        error_prefix(&told, "%.64s in %s", op->place.name, op->place.region);
+        error_prefix(error, "%.64s in %s", op->place.name, op->place.region);
     }
     if (op->on_look != NULL) {
-        end_look(op, &told, NULL);
+        end_look(op, error, NULL);
         return;
     }
-    if (op->question < op->scaler->kind->question_count) { /* reading sends nothing that counts */
-        sent.reply = DRIVER_REPLY_NOT_SENT;
-        sent.for_good = false;
-    }
-    (void)TEXT_COPY(sent.message, told.message);
+    struct driver_sent sent = judge_failure(op, reply);
+    (void)TEXT_COPY(sent.message, error->message);
     end_act(op, &sent);
 }
 
 /* --- one request --- */
 
-static void ask(struct operation *op);
-
-/* False: it is asked again, with other keys. */
-static bool explain_refusal(struct operation *op, const struct http_response *response,
-                            struct error *error, struct driver_sent *sent) {
-    struct aws_error refused;
-    bool is_json = response->body_size_bytes > 0 && response->body[0] == '{';
-    (is_json ? aws_error_read_json : aws_error_read)(response->status, response->body,
-                                                     response->body_size_bytes, &refused);
-    if (refused.class == AWS_ERROR_CREDENTIALS) {
-        credentials_distrust(op->scaler->credentials, op->place.role, op->place.external_id);
-        if (!op->has_new_keys && !op->scaler->closing) {
-            op->has_new_keys = true;
-            ask(op);
-            return false;
-        }
-    }
-    bool is_known = refused.class != AWS_ERROR_SERVER && refused.class != AWS_ERROR_STRANGE;
-    sent->reply = is_known ? DRIVER_REPLY_REFUSED : DRIVER_REPLY_UNKNOWN;
-    sent->retry_later = refused.class == AWS_ERROR_THROTTLED || refused.class == AWS_ERROR_BUSY;
-    sent->for_good = is_known && aws_error_is_of_content(refused.class);
-    (void)error_set(error, aws_error_code(refused.class), "%s%s%.200s", refused.code,
-                    refused.code[0] == '\0' ? "" : ": ", refused.message);
-    return true;
-}
+static void send_next_request(struct operation *op);
 
 /* Restarts are compared with AWS's times, and this machine's clock may be off. */
 static void learn_time(struct operation *op, const struct http_response *response) {
-    op->now_ms = response->has_date ? response->date_wall_ms : clock_wall_ms(op->scaler->clock);
-    uint64_t passed_ms = clock_boottime_ms(op->scaler->clock) - op->begun_ms + op->asked_ms_ago;
+    op->now_ms = response->has_date ? response->date_wall_ms : clock_wall_ms(op->scaler.clock);
+    uint64_t passed_ms = clock_boottime_ms(op->scaler.clock) - op->begun_ms + op->asked_ms_ago;
     op->asked_ms = op->now_ms > passed_ms ? op->now_ms - passed_ms : 0;
 }
 
-static void on_response(void *context, const struct http_response *response) {
+static void on_reply(void *context, const struct aws_reply *reply) {
     struct operation *op = context;
-    const struct scaler_kind *kind = op->scaler->kind;
-    struct error error = driver_error_on_the_way(&response->error);
-    struct driver_sent sent = {.reply =
-                                   response->sent ? DRIVER_REPLY_UNKNOWN : DRIVER_REPLY_NOT_SENT};
-    if (error.code == ERROR_OK && response->status != 200 &&
-        !explain_refusal(op, response, &error, &sent)) {
-        return;
+    const struct http_response *http = reply->http;
+    struct error error = reply->error;
+    if (op->early.code != ERROR_OK && error.code != ERROR_CANCELLED) {
+        error = op->early; /* wrong settings matter more than missing keys */
+    } else if (reply->outcome == AWS_UNANSWERED) {
+        error = driver_error_on_the_way(&reply->error);
     }
-    if (error.code == ERROR_OK && op->question == kind->question_count) {
+    if (error.code == ERROR_OK && is_changing(op)) {
         end_accepted(op, "written");
         return;
     }
     if (error.code != ERROR_OK ||
-        kind->hear(op->question, response->body, response->body_size_bytes, &op->reading, &error) !=
-            ERROR_OK) {
-        end_failed(op, &error, &sent);
+        op->scaler.kind->hear(op->question, http->body, http->body_size_bytes, &op->reading,
+                              &error) != ERROR_OK) {
+        end_failed(op, reply, &error);
         return;
     }
-    learn_time(op, response);
+    learn_time(op, http);
     op->question++;
-    ask(op);
+    send_next_request(op);
 }
 
-static void send_request(struct operation *op, const struct scaler_request *what,
-                         const struct aws_keys *keys) {
-    const struct aws_partition *partition = aws_partition_find(op->place.region);
-    char otherwise[AWS_URL_SIZE], base[AWS_URL_SIZE], url[AWS_URL_SIZE + 1], target[128];
-    struct error error;
-    bool changes = op->question == op->scaler->kind->question_count;
-    if (partition == NULL) {
-        (void)error_set(&error, ERROR_INVALID, "AWS has no region of that name");
-        end_failed(op, &error, NULL);
-        return;
+static enum error_code write_request(void *context, struct aws_call_request *request,
+                                     struct error *error) {
+    struct operation *op = context;
+    const struct scaler_request *next = &op->request;
+    if (op->early.code != ERROR_OK) {
+        *error = op->early;
+        return error->code;
     }
-    (void)snprintf(otherwise, sizeof otherwise, "https://%s.%s.%s", what->service, op->place.region,
-                   partition->domain);
-    if (aws_endpoint_find(what->variable, otherwise, base, &error) != ERROR_OK) {
-        end_failed(op, &error, NULL);
-        return;
+    if (next->body.failed) {
+        return error_set(error, ERROR_LIMIT, "too long a request");
     }
-    (void)snprintf(url, sizeof url, "%s/", base);
-    (void)snprintf(target, sizeof target, "X-Amz-Target: %s", what->target);
-    struct aws_request request = {
-        .http = {.method = "POST",
-                 .url = url,
-                 .body = what->body.data,
-                 .body_size_bytes = what->body.size_bytes,
-                 .headers = {what->target == NULL
-                                 ? "Content-Type: application/x-www-form-urlencoded"
-                                 : "Content-Type: application/x-amz-json-1.1",
-                             what->target == NULL ? NULL : target},
-                 .timeout_ms = REQUEST_TIMEOUT_MS,
-                 .connect_timeout_ms = CONNECT_TIMEOUT_MS,
-                 .effect = changes,
-                 .deadline_boottime_ms = op->deadline_ms},
-        .keys = keys,
-        .sign_service = what->service,
-        .sign_region = op->place.region,
-    };
-    aws_http_send(op->scaler->http, &request, on_response, op);
+    request->service = next->service;
+    request->region = op->place.region;
+    request->method = "POST";
+    request->headers[0] = AWS_FORM_HEADER;
+    if (next->target != NULL) {
+        (void)snprintf(op->target_header, sizeof op->target_header, "X-Amz-Target: %s",
+                       next->target);
+        request->headers[0] = "Content-Type: application/x-amz-json-1.1";
+        request->headers[1] = op->target_header;
+    }
+    buffer_append(&request->body, next->body.data, next->body.size_bytes);
+    request->timeout_ms = REQUEST_TIMEOUT_MS;
+    request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
+    request->effect = is_changing(op);
+    request->deadline_boottime_ms = op->deadline_ms;
+    return ERROR_OK;
 }
 
 /* --- from one request to the next --- */
 
-/* False: there is nothing to send, and the operation has ended. */
-static bool write_change(struct operation *op, struct scaler_request *request) {
+/* Returns false if there is nothing to change. The operation has then ended. */
+static bool prepare_change(struct operation *op) {
     struct scaler_numbers numbers;
     if (op->on_look != NULL) {
         struct driver_seen seen;
@@ -304,41 +280,23 @@ static bool write_change(struct operation *op, struct scaler_request *request) {
         end_accepted(op, "it is so already");
         return false;
     }
-    op->scaler->kind->change(&op->place, restarts ? NULL : &numbers, request);
+    op->scaler.kind->change(&op->place, restarts ? NULL : &numbers, &op->request);
     return true;
 }
 
-static void on_keys(void *context, const struct error *error, const struct aws_keys *keys) {
-    static const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
-    static const struct error too_long = {ERROR_LIMIT, "too long a request"};
-    struct operation *op = context;
-    const struct scaler_kind *kind = op->scaler->kind;
-    if (op->scaler->closing || op->early.code != ERROR_OK || error != NULL) {
-        end_failed(op,
-                   op->scaler->closing          ? &cancelled
-                   : op->early.code != ERROR_OK ? &op->early
-                                                : error,
-                   NULL);
-        return;
-    }
-    struct scaler_request request = {.service = ""};
-    buffer_init(&request.body, BODY_MAX);
-    while (op->question < kind->question_count && request.body.size_bytes == 0) {
-        kind->ask(&op->place, op->aim, &op->reading, op->question, &request);
-        op->question += request.body.size_bytes == 0;
-    }
-    if (op->question < kind->question_count || write_change(op, &request)) {
-        if (request.body.failed) {
-            end_failed(op, &too_long, NULL);
-        } else {
-            send_request(op, &request, keys);
+static void send_next_request(struct operation *op) {
+    const struct buffer *body = &op->request.body;
+    buffer_clear(&op->request.body);
+    for (; !is_changing(op); op->question++) {
+        op->scaler.kind->ask(&op->place, op->aim, &op->reading, op->question, &op->request);
+        if (body->size_bytes > 0 || body->failed) {
+            break;
         }
     }
-    buffer_finish(&request.body);
-}
-
-static void ask(struct operation *op) {
-    credentials_get(op->scaler->credentials, op->place.role, op->place.external_id, on_keys, op);
+    if (!is_changing(op) || prepare_change(op)) {
+        aws_call(op->scaler.aws, op->place.role, op->place.external_id, write_request, on_reply,
+                 op);
+    }
 }
 
 /* --- the beginning --- */
@@ -347,8 +305,8 @@ static struct operation *begin(struct driver *driver, const struct driver_target
                                enum driver_aim aim, void *context) {
     struct scaler *scaler = (struct scaler *)driver;
     struct operation *op = allocate_zeroed(sizeof *op);
-    assert(!scaler->closing && aim >= DRIVER_RAISED);
-    op->scaler = scaler;
+    assert(aim >= DRIVER_RAISED);
+    op->scaler = *scaler;
     op->aim = aim;
     op->number = target->number;
     op->rehearses = target->rehearses && aim == DRIVER_RAISED;
@@ -357,7 +315,8 @@ static struct operation *begin(struct driver *driver, const struct driver_target
     op->begun_ms = clock_boottime_ms(scaler->clock);
     op->context = context;
     (void)aws_settings_read(target->settings, target->region, &op->place, &op->early);
-    ask(op);
+    buffer_init(&op->request.body, BODY_MAX);
+    send_next_request(op);
     return op;
 }
 
@@ -376,73 +335,29 @@ static void act(struct driver *driver, const struct driver_target *target, enum 
     op->deadline_ms = deadline_boottime_ms;
 }
 
-static void ignore_keys(void *context, const struct error *error, const struct aws_keys *keys) {
-    (void)context;
-    (void)error; /* the credentials have logged it */
-    (void)keys;
-}
-
 static void prepare(struct driver *driver, const struct driver_target *target) {
     const struct scaler *scaler = (struct scaler *)driver;
     struct aws_place place;
     if (aws_settings_read(target->settings, target->region, &place, NULL) == ERROR_OK) {
-        credentials_get(scaler->credentials, place.role, place.external_id, ignore_keys, NULL);
+        aws_prefetch_keys(scaler->aws, place.role, place.external_id);
     }
 }
 
 /* --- life --- */
 
-static void on_credentials_closed(void *context) {
-    struct scaler *scaler = context;
-    driver_closed_cb on_closed = scaler->on_closed;
-    void *closed_context = scaler->closed_context;
-    free(scaler);
-    if (on_closed != NULL) {
-        on_closed(closed_context);
-    }
-}
-
-static void on_http_closed(void *context) {
-    struct scaler *scaler = context;
-    credentials_close(scaler->credentials, on_credentials_closed, scaler);
-}
-
-/* The end of http ends what was asked; that of the credentials what waits for keys. */
 static void close_scaler(struct driver *driver, driver_closed_cb on_closed, void *context) {
-    struct scaler *scaler = (struct scaler *)driver;
-    scaler->closing = true;
-    scaler->on_closed = on_closed;
-    scaler->closed_context = context;
-    credentials_stop(scaler->credentials);
-    aws_http_close(scaler->http, on_http_closed, scaler);
+    aws_client_close(((struct scaler *)driver)->aws, on_closed, context);
+    free(driver);
 }
 
-enum error_code scaler_create(const struct scaler_kind *kind,
-                              const struct capacity_options *options, struct driver **ret_driver,
-                              struct error *error) {
+struct driver *scaler_create(const struct scaler_kind *kind,
+                             const struct capacity_options *options) {
     static const struct driver_ops ops = {
         .look = look, .act = act, .prepare = prepare, .close = close_scaler};
-    struct scaler *scaler = calloc(1, sizeof *scaler);
-    if (scaler == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for a driver of capacity");
-    }
-    scaler->base.ops = &ops;
-    scaler->kind = kind;
-    scaler->clock = options->clock;
-    if (aws_http_create(options->loop, options->clock, &scaler->http, error) != ERROR_OK) {
-        free(scaler);
-        return error->code;
-    }
-    struct credentials_options credentials_options = {
-        .loop = options->loop,
-        .clock = options->clock,
-        .entropy = options->entropy,
-        .http = scaler->http,
-        .node = options->node,
-        .region = options->region,
-    };
-    credentials_create(&credentials_options, &scaler->credentials, error);
-    assert(scaler->credentials != NULL);
-    *ret_driver = &scaler->base;
-    return ERROR_OK;
+    struct scaler *scaler = allocate_zeroed(sizeof *scaler);
+    *scaler = (struct scaler){.base.ops = &ops,
+                              .kind = kind,
+                              .clock = options->clock,
+                              .aws = aws_client_create(options->aws)};
+    return &scaler->base;
 }

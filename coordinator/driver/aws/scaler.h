@@ -7,13 +7,13 @@
 #define DRIVER_AWS_SCALER_H
 
 #include "base/buffer.h"
+#include "aws/endpoint.h"
 #include "place.h"
 #include "driver/capacity.h"
 
 struct scaler_request {
-    const char *service;  /* as it is signed for, and called in its host: "ecs" */
-    const char *variable; /* another endpoint: AWS_ENDPOINT_URL_... */
-    const char *target;   /* X-Amz-Target; NULL: a form, answered in XML, not in JSON */
+    enum aws_service service;
+    const char *target; /* X-Amz-Target; NULL: a form, answered in XML, not in JSON */
     struct buffer body;
 };
 
@@ -39,7 +39,7 @@ struct scaler_numbers {
 
 struct scaler_kind {
     unsigned question_count;
-    /* An empty body: this one needs no answer. */
+    /* An empty body skips the question. The first question is never skipped. */
     void (*ask)(const struct aws_place *place, enum driver_aim aim,
                 const struct scaler_reading *reading, unsigned question,
                 struct scaler_request *request);
@@ -60,8 +60,7 @@ bool scaler_find_change(const struct scaler_reading *reading, enum driver_aim ai
 /* PROTOCOL, for an answer that lacks a number: a change that took it for 0 could stop copies. */
 enum error_code scaler_lacks_number(const char *key, struct error *error);
 
-enum error_code scaler_create(const struct scaler_kind *kind,
-                              const struct capacity_options *options, struct driver **ret_driver,
-                              struct error *error);
+struct driver *scaler_create(const struct scaler_kind *kind,
+                             const struct capacity_options *options);
 
 #endif

@@ -14,15 +14,13 @@
 enum { SERVICE, SCALABLE_TARGET, QUESTION_COUNT };
 
 static void to_ecs(struct scaler_request *request, const char *target) {
-    request->service = "ecs";
-    request->variable = "ECS";
+    request->service = AWS_ECS;
     request->target = target;
 }
 
 /* Begins the body with what names the target. */
 static void to_scaling(struct scaler_request *request, const char *target) {
-    request->service = "application-autoscaling";
-    request->variable = "APPLICATION_AUTO_SCALING";
+    request->service = AWS_APPLICATION_AUTO_SCALING;
     request->target = target;
     buffer_append_text(&request->body, "{\"ServiceNamespace\":\"ecs\","
                                        "\"ScalableDimension\":\"ecs:service:DesiredCount\",");
@@ -182,5 +180,7 @@ const struct scaler_kind ecs_kind = {QUESTION_COUNT, ask, hear, change};
 
 enum error_code ecs_create(const struct capacity_options *options, struct driver **ret_driver,
                            struct error *error) {
-    return scaler_create(&ecs_kind, options, ret_driver, error);
+    (void)error;
+    *ret_driver = scaler_create(&ecs_kind, options);
+    return ERROR_OK;
 }

@@ -1,3 +1,5 @@
+/* Connections to EKS clusters (eks.h). Each cluster has an entry with its address, which comes from
+ * DescribeCluster or from a file, and with the token that was last signed for it. */
 #include "eks.h"
 
 #include <assert.h>
@@ -9,10 +11,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/allocate.h"
-#include "aws/endpoint.h"
-#include "aws/error.h"
-#include "aws/http.h"
-#include "aws/credentials.h"
+#include "aws/client.h"
 #include "eks_cluster.h"
 
 #define DIRECTORY_SIZE 256
@@ -56,10 +55,9 @@ struct call {
 };
 
 struct eks {
-    struct capacity_options options;
+    const struct clock *clock;
     char data[DIRECTORY_SIZE];
-    struct aws_http *http;
-    struct credentials *credentials;
+    struct aws_client *aws;
     struct entry *entries;
     uint32_t entry_count;
     bool closing;
@@ -68,7 +66,7 @@ struct eks {
 };
 
 static uint64_t now_ms(const struct eks *eks) {
-    return clock_boottime_ms(eks->options.clock);
+    return clock_boottime_ms(eks->clock);
 }
 
 /* --- the file of a cluster ------------------------------------------------------------------ */
@@ -136,8 +134,8 @@ static enum error_code sign_token(struct entry *entry, const struct aws_keys *ke
     }
     buffer_clear(&entry->authorization);
     buffer_append_text(&entry->authorization, "Authorization: Bearer ");
-    enum error_code code = eks_append_token(&entry->name, keys, aws_http_wall_ms(eks->http),
-                                            &entry->authorization, error);
+    enum error_code code =
+        eks_append_token(&entry->name, keys, aws_wall_ms(eks->aws), &entry->authorization, error);
     entry->token_until_ms = code == ERROR_OK ? now + EKS_TOKEN_LIFE_MS - TOKEN_SPARE_MS : 0;
     (void)TEXT_COPY(entry->access_key_id, keys->access_key_id);
     return code;
@@ -164,8 +162,7 @@ static void go_on(struct entry *entry, const struct error *error) {
     while (call != NULL) {
         struct call *next = call->next;
         if (error == NULL) {
-            credentials_get(entry->owner->credentials, entry->role, entry->external_id, on_keys,
-                            call);
+            aws_get_keys(entry->owner->aws, entry->role, entry->external_id, on_keys, call);
         } else {
             call_end(call, error);
         }
@@ -183,20 +180,12 @@ static void end_question(struct entry *entry, const struct error *error) {
     go_on(entry, entry->have ? NULL : error);
 }
 
-static void on_reply(void *context, const struct http_response *response) {
+static void on_reply(void *context, const struct aws_reply *reply) {
     struct entry *entry = context;
-    struct error error = response->error;
+    struct error error = reply->error;
     struct eks_cluster cluster;
-    if (error.code == ERROR_OK && response->status != 200) {
-        struct aws_error refused;
-        aws_error_read_json(response->status, response->body, response->body_size_bytes, &refused);
-        error_set(&error, aws_error_code(refused.class), "%s", refused.message);
-        if (refused.class == AWS_ERROR_CREDENTIALS) {
-            credentials_distrust(entry->owner->credentials, entry->role, entry->external_id);
-        }
-    } else if (error.code == ERROR_OK &&
-               eks_cluster_read(response->body, response->body_size_bytes, &entry->name, &cluster,
-                                &error) == ERROR_OK) {
+    if (error.code == ERROR_OK && eks_cluster_read(reply->http->body, reply->http->body_size_bytes,
+                                                   &entry->name, &cluster, &error) == ERROR_OK) {
         store_cluster(entry, &cluster);
     }
     if (error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
@@ -205,28 +194,16 @@ static void on_reply(void *context, const struct http_response *response) {
     end_question(entry, error.code == ERROR_OK ? NULL : &error);
 }
 
-static void ask(struct entry *entry, const struct aws_keys *keys) {
-    const char *region = entry->name.region;
-    char otherwise[AWS_URL_SIZE], base[AWS_URL_SIZE], url[AWS_URL_SIZE + 128];
-    struct error error;
-    entry->asking = true;
-    (void)snprintf(otherwise, sizeof otherwise, "https://eks.%s.%s", region,
-                   aws_partition_find(region)->domain);
-    if (aws_endpoint_find("EKS", otherwise, base, &error) != ERROR_OK) {
-        end_question(entry, &error);
-        return;
-    }
-    (void)snprintf(url, sizeof url, "%s/clusters/%s", base, entry->name.cluster);
-    struct aws_request request = {
-        .http = {.method = "GET",
-                 .url = url,
-                 .timeout_ms = REQUEST_TIMEOUT_MS,
-                 .connect_timeout_ms = CONNECT_TIMEOUT_MS},
-        .keys = keys,
-        .sign_service = "eks",
-        .sign_region = region,
-    };
-    aws_http_send(entry->owner->http, &request, on_reply, entry);
+static enum error_code write_describe_cluster(void *context, struct aws_call_request *request,
+                                              struct error *error) {
+    const struct entry *entry = context;
+    (void)error;
+    request->service = AWS_EKS;
+    request->region = entry->name.region;
+    request->timeout_ms = REQUEST_TIMEOUT_MS;
+    request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
+    buffer_append_format(&request->path, "clusters/%s", entry->name.cluster);
+    return ERROR_OK;
 }
 
 /* --- a call --------------------------------------------------------------------------------- */
@@ -236,11 +213,6 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
     struct entry *entry = call->entry;
     struct eks *eks = entry->owner;
     struct error problem;
-    if (eks->closing) {
-        error_set(&problem, ERROR_CANCELLED, "cancelled");
-        call_end(call, &problem);
-        return;
-    }
     if (error != NULL) {
         call_end(call, error);
         return;
@@ -253,7 +225,9 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
         entry->waiters = call;
     }
     if (is_due && !eks->closing) { /* the callback may have closed */
-        ask(entry, keys);
+        entry->asking = true;
+        aws_call(eks->aws, entry->role, entry->external_id, write_describe_cluster, on_reply,
+                 entry);
     }
 }
 
@@ -292,7 +266,7 @@ static void doubt(struct entry *entry) {
     if (now >= entry->doubt_at_ms) {
         entry->doubt_at_ms = now + DOUBT_AGAIN_MS;
         entry->ask_at_ms = 0;
-        credentials_distrust(eks->credentials, entry->role, entry->external_id);
+        aws_drop_keys(eks->aws, entry->role, entry->external_id);
     }
 }
 
@@ -317,40 +291,25 @@ void eks_get(struct eks *eks, const struct kubernetes_place *place, bool refused
     }
     struct call *call = allocate_zeroed(sizeof *call);
     *call = (struct call){.entry = entry, .on_connection = on_connection, .context = context};
-    credentials_get(eks->credentials, entry->role, entry->external_id, on_keys, call);
+    aws_get_keys(eks->aws, entry->role, entry->external_id, on_keys, call);
 }
 
 /* --- life ----------------------------------------------------------------------------------- */
 
 enum error_code eks_create(const struct capacity_options *options, struct eks **ret_eks,
                            struct error *error) {
-    struct eks *eks = calloc(1, sizeof *eks);
-    if (eks == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
-    eks->options = *options;
-    enum error_code code = TEXT_COPY(eks->data, options->data)
-                               ? aws_http_create(options->loop, options->clock, &eks->http, error)
-                               : error_set(error, ERROR_LIMIT, "too long a data directory");
-    if (code != ERROR_OK) {
+    struct eks *eks = allocate_zeroed(sizeof *eks);
+    if (!TEXT_COPY(eks->data, options->data)) {
         free(eks);
-        return code;
+        return error_set(error, ERROR_LIMIT, "too long a data directory");
     }
-    struct credentials_options credentials_options = {
-        .loop = options->loop,
-        .clock = options->clock,
-        .entropy = options->entropy,
-        .http = eks->http,
-        .node = options->node,
-        .region = options->region,
-    };
-    credentials_create(&credentials_options, &eks->credentials, error);
-    assert(eks->credentials != NULL);
+    eks->clock = options->clock;
+    eks->aws = aws_client_create(options->aws);
     *ret_eks = eks;
     return ERROR_OK;
 }
 
-static void on_credentials_closed(void *context) {
+static void on_client_closed(void *context) {
     struct eks *eks = context;
     void (*on_closed)(void *) = eks->on_closed;
     void *close_context = eks->close_context;
@@ -365,17 +324,10 @@ static void on_credentials_closed(void *context) {
     on_closed(close_context);
 }
 
-static void on_http_closed(void *context) {
-    struct eks *eks = context;
-    credentials_close(eks->credentials, on_credentials_closed, eks);
-}
-
-/* The end of http ends what EKS was asked; that of the credentials what waits for keys. */
 void eks_close(struct eks *eks, void (*on_closed)(void *context), void *context) {
     assert(!eks->closing);
     eks->closing = true;
     eks->on_closed = on_closed;
     eks->close_context = context;
-    credentials_stop(eks->credentials);
-    aws_http_close(eks->http, on_http_closed, eks);
+    aws_client_close(eks->aws, on_client_closed, eks);
 }

@@ -1,6 +1,7 @@
+/* The two health checks in Route 53 that read a latch's object. This file finds them in the
+ * account's list, compares them with what they should be, and reads their status. */
 #include "checks.h"
 
-#include <assert.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,9 +9,7 @@
 
 #include "base/text.h"
 #include "base/allocate.h"
-#include "aws/error.h"
 #include "aws/text.h"
-#include "aws/credentials.h"
 #include "aws/xml_document.h"
 
 #define PAGE_MAX 50 /* of 100 checks each */
@@ -144,7 +143,7 @@ enum error_code latch_take_status(const char *body, size_t size_bytes, struct la
 /* --- questions --- */
 
 struct question {
-    struct latch *latch;
+    struct aws_client *aws;
     char role_arn[ARN_SIZE], external_id[REASON_SIZE];
     struct latch_wanted wanted;
     struct latch_checks checks;
@@ -161,53 +160,34 @@ static void end(struct question *q, const struct error *error) {
     ended.on_read(ended.context, error, error == NULL ? &ended.checks : NULL);
 }
 
-static void on_reply(void *context, const struct http_response *response);
+static void on_reply(void *context, const struct aws_reply *reply);
 
-static void on_keys(void *context, const struct error *error, const struct aws_keys *keys) {
-    static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
-    struct question *q = context;
-    const struct latch *latch = q->latch;
-    if (error != NULL || latch->closing) {
-        end(q, error != NULL ? error : &cancelled);
-        return;
-    }
-    struct buffer url;
-    buffer_init(&url, 0);
-    buffer_append_format(&url, "%s/2013-04-01/healthcheck", latch->route53);
+static enum error_code write_request(void *context, struct aws_call_request *request,
+                                     struct error *error) {
+    const struct question *q = context;
+    const struct aws_parameter parameters[] = {{"maxitems", "100"}, {"marker", q->marker}};
+    (void)error;
+    request->service = AWS_ROUTE53;
+    request->timeout_ms = REQUEST_TIMEOUT_MS;
+    request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     if (q->asked != NULL) {
-        buffer_append_format(&url, "/%s/status", q->asked->id);
+        buffer_append_format(&request->path, "2013-04-01/healthcheck/%s/status", q->asked->id);
     } else {
-        const struct aws_parameter parameters[] = {{"maxitems", "100"}, {"marker", q->marker}};
-        buffer_append_text(&url, "?");
-        (void)aws_append_query(&url, parameters, q->marker[0] == '\0' ? 1 : 2);
+        buffer_append_text(&request->path, "2013-04-01/healthcheck?");
+        (void)aws_append_query(&request->path, parameters, q->marker[0] == '\0' ? 1 : 2);
     }
-    struct aws_request request = {
-        .http = {.method = "GET",
-                 .url = url.data,
-                 .timeout_ms = REQUEST_TIMEOUT_MS,
-                 .connect_timeout_ms = CONNECT_TIMEOUT_MS},
-        .keys = keys,
-        .sign_service = "route53",
-        .sign_region = latch->partition->route53_region,
-    };
-    assert(!url.failed);
-    aws_http_send(latch->http, &request, on_reply, q);
-    buffer_finish(&url);
+    return ERROR_OK;
 }
 
-static void ask(struct question *q) {
-    if (q->latch->closing) {
-        on_keys(q, NULL, NULL);
-        return;
-    }
-    credentials_get(q->latch->credentials, q->role_arn, q->external_id, on_keys, q);
+static void send_request(struct question *q) {
+    aws_call(q->aws, q->role_arn, q->external_id, write_request, on_reply, q);
 }
 
 /* The list, then the status of each check that there is. */
 static void ask_next(struct question *q) {
     struct latch_checks *checks = &q->checks;
     if (q->asked == NULL && q->marker[0] != '\0' && ++q->pages < PAGE_MAX) {
-        ask(q);
+        send_request(q);
         return;
     }
     struct latch_check *next = q->asked == NULL             ? &checks->proof
@@ -221,22 +201,22 @@ static void ask_next(struct question *q) {
         return;
     }
     q->asked = next;
-    ask(q);
+    send_request(q);
 }
 
-static void on_reply(void *context, const struct http_response *response) {
+static void on_reply(void *context, const struct aws_reply *reply) {
     struct question *q = context;
-    struct error error = response->error;
-    if (error.code == ERROR_OK && response->status != 200) {
-        struct aws_error refused;
-        aws_error_read(response->status, response->body, response->body_size_bytes, &refused);
-        (void)error_set(&error, aws_error_code(refused.class), "%s: %s", refused.code,
-                        refused.message);
-    } else if (error.code == ERROR_OK && q->asked == NULL) {
-        error.code = latch_take_list(response->body, response->body_size_bytes, &q->wanted,
-                                     &q->checks, q->marker, &error);
+    const struct http_response *http = reply->http;
+    struct error error = reply->error;
+    if (reply->outcome == AWS_NO_KEYS || reply->outcome == AWS_NOT_TRIED) {
+        end(q, &error);
+        return;
+    }
+    if (error.code == ERROR_OK && q->asked == NULL) {
+        error.code = latch_take_list(http->body, http->body_size_bytes, &q->wanted, &q->checks,
+                                     q->marker, &error);
     } else if (error.code == ERROR_OK) {
-        error.code = latch_take_status(response->body, response->body_size_bytes, q->asked, &error);
+        error.code = latch_take_status(http->body, http->body_size_bytes, q->asked, &error);
     }
     if (error.code != ERROR_OK) {
         (void)error_prefix(&error, "Route 53's health checks");
@@ -250,12 +230,11 @@ void latch_read_checks(struct driver *driver, const struct driver_target *target
                        latch_checks_cb on_read, void *context) {
     struct latch *latch = (struct latch *)driver;
     struct question *q = allocate_zeroed(sizeof *q);
-    assert(!latch->closing);
-    q->latch = latch;
+    q->aws = latch->aws;
     (void)TEXT_COPY(q->role_arn, target->role_arn);
     (void)TEXT_COPY(q->external_id, target->external_id);
     latch_wanted(latch->cluster, target, &q->wanted);
     q->on_read = on_read;
     q->context = context;
-    ask(q);
+    send_request(q);
 }

@@ -1,35 +1,30 @@
-/* The driver of latches. One operation has one request under way: for keys, or to S3. */
+/* The driver of latches (driver/latch.h). It reads a latch's object in S3, and replaces the object
+ * with a conditional PUT. An operation has one request under way at a time. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/allocate.h"
-#include "aws/endpoint.h"
-#include "aws/error.h"
-#include "aws/http.h"
-#include "aws/partition.h"
 #include "base/text.h"
-#include "aws/credential_source.h"
-#include "aws/credentials.h"
 #include "latch_private.h"
 #include "object.h"
 
 #define REQUEST_TIMEOUT_MS 5000
 #define CONNECT_TIMEOUT_MS 2000
-#define PUBLIC_URL "https://s3.amazonaws.com"
 #define ETAG_OF_NOTHING "\"00000000000000000000000000000000\"" /* no object has it */
 
 struct operation {
-    struct latch *latch;
+    struct aws_client *aws;
     struct driver_target target;
+    char key[LATCH_KEY_SIZE];
     char region[AWS_REGION_SIZE]; /* the bucket's */
     bool puts;                    /* the request under way; else it reads */
-    bool keys_renewed;
     /* What a change expects and wants; of a change of the fence alone, its text is read first. */
     bool expects_fence;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
     char etag[HTTP_CLIENT_ETAG_SIZE]; /* "": creates the object */
+    char condition_header[HTTP_CLIENT_ETAG_SIZE + 16];
     char text[LATCH_TEXT_MAX];
     uint64_t deadline_ms;
     driver_read_cb on_read; /* or */
@@ -78,83 +73,61 @@ static void end_failed(struct operation *op, const struct error *error) {
 
 /* --- one request --- */
 
-static void on_reply(void *context, const struct http_response *response);
+static void on_reply(void *context, const struct aws_reply *reply);
 
-static void send_request(struct operation *op, const struct aws_keys *keys) {
-    const struct latch *latch = op->latch;
-    char key[LATCH_KEY_SIZE];
-    char url[AWS_URL_SIZE + DNS_NAME_SIZE + LATCH_KEY_SIZE];
-    char condition[HTTP_CLIENT_ETAG_SIZE + 16];
-    latch_key(latch->cluster, op->target.service, key);
-    (void)snprintf(url, sizeof url, "%s/%s/%s",
-                   latch->endpoint[0] != '\0' ? latch->endpoint : "https:/",
-                   latch->endpoint[0] != '\0' ? op->target.zone : op->target.fence_name, key);
-    (void)snprintf(condition, sizeof condition, "%s: %s",
+static enum error_code write_request(void *context, struct aws_call_request *request,
+                                     struct error *error) {
+    struct operation *op = context;
+    (void)error;
+    request->service = AWS_S3;
+    request->region = op->region;
+    request->bucket = op->target.zone;
+    request->bucket_host = op->target.fence_name;
+    request->timeout_ms = REQUEST_TIMEOUT_MS;
+    request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
+    buffer_append_text(&request->path, op->key);
+    if (!op->puts) {
+        return ERROR_OK;
+    }
+    (void)snprintf(op->condition_header, sizeof op->condition_header, "%s: %s",
                    op->etag[0] == '\0' ? "If-None-Match" : "If-Match",
                    op->etag[0] == '\0' ? "*" : op->etag);
-    struct aws_request request = {
-        .http = {.method = op->puts ? "PUT" : "GET",
-                 .url = url,
-                 .timeout_ms = REQUEST_TIMEOUT_MS,
-                 .connect_timeout_ms = CONNECT_TIMEOUT_MS},
-        .keys = keys,
-        .sign_service = "s3",
-        .sign_region = op->region,
-    };
-    if (op->puts) {
-        request.http.body = op->text;
-        request.http.body_size_bytes = strlen(op->text);
-        request.http.headers[0] = "Content-Type: text/plain";
-        request.http.headers[1] = condition;
-        /* Checkers ask without a name: what a key of KMS's encrypts, they can't read. */
-        request.http.headers[2] = "X-Amz-Server-Side-Encryption: AES256";
-        request.http.effect = true;
-        request.http.deadline_boottime_ms = op->deadline_ms;
-    }
-    aws_http_send(latch->http, &request, on_reply, op);
+    request->method = "PUT";
+    request->headers[0] = "Content-Type: text/plain";
+    request->headers[1] = op->condition_header;
+    /* Route 53's health checkers read anonymously, so they can't read what a KMS key encrypts. */
+    request->headers[2] = "X-Amz-Server-Side-Encryption: AES256";
+    request->effect = true;
+    request->deadline_boottime_ms = op->deadline_ms;
+    buffer_append_text(&request->body, op->text);
+    return ERROR_OK;
 }
 
-static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
-
-static void on_keys(void *context, const struct error *error, const struct aws_keys *keys) {
-    struct operation *op = context;
-    if (error != NULL || op->latch->closing) {
-        end_failed(op, error != NULL ? error : &cancelled);
-        return;
-    }
-    send_request(op, keys);
-}
-
-/* From inside a caller's own call only while the driver is open. */
-static void ask(struct operation *op) {
-    if (op->latch->closing) {
-        end_failed(op, &cancelled);
-        return;
-    }
-    credentials_get(op->latch->credentials, op->target.role_arn, op->target.external_id, on_keys,
-                    op);
+static void send_request(struct operation *op) {
+    aws_call(op->aws, op->target.role_arn, op->target.external_id, write_request, on_reply, op);
 }
 
 static void put(struct operation *op, const struct latch_object *object) {
     latch_object_write(object, op->target.home, op->target.service, op->text);
     op->puts = true;
-    ask(op);
+    send_request(op);
 }
 
 /* --- replies --- */
 
-/* An answer that isn't 2xx, in words. */
-static void describe(const struct operation *op, const struct aws_error *refused,
-                     struct error *error) {
-    enum error_code code = aws_error_code(refused->class);
-    if (text_equal(refused->code, "PermanentRedirect")) {
-        code = ERROR_INVALID; /* another region's bucket */
-    } else if (code == ERROR_DENIED && refused->class != AWS_ERROR_DENIED) {
-        code = ERROR_UNAVAILABLE; /* keys get renewed, and clocks set */
+/* The error of a request that S3 has refused or has not answered. */
+static struct error describe_failure(const struct operation *op, const struct aws_reply *reply) {
+    struct error error = reply->error;
+    if (reply->outcome == AWS_UNANSWERED) {
+        error = driver_error_on_the_way(&reply->error);
+    } else if (text_equal(reply->refusal.code, "PermanentRedirect")) {
+        error.code = ERROR_INVALID; /* the bucket is in another region */
+    } else if (error.code == ERROR_DENIED && reply->refusal.class != AWS_ERROR_DENIED) {
+        error.code = ERROR_UNAVAILABLE; /* keys get renewed and clocks get set, so this can pass */
     }
-    (void)error_set(error, code, "S3, bucket %s: %s%s%s", op->target.zone, refused->code,
-                    refused->code[0] == '\0' ? "" : ": ", refused->message);
-    (void)text_clean(error->message);
+    (void)error_prefix(&error, "S3, bucket %s", op->target.zone);
+    (void)text_clean(error.message);
+    return error;
 }
 
 static void take_text(struct operation *op, const struct http_response *response) {
@@ -192,7 +165,8 @@ static void take_text(struct operation *op, const struct http_response *response
     put(op, &object);
 }
 
-/* A look changes nothing: its condition can't hold. Whoever learns so may write. */
+/* A look is a PUT with an ETag that no object has, so it changes nothing. A 412 response or
+ * NoSuchKey proves that this node has permission to write. */
 static void judge_look(struct operation *op, const struct http_response *response, bool is_missing,
                        const struct error *error) {
     struct driver_seen seen = {.holds = response->status == 412 || is_missing};
@@ -222,31 +196,21 @@ static void judge_put(struct operation *op, const struct http_response *response
     end_send(op, &sent);
 }
 
-static void on_reply(void *context, const struct http_response *response) {
+static void on_reply(void *context, const struct aws_reply *reply) {
     struct operation *op = context;
-    struct aws_error refused = {.code = ""};
-    struct error error = driver_error_on_the_way(&response->error);
-    if (error.code != ERROR_OK) {
-        (void)error_prefix(&error, "S3, bucket %s", op->target.zone);
-    } else if (response->status != 200) {
-        aws_error_read(response->status, response->body, response->body_size_bytes, &refused);
-        describe(op, &refused, &error);
+    if (reply->outcome == AWS_NO_KEYS || reply->outcome == AWS_NOT_TRIED) {
+        end_failed(op, &reply->error);
+        return;
     }
-    if (refused.class == AWS_ERROR_CREDENTIALS && error.code != ERROR_OK) {
-        credentials_distrust(op->latch->credentials, op->target.role_arn, op->target.external_id);
-        if (!op->puts && !op->keys_renewed) {
-            op->keys_renewed = true;
-            ask(op);
-            return;
-        }
-    }
-    bool is_missing = response->status == 404 && text_equal(refused.code, "NoSuchKey");
+    const struct error error =
+        reply->outcome == AWS_SUCCEEDED ? reply->error : describe_failure(op, reply);
+    bool is_missing = reply->http->status == 404 && text_equal(reply->refusal.code, "NoSuchKey");
     if (op->on_look != NULL) {
-        judge_look(op, response, is_missing, &error);
+        judge_look(op, reply->http, is_missing, &error);
     } else if (op->puts) {
-        judge_put(op, response, &refused, &error);
+        judge_put(op, reply->http, &reply->refusal, &error);
     } else if (error.code == ERROR_OK || is_missing) {
-        take_text(op, response);
+        take_text(op, reply->http);
     } else {
         end_failed(op, &error);
     }
@@ -268,9 +232,9 @@ bool latch_find_region(const struct driver_target *target, char region[AWS_REGIO
 static struct operation *begin(struct driver *base, const struct driver_target *target,
                                void *context) {
     struct latch *latch = (struct latch *)base;
-    assert(!latch->closing);
     struct operation *op = allocate_zeroed(sizeof *op);
-    op->latch = latch;
+    op->aws = latch->aws;
+    latch_key(latch->cluster, target->service, op->key);
     op->target = *target;
     op->context = context;
     bool is_right = latch_find_region(target, op->region); /* by the rules of specs */
@@ -284,7 +248,7 @@ static void read_object(struct driver *driver, const struct driver_target *targe
     (void)change_id;
     struct operation *op = begin(driver, target, context);
     op->on_read = on_read;
-    ask(op);
+    send_request(op);
 }
 
 static void send_change(struct driver *driver, const struct driver_target *target,
@@ -303,7 +267,7 @@ static void send_change(struct driver *driver, const struct driver_target *targe
     op->expects_fence = change->fence_before != NULL;
     (void)TEXT_COPY(op->fence_before, op->expects_fence ? change->fence_before : "");
     (void)TEXT_COPY(op->fence_after, fence_after);
-    ask(op);
+    send_request(op);
 }
 
 static void look(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
@@ -318,44 +282,15 @@ static void look(struct driver *driver, const struct driver_target *target, enum
     put(op, &object);
 }
 
-static void ignore_keys(void *context, const struct error *error, const struct aws_keys *keys) {
-    (void)context;
-    (void)error; /* the credentials have logged it */
-    (void)keys;
-}
-
 static void prepare(struct driver *driver, const struct driver_target *target) {
-    struct latch *latch = (struct latch *)driver;
-    assert(!latch->closing);
-    credentials_get(latch->credentials, target->role_arn, target->external_id, ignore_keys, NULL);
+    aws_prefetch_keys(((struct latch *)driver)->aws, target->role_arn, target->external_id);
 }
 
 /* --- life --- */
 
-static void on_credentials_closed(void *context) {
-    struct latch *latch = context;
-    driver_closed_cb on_closed = latch->on_closed;
-    void *closed_context = latch->closed_context;
-    free(latch);
-    if (on_closed != NULL) {
-        on_closed(closed_context);
-    }
-}
-
-static void on_http_closed(void *context) {
-    struct latch *latch = context;
-    credentials_close(latch->credentials, on_credentials_closed, latch);
-}
-
-/* Requests end with the HTTP client, and what waits for keys with the credentials. */
 static void close_driver(struct driver *driver, driver_closed_cb on_closed, void *context) {
-    struct latch *latch = (struct latch *)driver;
-    assert(!latch->closing);
-    latch->closing = true;
-    latch->on_closed = on_closed;
-    latch->closed_context = context;
-    credentials_stop(latch->credentials);
-    aws_http_close(latch->http, on_http_closed, latch);
+    aws_client_close(((struct latch *)driver)->aws, on_closed, context);
+    free(driver);
 }
 
 enum error_code latch_create(const struct latch_options *options, struct driver **ret_driver,
@@ -365,39 +300,16 @@ enum error_code latch_create(const struct latch_options *options, struct driver 
                                           .look = look,
                                           .prepare = prepare,
                                           .close = close_driver};
-    struct latch *latch = calloc(1, sizeof *latch);
-    if (latch == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
-    latch->base.ops = &ops;
-    latch->options = *options;
-    (void)TEXT_COPY(latch->cluster, options->cluster);
-    char region[AWS_REGION_SIZE];
-    enum error_code code = aws_endpoint_find("S3", PUBLIC_URL, latch->endpoint, error);
-    if (text_equal(latch->endpoint, PUBLIC_URL)) {
-        latch->endpoint[0] = '\0';
-    }
-    credential_find_region(options->region, region);
-    latch->partition = aws_partition_find(region);
-    code = code == ERROR_OK
-               ? aws_endpoint_find("ROUTE_53", latch->partition->route53_url, latch->route53, error)
-               : code;
-    code = code == ERROR_OK ? aws_http_create(options->loop, options->clock, &latch->http, error)
-                            : code;
+    /* Refuse a wrong endpoint in the environment now, and not in the middle of a move. */
+    char url[AWS_URL_SIZE];
+    enum error_code code = aws_custom_s3_url(url, error);
     if (code != ERROR_OK) {
-        free(latch);
         return code;
     }
-    struct credentials_options credentials_options = {
-        .loop = options->loop,
-        .clock = options->clock,
-        .entropy = options->entropy,
-        .http = latch->http,
-        .node = options->node,
-        .region = options->region,
-    };
-    (void)credentials_create(&credentials_options, &latch->credentials, error);
-    assert(latch->credentials != NULL);
+    struct latch *latch = allocate_zeroed(sizeof *latch);
+    latch->base.ops = &ops;
+    latch->aws = aws_client_create(options->aws);
+    (void)TEXT_COPY(latch->cluster, options->cluster);
     *ret_driver = &latch->base;
     return ERROR_OK;
 }

@@ -2,25 +2,14 @@
 #ifndef DRIVER_LATCH_PRIVATE_H
 #define DRIVER_LATCH_PRIVATE_H
 
-#include "aws/endpoint.h"
-#include "aws/http.h"
-#include "aws/partition.h"
+#include "aws/client.h"
 #include "driver/latch.h"
 
-struct credentials;
-
+/* It is freed as soon as it begins to close, so operations copy what they need of it. */
 struct latch {
     struct driver base;
-    struct latch_options options;
+    struct aws_client *aws;
     char cluster[NAME_SIZE];
-    char endpoint[AWS_URL_SIZE]; /* "": each bucket's own host */
-    char route53[AWS_URL_SIZE];
-    const struct aws_partition *partition;
-    struct aws_http *http;
-    struct credentials *credentials;
-    bool closing;
-    driver_closed_cb on_closed;
-    void *closed_context;
 };
 
 /* "us-west-2" of "BUCKET.s3.us-west-2.amazonaws.com". */

@@ -9,12 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
-#include "aws/http.h"
-#include "aws/partition.h"
 #include "aws/text.h"
-#include "aws/credential_source.h"
-#include "aws/credentials.h"
 #include "route53_call.h"
 #include "route53_wire.h"
 
@@ -253,16 +250,10 @@ void route53_get(struct route53 *route53, const struct driver_target *zone, cons
     (void)TEXT_COPY(call->path, path);
 }
 
-static void ignore_keys(void *context, const struct error *error, const struct aws_keys *keys) {
-    (void)context;
-    (void)error; /* the credentials have logged it */
-    (void)keys;
-}
-
 static void route53_prepare(struct driver *driver, const struct driver_target *target) {
     struct route53 *route53 = (struct route53 *)driver;
     assert(!route53->closing);
-    credentials_get(route53->credentials, target->role_arn, target->external_id, ignore_keys, NULL);
+    aws_prefetch_keys(route53->aws, target->role_arn, target->external_id);
     (void)route53_servers_learn(route53, target);
 }
 
@@ -280,26 +271,17 @@ static void on_timer_closed(uv_handle_t *handle) {
     }
 }
 
-static void on_credentials_closed(void *context) {
+static void on_client_closed(void *context) {
     struct route53 *route53 = context;
     end_what_is_over(route53);
     uv_close((uv_handle_t *)&route53->timer, on_timer_closed);
 }
 
-static void on_http_closed(void *context) {
-    struct route53 *route53 = context;
-    route53->http = NULL;
-    credentials_close(route53->credentials, on_credentials_closed, route53);
-}
-
-/* The end of http ends what is under way there; that of the credentials what waits for keys. */
 static void begin_close(struct route53 *route53) {
-    if (route53->ending) {
-        return;
+    if (route53->aws != NULL) {
+        aws_client_close(route53->aws, on_client_closed, route53);
+        route53->aws = NULL;
     }
-    route53->ending = true;
-    credentials_stop(route53->credentials);
-    aws_http_close(route53->http, on_http_closed, route53);
 }
 
 static void route53_close(struct driver *driver, driver_closed_cb on_closed, void *context) {
@@ -320,10 +302,13 @@ static const struct driver_ops route53_ops = {
 
 enum error_code route53_create(const struct route53_options *options, struct driver **ret_driver,
                                struct error *error) {
-    struct route53 *route53 = calloc(1, sizeof *route53);
-    if (route53 == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
+    const struct aws_partition *partition = aws_session_partition(options->aws);
+    char endpoint[AWS_URL_SIZE];
+    enum error_code code = aws_service_url(AWS_ROUTE53, partition->route53_region, endpoint, error);
+    if (code != ERROR_OK) {
+        return code;
     }
+    struct route53 *route53 = allocate_zeroed(sizeof *route53);
     route53->driver.ops = &route53_ops;
     route53->options = *options;
     if (options->request_timeout_ms == 0) {
@@ -332,30 +317,9 @@ enum error_code route53_create(const struct route53_options *options, struct dri
     if (options->read_timeout_ms == 0) {
         route53->options.read_timeout_ms = READ_TIMEOUT_MS;
     }
-    char region[AWS_REGION_SIZE];
-    credential_find_region(options->region, region);
-    route53->partition = aws_partition_find(region);
-    enum error_code code =
-        aws_endpoint_find("ROUTE_53", route53->partition->route53_url, route53->endpoint, error);
-    if (code == ERROR_OK) {
-        code = aws_http_create(options->loop, options->clock, &route53->http, error);
-    }
-    if (code != ERROR_OK) {
-        free(route53);
-        return code;
-    }
+    route53->aws = aws_client_create(options->aws);
     route53_servers_init(&route53->servers, options->name_server,
-                         text_equal(route53->endpoint, route53->partition->route53_url));
-    struct credentials_options credentials_options = {
-        .loop = options->loop,
-        .clock = options->clock,
-        .entropy = options->entropy,
-        .http = route53->http,
-        .node = options->node,
-        .region = options->region,
-    };
-    credentials_create(&credentials_options, &route53->credentials, error);
-    assert(route53->credentials != NULL);
+                         text_equal(endpoint, partition->route53_url));
     uv_timer_init(options->loop, &route53->timer);
     route53->timer.data = route53;
     *ret_driver = &route53->driver;

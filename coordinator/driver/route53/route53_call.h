@@ -6,7 +6,7 @@
 #include <uv.h>
 
 #include "base/buffer.h"
-#include "aws/endpoint.h"
+#include "aws/client.h"
 #include "route53_budget.h"
 #include "route53_reader.h"
 #include "route53_servers.h"
@@ -40,7 +40,6 @@ struct route53_call {
     struct route53_query query; /* of its own */
     bool saw_beginning;         /* a page from the zone's beginning wasn't enough */
     uint32_t backoffs;
-    bool keys_renewed;
 
     route53_get_cb on_got;
     char path[ROUTE53_PATH_SIZE];
@@ -53,22 +52,19 @@ struct route53_call {
 struct route53 {
     struct driver driver;
     struct route53_options options;
-    struct aws_http *http;
-    struct credentials *credentials;
+    struct aws_client *aws; /* NULL once it has begun to close */
     uv_timer_t timer;
     struct route53_call *first;
     uint32_t call_count;
     struct route53_budget budget;
     struct route53_servers servers;
-    char endpoint[AWS_URL_SIZE];
-    const struct aws_partition *partition;
-    bool closing, ending;
+    bool closing;
     driver_closed_cb on_closed;
     void *close_context;
 };
 
 /* route53.c: one GET of a path below the API's version, with the zone's role. It waits behind
- * changes and readings, and isn't repeated. */
+ * changes and readings, and isn't repeated when it is throttled. */
 void route53_get(struct route53 *route53, const struct driver_target *zone, const char *path,
                  route53_get_cb on_got, void *context);
 
@@ -77,7 +73,7 @@ void route53_call_again(struct route53_call *call, uint64_t delay_ms);
 /* ... or ends: with a reading, with what became of a change (`sent`), or with an error. */
 void route53_call_end(struct route53_call *call, const struct error *error);
 
-/* route53_request.c: gets keys, and sends what the call needs next. */
+/* route53_request.c: sends what the call needs next. */
 void route53_call_request(struct route53_call *call);
 
 static inline uint64_t route53_now_ms(const struct route53 *route53) {

@@ -7,6 +7,7 @@ endforeach
 
 foreach name : [
   'aws_http',
+  'client',
   'cloudwatch',
   'credential',
   'credential_process',

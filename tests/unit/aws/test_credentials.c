@@ -15,6 +15,8 @@
 
 #define ROLE "arn:aws:iam::111122223333:role/noctua-dns"
 
+#define USER 1 /* of the cache */
+
 enum { HOUR_MS = 3600 * 1000 };
 
 static struct {
@@ -191,7 +193,7 @@ static int set_up(void **state) {
         .node = "n1",
         .region = "us-west-2",
     };
-    assert_int_equal(credentials_create(&options, &test.credentials, NULL), ERROR_OK);
+    test.credentials = credentials_create(&options);
     (void)TEXT_COPY(test.token_file, "/tmp/driver-token-XXXXXX");
     int file = mkstemp(test.token_file);
     assert_true(file >= 0);
@@ -247,7 +249,7 @@ static void on_keys(void *context, const struct error *error, const struct aws_k
 static void begin(struct outcome *outcome, const char *role, const char *external_id) {
     memset(outcome, 0, sizeof *outcome);
     inside_get = true;
-    credentials_get(test.credentials, role, external_id, on_keys, outcome);
+    credentials_get(test.credentials, USER, role, external_id, on_keys, outcome);
     inside_get = false;
 }
 
@@ -273,7 +275,7 @@ static void assert_fails(const char *words) {
 
 /* The node's own, once those that it has are refused. */
 static void assert_next_keys(const char *access_key_id) {
-    credentials_distrust(test.credentials, "", "");
+    credentials_distrust(test.credentials, USER, "", "");
     assert_keys("", access_key_id);
 }
 
@@ -325,7 +327,7 @@ TEST(test_container, set_up, tear_down) {
     assert_keys("", "LOCAL1");
     assert_non_null(strcasestr(test.last_headers, "authorization: plain\r\n"));
     setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", test.token_file, 1);
-    credentials_distrust(test.credentials, "", "");
+    credentials_distrust(test.credentials, USER, "", "");
     assert_keys("", "LOCAL2");
     assert_non_null(strcasestr(test.last_headers, "authorization: file-token\r\n"));
 }
@@ -520,7 +522,7 @@ TEST(test_profile_over_a_place, set_up, tear_down) {
     write_file("AWS_CONFIG_FILE", "[default]\nrole_arn = " ROLE "\n"
                                   "credential_source = EcsContainer\n");
     test.boottime_ms += HOUR_MS;
-    credentials_distrust(test.credentials, "", "");
+    credentials_distrust(test.credentials, USER, "", "");
     assert_keys("", "STS2"); /* the last good ones */
 }
 
@@ -642,10 +644,10 @@ TEST(test_last_good_ones_are_kept, set_up, tear_down) {
 TEST(test_distrusted_ones_are_fetched_anew, set_up, tear_down) {
     set_static_keys();
     assert_keys(ROLE, "STS1");
-    credentials_distrust(test.credentials, ROLE, "");
+    credentials_distrust(test.credentials, USER, ROLE, "");
     assert_keys(ROLE, "STS2");
     test.status = 403;
-    credentials_distrust(test.credentials, ROLE, "");
+    credentials_distrust(test.credentials, USER, ROLE, "");
     assert_keys(ROLE, "STS2");
 }
 

@@ -161,6 +161,7 @@ static enum error_code create(const char *kind, const struct capacity_options *o
         return word##_create(options, &tool.driver, error);                                        \
     }
 #include "core/target_kinds.def"
+#include "node_session.h"
     return error_set(error, ERROR_INVALID, "there is no kind '%s'", kind);
 }
 
@@ -171,9 +172,7 @@ int main(int argc, char **argv) {
     struct capacity_options options = {
         .loop = &tool.loop,
         .clock = &clock_system,
-        .entropy = &entropy_system,
-        .node = "test",
-        .region = "us-east-1",
+        .aws = node_session(&tool.loop, &clock_system, "test", "us-east-1"),
         .secrets = directory("TOOL_SECRETS"),
         .data = directory("TOOL_DATA"),
     };
@@ -181,6 +180,7 @@ int main(int argc, char **argv) {
         (void)fprintf(stderr, "%s\n", error.message);
         return 1;
     }
+    aws_session_release(options.aws);
     uv_pipe_init(&tool.loop, &tool.input, 0);
     uv_pipe_open(&tool.input, 0);
     uv_read_start((uv_stream_t *)&tool.input, on_room, on_input);

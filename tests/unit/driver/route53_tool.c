@@ -21,6 +21,7 @@
 #include "base/entropy.h"
 #include "base/text.h"
 #include "driver/route53.h"
+#include "node_session.h"
 
 enum { LINE_MAX_BYTES = 1024 * 1024 };
 
@@ -240,8 +241,7 @@ int main(void) {
         .loop = &tool.loop,
         .clock = &clock_system,
         .entropy = &entropy_system,
-        .node = "test",
-        .region = "us-east-1",
+        .aws = node_session(&tool.loop, &clock_system, "test", "us-east-1"),
         .request_timeout_ms = (uint32_t)option_ms("TOOL_REQUEST_TIMEOUT_MS"),
         .read_timeout_ms = (uint32_t)option_ms("TOOL_READ_TIMEOUT_MS"),
     };
@@ -249,6 +249,7 @@ int main(void) {
         (void)fprintf(stderr, "%s\n", error.message);
         return 1;
     }
+    aws_session_release(options.aws);
     uv_pipe_init(&tool.loop, &tool.input, 0);
     uv_pipe_open(&tool.input, 0);
     uv_read_start((uv_stream_t *)&tool.input, on_room, on_input);

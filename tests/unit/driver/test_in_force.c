@@ -11,6 +11,7 @@
 #include "route53_call.h"
 #include "stub_server.h"
 #include "world_names.h"
+#include "node_session.h"
 
 enum { EAST, WEST };
 
@@ -24,6 +25,7 @@ static struct {
     struct set_check check;
     const char *name_server, *settings; /* in the API's replies */
     int status;
+    bool refuses_keys_once;
     unsigned successes, queries;
     uint16_t port;
     bool is_silent, done, failed;
@@ -51,6 +53,11 @@ static void on_query(uv_udp_t *socket, ssize_t size, const uv_buf_t *query,
 static bool on_request(void *context, const struct stub_request *request, struct buffer *reply) {
     struct buffer body;
     (void)context;
+    if (test.refuses_keys_once) {
+        test.refuses_keys_once = false;
+        stub_reply(reply, 403, "<Error><Code>ExpiredToken</Code></Error>");
+        return true;
+    }
     buffer_init(&body, 0);
     if (test.status != 200) {
         buffer_append_format(&body, "<ErrorResponse><Error><Code>%s</Code></Error></ErrorResponse>",
@@ -121,9 +128,11 @@ static void create(const char *name_server) {
     const struct route53_options options = {.loop = &test.loop,
                                             .clock = &clock_system,
                                             .entropy = &entropy_system,
-                                            .node = "n1",
+                                            .aws =
+                                                node_session(&test.loop, &clock_system, "n1", NULL),
                                             .name_server = name_server};
     assert_int_equal(route53_create(&options, &test.driver, NULL), ERROR_OK);
+    aws_session_release(options.aws);
 }
 
 static void describe(enum record_kind kind, const char *east, const char *west) {
@@ -288,4 +297,14 @@ TEST(test_health_checks, IN_FORCE) {
         assert_int_equal(test.check.result, rows[i].result);
         assert_int_equal(test.failed, rows[i].status == 400);
     }
+}
+
+TEST(test_a_health_check_is_read_again_after_refused_keys, IN_FORCE) {
+    create(NULL);
+    test.settings = HTTPS DISABLED;
+    test.refuses_keys_once = true;
+    route53_read_check(test.driver, &test.zone, "a-1", on_check, NULL);
+    run_until(&test.loop, &test.done);
+    assert_int_equal(test.check.result, SET_CHECK_PASSES);
+    assert_int_equal(test.api.requests, 2);
 }

@@ -14,6 +14,7 @@
 #include "in_cluster.h"
 #include "kubeconfig.h"
 #include "stub_server.h"
+#include "node_session.h"
 
 #define PEM(label) "-----BEGIN " label "-----\nAAAA\n-----END " label "-----\n"
 #define CA PEM("CERTIFICATE")
@@ -85,12 +86,12 @@ static bool answer(void *context, const struct stub_request *request, struct buf
 static void create_access(void) {
     struct capacity_options options = {.loop = &test.loop,
                                        .clock = &test_clock,
-                                       .entropy = &entropy_system,
-                                       .node = "n1",
-                                       .region = "eu-west-1",
+                                       .aws =
+                                           node_session(&test.loop, &test_clock, "n1", "eu-west-1"),
                                        .secrets = directory,
                                        .data = directory};
     assert_int_equal(kubernetes_access_create(&options, &test.access, NULL), ERROR_OK);
+    aws_session_release(options.aws);
 }
 
 static void on_closed(void *context) {

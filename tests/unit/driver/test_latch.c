@@ -10,6 +10,7 @@
 #include "records.h"
 #include "stub_server.h"
 #include "driver/latch.h"
+#include "node_session.h"
 
 #define PATH "/latch-usw2/noctua/prod/nocturnal"
 #define EVICTS "EVICT-us-east-1"
@@ -93,12 +94,11 @@ static int set_up(void **state) {
     uv_loop_init(&test.loop);
     stub_server_start(&test.server, &test.loop, answer, NULL);
     setenv("AWS_ENDPOINT_URL_S3", test.server.url, 1);
-    struct latch_options options = {.loop = &test.loop,
-                                    .clock = &clock_system,
-                                    .entropy = &entropy_system,
-                                    .cluster = "prod",
-                                    .node = "n1"};
+    setenv("AWS_ENDPOINT_URL_ROUTE_53", test.server.url, 1);
+    struct latch_options options = {.aws = node_session(&test.loop, &clock_system, "n1", NULL),
+                                    .cluster = "prod"};
     assert_int_equal(latch_create(&options, &test.driver, NULL), ERROR_OK);
+    aws_session_release(options.aws);
     (void)TEXT_COPY(test.target.service, "nocturnal");
     (void)TEXT_COPY(test.target.zone, "latch-usw2");
     (void)TEXT_COPY(test.target.fence_name, "latch-usw2.s3.us-west-2.amazonaws.com");
@@ -391,6 +391,32 @@ TEST(test_health_checks, SERVED) {
     assert_int_equal(latch_take_status("<R/>", 4, &checks.proof, NULL), ERROR_PROTOCOL);
     latch_reference("prod", &test.target, true, reference);
     assert_int_equal(strlen(reference), strlen("noctua-") + 32 + strlen("-proof"));
+}
+
+/* Plays a Route 53 that refuses the keys of the first request. */
+static bool answer_as_route53(void *context, const struct stub_request *request,
+                              struct buffer *reply) {
+    (void)context;
+    assert_non_null(strstr(request->path, "/2013-04-01/healthcheck?"));
+    if (test.server.requests == 1) {
+        reply_error(reply, 403, "ExpiredToken");
+    } else {
+        stub_reply(reply, 200, "<L><HealthChecks/></L>");
+    }
+    return true;
+}
+
+static void on_checks(void *context, const struct error *error, const struct latch_checks *checks) {
+    (void)context, (void)checks;
+    take_error(error);
+}
+
+TEST(test_health_checks_are_listed_again_after_refused_keys, SERVED) {
+    test.server.answer = answer_as_route53;
+    latch_read_checks(test.driver, &test.target, on_checks, NULL);
+    run_until(&test.loop, &test.done);
+    assert_string_equal(test.error.message, "");
+    assert_int_equal(test.server.requests, 2);
 }
 
 TEST(test_the_script, SERVED) {

@@ -10,6 +10,7 @@
 #include "records.h"
 #include "route53_budget.h"
 #include "stub_server.h"
+#include "node_session.h"
 
 enum { MANY = 300 };
 
@@ -87,11 +88,12 @@ static int set_up(void **state) {
         .loop = &test.loop,
         .clock = &clock_system,
         .entropy = &entropy_system,
-        .node = "n1",
+        .aws = node_session(&test.loop, &clock_system, "n1", NULL),
         .request_timeout_ms = 2000,
         .read_timeout_ms = 3000,
     };
     assert_int_equal(route53_create(&options, &test.driver, NULL), ERROR_OK);
+    aws_session_release(options.aws);
     records_make_target(&test.target);
     records_add_key(&test.target, "nocturnal.com", "A", "");
     return 0;
@@ -422,10 +424,13 @@ TEST(test_another_partition, set_up_in_china, tear_down) {
 TEST(test_an_endpoint_that_is_refused, set_up, tear_down) {
     struct driver *driver = NULL;
     struct error error;
-    struct route53_options options = {
-        .loop = &test.loop, .clock = &clock_system, .entropy = &entropy_system, .node = "n1"};
+    struct route53_options options = {.loop = &test.loop,
+                                      .clock = &clock_system,
+                                      .entropy = &entropy_system,
+                                      .aws = node_session(&test.loop, &clock_system, "n1", NULL)};
     setenv("AWS_ENDPOINT_URL_ROUTE_53", "http://example.com", 1);
     assert_int_equal(route53_create(&options, &driver, &error), ERROR_INVALID);
+    aws_session_release(options.aws);
     assert_null(driver);
     assert_non_null(strstr(error.message, "AWS_ENDPOINT_URL_ROUTE_53"));
 }

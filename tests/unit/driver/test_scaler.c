@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "stub_server.h"
 #include "driver/capacity.h"
+#include "node_session.h"
 
 #define ANSWER_MAX 8
 
@@ -96,11 +97,6 @@ typedef enum error_code (*create_fn)(const struct capacity_options *options,
                                      struct driver **ret_driver, struct error *error);
 
 static int begin_with(create_fn create, const char *settings) {
-    struct capacity_options options = {.loop = &scene.loop,
-                                       .clock = &clock_system,
-                                       .entropy = &entropy_system,
-                                       .node = "n1",
-                                       .region = "us-east-1"};
     memset(&scene, 0, sizeof scene);
     assert_int_equal(uv_loop_init(&scene.loop), 0);
     stub_server_start(&scene.server, &scene.loop, answer, NULL);
@@ -110,7 +106,13 @@ static int begin_with(create_fn create, const char *settings) {
     (void)TEXT_COPY(scene.target.region, "us-west-2");
     (void)TEXT_COPY(scene.target.settings, settings);
     scene.target.number = 6;
-    return create(&options, &scene.driver, NULL) == ERROR_OK ? 0 : -1;
+    struct capacity_options options = {
+        .loop = &scene.loop,
+        .clock = &clock_system,
+        .aws = node_session(&scene.loop, &clock_system, "n1", "us-east-1")};
+    enum error_code code = create(&options, &scene.driver, NULL);
+    aws_session_release(options.aws);
+    return code == ERROR_OK ? 0 : -1;
 }
 
 static int begin(void **state) {
@@ -405,6 +407,15 @@ TEST(old_keys_are_renewed, begin, end) {
     look(DRIVER_RAISED);
     assert_int_equal(scene.error.code, ERROR_DENIED);
     assert_string_equal(scene.log, ASK_SERVICE ASK_SERVICE);
+}
+
+TEST(a_change_is_not_repeated_with_new_keys, begin, end) {
+    play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
+    play("UpdateService", "{\"__type\":\"ExpiredTokenException\",\"message\":\"old\"}", 400);
+    act(DRIVER_RAISED);
+    assert_int_equal(scene.sent.reply, DRIVER_REPLY_REFUSED);
+    assert_false(scene.sent.for_good);
+    assert_int_equal(scene.server.requests, 3); /* two questions and one change */
 }
 
 TEST(nothing_leaves_without_a_place_or_in_time, begin, end) {

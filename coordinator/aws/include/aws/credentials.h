@@ -13,6 +13,7 @@
 #include "base/error.h"
 
 #define CREDENTIALS_ROLE_MAX 256 /* kept; beyond it the one that was idle longest goes */
+#define CREDENTIALS_EXTERNAL_ID_SIZE 128
 
 struct credentials;
 
@@ -24,21 +25,22 @@ struct credentials_options {
     const char *node, *region;
 };
 
-enum error_code credentials_create(const struct credentials_options *options,
-                                   struct credentials **ret_credentials, struct error *error);
+struct credentials *credentials_create(const struct credentials_options *options);
 
 /* error is NULL and keys are given, or the other way round. Neither outlives the call.
  * Every error but ERROR_CANCELLED can pass (error_retryable). */
 typedef void (*credentials_cb)(void *context, const struct error *error,
                                const struct aws_keys *keys);
 
-/* role_arn "": the node's own identity. Fires exactly once, never from inside the call. */
-void credentials_get(struct credentials *credentials, const char *role_arn, const char *external_id,
-                     credentials_cb on_keys, void *context);
+/* role_arn "" is the node's own identity. `user` is any number that tells the caller from the other
+ * users of the cache. on_keys fires exactly once, never from inside the call. */
+void credentials_get(struct credentials *credentials, unsigned user, const char *role_arn,
+                     const char *external_id, credentials_cb on_keys, void *context);
 
-/* The service refused them: the next get waits for fresh ones, and gets the old ones only when
- * there are none. */
-void credentials_distrust(struct credentials *credentials, const char *role_arn,
+/* A service has refused the keys. This user's next get waits for new keys, and receives the old
+ * ones only if the fetch fails. Other users keep getting the old keys meanwhile: one service that
+ * refuses good keys must not make a change in another service wait for STS during an outage. */
+void credentials_distrust(struct credentials *credentials, unsigned user, const char *role_arn,
                           const char *external_id);
 
 /* Closing takes two steps around the end of `http`: after stop nothing new is fetched; close, once

@@ -1,13 +1,51 @@
-/* Where a service's API is: its public address, or what the environment says instead. */
+/* The AWS services that Noctua calls, and their addresses. A service is at its public address
+ * unless the environment names another one, as it can for the AWS SDKs. */
 #ifndef AWS_ENDPOINT_H
 #define AWS_ENDPOINT_H
 
+#include <stdbool.h>
+
+#include "base/buffer.h"
 #include "base/error.h"
 
 #define AWS_URL_SIZE 512
 
-/* AWS_ENDPOINT_URL_<suffix>, then AWS_ENDPOINT_URL, then otherwise; without a slash at its end. */
+enum aws_service {
+    AWS_ROUTE53,
+    AWS_S3,
+    AWS_STS,
+    AWS_CLOUDWATCH,
+    AWS_AUTO_SCALING,
+    AWS_APPLICATION_AUTO_SCALING,
+    AWS_ECS,
+    AWS_EKS,
+    AWS_SERVICE_COUNT
+};
+
+struct aws_service_facts {
+    const char *name;     /* in its host name and in signatures */
+    const char *variable; /* AWS_ENDPOINT_URL_<variable> replaces its address */
+    bool answers_in_json; /* the others answer in XML */
+};
+
+extern const struct aws_service_facts aws_services[AWS_SERVICE_COUNT];
+
+/* Returns the first that is set of AWS_ENDPOINT_URL_<suffix>, AWS_ENDPOINT_URL and `otherwise`.
+ * Like the URLs of the functions below, the result has no slash at its end. */
 enum error_code aws_endpoint_find(const char *suffix, const char *otherwise,
                                   char ret_url[AWS_URL_SIZE], struct error *error);
+
+/* Route 53 has one address for all regions of a partition. */
+enum error_code aws_service_url(enum aws_service service, const char *region,
+                                char ret_url[AWS_URL_SIZE], struct error *error);
+
+/* Returns the address of S3 if the environment names one, and "" otherwise. Such an address takes
+ * the bucket in the path, whereas at AWS each bucket has a host name of its own. */
+enum error_code aws_custom_s3_url(char ret_url[AWS_URL_SIZE], struct error *error);
+
+/* `path` is an object's key, or a query that begins with "?". `host` is the bucket's host name at
+ * AWS; if it is NULL, it is derived from the region. */
+enum error_code aws_append_s3_url(struct buffer *url, const char *region, const char *bucket,
+                                  const char *host, const char *path, struct error *error);
 
 #endif

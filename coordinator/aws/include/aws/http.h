@@ -34,6 +34,10 @@ struct aws_http;
 enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
                                 struct aws_http **ret_http, struct error *error);
 
+/* Makes `http` use and correct what `owner` knows of AWS's clock, so that a wrong local clock costs
+ * only one refusal. `owner` must not begin to close before `http` does. */
+void aws_http_share_clock(struct aws_http *http, struct aws_http *owner);
+
 /* Copies what it needs of the request. As http_client_send. */
 void aws_http_send(struct aws_http *http, const struct aws_request *request,
                    http_response_cb on_response, void *context);

@@ -6,15 +6,14 @@
 #include <uv.h>
 
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "driver/driver.h"
+
+struct aws_session;
 
 struct capacity_options {
     uv_loop_t *loop;
     const struct clock *clock;
-    const struct entropy *entropy;
-    const char *node;    /* for AWS, who asks */
-    const char *region;  /* the node's own */
+    struct aws_session *aws;
     const char *secrets; /* the directory: what the spec names as `file:NAME` */
     const char *data;    /* the directory where a driver keeps what it needs after a restart */
 };

@@ -9,20 +9,14 @@
 #ifndef DRIVER_LATCH_H
 #define DRIVER_LATCH_H
 
-#include <uv.h>
-
 #include "base/buffer.h"
-#include "base/clock.h"
-#include "base/entropy.h"
 #include "driver/driver.h"
 
+struct aws_session;
+
 struct latch_options {
-    uv_loop_t *loop;
-    const struct clock *clock;
-    const struct entropy *entropy;
+    struct aws_session *aws;
     const char *cluster; /* whose objects these are */
-    const char *node;    /* role sessions are called noctua-<node> */
-    const char *region;  /* as of route53_options */
 };
 
 /* Asks the bucket's own host, unless AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL names another one,

@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "driver/driver.h"
 
+struct aws_session;
 struct uv_loop_s;
 
 #define ROUTE53_VALUE_MAX 512
@@ -24,8 +25,7 @@ struct route53_options {
     struct uv_loop_s *loop;
     const struct clock *clock;
     const struct entropy *entropy;
-    const char *node;   /* role sessions are called noctua-<node> */
-    const char *region; /* whose STS is asked when the environment names none; or NULL */
+    struct aws_session *aws;
     /* Who is asked for the records: "IP:port", "zone" for each zone's own name servers, or nobody
      * with "none", "" and NULL. With another endpoint than Route 53's own, "zone" asks nobody. */
     const char *name_server;
