@@ -11,7 +11,6 @@ foreach name : [
   'cloudwatch',
   'credential',
   'credential_process',
-  'credentials',
   's3_listing',
   'text',
   'xml',
@@ -21,6 +20,21 @@ foreach name : [
     executable(
       'test-aws-' + name,
       'test_' + name + '.c',
+      include_directories: [aws_private_include, stub_include],
+      link_with: stub_servers,
+      dependencies: aws_test_deps,
+    ),
+    suite: 'unit',
+    timeout: 60,
+  )
+endforeach
+
+foreach name : ['credential_sources', 'credentials']
+  test(
+    'aws-' + name,
+    executable(
+      'test-aws-' + name,
+      ['test_' + name + '.c', 'credentials_fixture.c'],
       include_directories: [aws_private_include, stub_include],
       link_with: stub_servers,
       dependencies: aws_test_deps,

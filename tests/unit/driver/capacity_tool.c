@@ -22,6 +22,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "driver/capacity.h"
+#include "node_session.h"
 
 enum { LINE_MAX_BYTES = 1024 * 1024 };
 
@@ -161,7 +162,6 @@ static enum error_code create(const char *kind, const struct capacity_options *o
         return word##_create(options, &tool.driver, error);                                        \
     }
 #include "core/target_kinds.def"
-#include "node_session.h"
     return error_set(error, ERROR_INVALID, "there is no kind '%s'", kind);
 }
 

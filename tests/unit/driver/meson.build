@@ -29,7 +29,6 @@ foreach name : [
   'mongo_config',
   'mongo_elect',
   'mongo_refusal',
-  'mongo_scan',
   'reader',
   'records',
   'route53',
@@ -44,6 +43,20 @@ foreach name : [
       'test_' + name + '.c',
       include_directories: driver_test_include,
       link_with: driver_scene,
+      dependencies: driver_test_deps,
+    ),
+    suite: 'unit',
+    timeout: 60,
+  )
+endforeach
+
+foreach name : ['mongo_readmit', 'mongo_scan']
+  test(
+    'driver-' + name,
+    executable(
+      'test-driver-' + name,
+      ['test_' + name + '.c', 'played_set.c'],
+      include_directories: driver_test_include,
       dependencies: driver_test_deps,
     ),
     suite: 'unit',
