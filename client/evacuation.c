@@ -239,6 +239,13 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     skip(evacuee, why, ADVICE(explain, evacuee->name));
 }
 
+/* A half-moved service may have left the records of any of its zones behind. */
+static bool has_users(const struct evacuation *evacuation, const json_t *row) {
+    return text_equal(field_text(row, "users_in"), evacuation->region) ||
+           (text_equal(field_text(row, "state"), "half-moved") &&
+            move_out(evacuation, row) != NULL);
+}
+
 /* Another region serves it, whoever moved it. */
 static void take_left(struct evacuee *evacuee, const json_t *move, const json_t *row,
                       const json_t *status) {
@@ -247,9 +254,9 @@ static void take_left(struct evacuee *evacuee, const json_t *move, const json_t 
         return;
     }
     /* One that only raises or lowers capacity has nothing left that users wait for. */
-    bool follows =
-        evacuee->has_users || (is_open(move) && !text_equal(field_text(move, "phase"), "raising") &&
-                               !text_equal(field_text(move, "phase"), "lowering"));
+    bool follows = is_open(move) &&
+                   (evacuee->has_users || (!text_equal(field_text(move, "phase"), "raising") &&
+                                           !text_equal(field_text(move, "phase"), "lowering")));
     evacuee->state = follows ? EVACUEE_SWITCHED : EVACUEE_MOVED;
     (void)TEXT_COPY(evacuee->to, field_text(row, "active"));
     if (!follows && text_equal(field_text(row, "state"), "half-moved")) {
@@ -282,7 +289,7 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
     const json_t *move = move_out(evacuation, row);
     const json_t *course = json_object_get(row, "course");
     evacuee->is_there = text_equal(field_text(row, "active"), evacuation->region);
-    evacuee->has_users = text_equal(field_text(course, "users_in"), evacuation->region);
+    evacuee->has_users = has_users(evacuation, row);
     if (evacuee->is_there) {
         take_there(evacuee, move, row, status);
     } else {
@@ -312,7 +319,8 @@ bool evacuation_take_status(struct evacuation *evacuation, const json_t *status)
         const json_t *row = json_array_get(services, i);
         struct evacuee *evacuee = find(evacuation, field_text(row, "name"));
         bool is_there = text_equal(field_text(row, "active"), evacuation->region);
-        if (evacuee == NULL && !is_there && !is_open(move_out(evacuation, row))) {
+        if (evacuee == NULL && !is_there && !has_users(evacuation, row) &&
+            !is_open(move_out(evacuation, row))) {
             continue;
         }
         evacuee = evacuee == NULL ? add_row(evacuation, row) : evacuee;
@@ -352,8 +360,9 @@ static uint32_t count_there(const struct evacuation *evacuation) {
     return count;
 }
 
+/* `users_in` changes with the first zone, so a move that has switched may still have users here. */
 bool evacuation_is_empty(const struct evacuation *evacuation) {
-    return count_there(evacuation) == 0;
+    return count_there(evacuation) == 0 && evacuation_count(evacuation, EVACUEE_SWITCHED) == 0;
 }
 
 bool evacuation_is_over(const struct evacuation *evacuation) {

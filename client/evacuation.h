@@ -28,7 +28,7 @@ struct evacuee {
     enum evacuee_state state;
     uint64_t rto_ms; /* UINT64_MAX: none */
     bool is_there;   /* the region serves it */
-    bool has_users;  /* the records of an open move still send its users to the region */
+    bool has_users;  /* the records may still send its users to the region */
     bool fails_over; /* the group votes that the region is down for it; else it switches over */
     uint32_t place, tries;
     uint64_t epoch, took_ms; /* of the move out of the region; 0: none yet */

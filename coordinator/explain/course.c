@@ -281,8 +281,9 @@ static void tell_hold(const struct telling *t, enum move_hold hold) {
     struct course *course = t->course;
     bool may_end =
         !move_has_promoted(t->execution) && (!t->execution->has_stages || !t->s->half_moved);
-    concern_say(course->next, "%s when %s ",
-                course->has_switched ? "The records follow" : "The move goes on", t->to);
+    const struct override *pause = find_pause(t);
+    concern_say(course->next, "%s %s when %s ", pause != NULL ? "After the pause, the" : "The",
+                course->has_switched ? "records follow" : "move goes on", t->to);
     if (hold == HOLD_SICK) {
         course->wait = COURSE_SICK;
         document_say_errors(t->facts, t->service, t->execution->to, course->why);
@@ -299,15 +300,15 @@ static void tell_hold(const struct telling *t, enum move_hold hold) {
         concern_say(course->next, "%s%s", must_stay ? "has been up for " : "is up",
                     must_stay ? t->confirm : "");
     }
+    if (pause != NULL) {
+        concern_say(course->why, ", and ");
+        say_override(t, pause);
+    }
     if (hold == HOLD_DOWN && t->execution->has_stages) {
         say_way_out(t);
     } else if (may_end) {
         concern_say(course->next, ". If %s is up for %s first, Noctua ends the move", t->from,
                     t->confirm);
-    }
-    if (find_pause(t) != NULL) {
-        concern_say(course->why, ", and ");
-        say_override(t, find_pause(t));
     }
 }
 
@@ -433,6 +434,11 @@ static void tell_step(const struct telling *t, const struct step *step) {
     }
     concern_say(course->next, "The move %s after that",
                 t->execution->phase == EXECUTION_CANCELLING ? "is cancelled" : "goes on");
+    if (t->execution->has_stages && is_step_open(t->execution, STEP_SWITCH) &&
+        move_hold_of(t->state, t->service, STEP_SWITCH) == HOLD_DOWN) {
+        concern_say(course->next, " if %s is up", t->to);
+        say_way_out(t);
+    }
 }
 
 static void tell(const struct telling *t) {

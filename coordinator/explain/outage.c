@@ -155,7 +155,7 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
         return false;
     }
     ret->since_index = began_at(facts->state, s);
-    const struct report_opinion *worst = document_worst_opinion(facts, service, s->active);
+    const struct report_opinion *worst = document_worst_opinion(facts, service, ret->region);
     if (s->suspect.open) {
         ret->since_wall_ms = s->suspect.since_wall_ms;
     } else if (worst != NULL && worst->failing_ms > 0 && worst->failing_ms < facts->wall_ms) {

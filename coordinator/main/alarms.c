@@ -198,8 +198,7 @@ void node_alarm_facts(struct noctuad *node, struct facts *ret) {
     node_facts(node, ret);
     if (!ret->was_caught_up && ret->now_ms - node->began_ms >= HEARS_LEADER_MS) {
         node_shown_facts(node, ret); /* the snapshot may name a region that was left since */
-        if (ret->leader_id == 0 && !node->stopping &&
-            ret->state->spec_index != replica_state(node->replica)->spec_index) {
+        if (ret->leader_id == 0 && !node->stopping && ret->state != replica_state(node->replica)) {
             node_probe_by_disk(node, ret->state);
         }
     }

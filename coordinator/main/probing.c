@@ -234,7 +234,7 @@ void node_configure_checks(struct noctuad *node) {
 }
 
 void node_probe_by_disk(struct noctuad *node, const struct state *on_disk) {
-    if (node->probing->is_from_disk) {
+    if (node->probing->is_from_disk || is_configured(node, on_disk)) {
         return;
     }
     uint32_t count = fill_targets(node, on_disk, NULL);
@@ -243,10 +243,11 @@ void node_probe_by_disk(struct noctuad *node, const struct state *on_disk) {
         return;
     }
     (void)fill_targets(node, on_disk, targets);
+    bool is_applied_spec = on_disk->spec_index == replica_state(node->replica)->spec_index;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
         /* The watchers of replica sets and of CloudWatch go by the applied spec. */
-        if (targets[i].type != PROBE_TYPE_FED) {
+        if (is_applied_spec || targets[i].type != PROBE_TYPE_FED) {
             targets[kept++] = targets[i];
         }
     }

@@ -20,9 +20,9 @@ void node_configure_probes(struct noctuad *node);
 /* ... when other regions than before have members of a replica set. */
 void node_configure_checks(struct noctuad *node);
 /* A node that starts without a quorum applies nothing after its snapshot, so its log may hold a
- * newer spec. This points the HTTP and TCP probes at that spec's addresses until the next entry is
- * applied. The spec may be uncommitted, so the probes count as not configured, and the node casts
- * no vote. */
+ * newer spec or another active region. This configures the probes by that state until the next
+ * entry is applied. The state may be uncommitted, so the probes count as not configured, and the
+ * node casts no vote. */
 void node_probe_by_disk(struct noctuad *node, const struct state *on_disk);
 
 #endif

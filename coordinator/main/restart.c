@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "facts.h"
+#include "probing.h"
 #include "replica/background_file.h"
 #include "reporting.h"
 
@@ -113,7 +114,8 @@ void node_shown_facts(struct noctuad *node, struct facts *ret) {
     ret->is_from_disk = true;
     ret->disk_age_ms = disk_age_ms(node->restart, ret);
     /* The report and the primaries go by the places of the applied spec, which may be older. */
-    if (ret->own_report != NULL && ret->own_report->spec_index != ret->state->spec_index) {
+    if (ret->own_report != NULL &&
+        (node->probing->is_from_disk || ret->own_report->spec_index != ret->state->spec_index)) {
         ret->own_report = report_by_disk(node, ret->state);
     }
     for (uint32_t s = 0; s < ret->state->spec.service_count; s++) {

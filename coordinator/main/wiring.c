@@ -179,9 +179,9 @@ static void on_probe_result(void *context, const struct probe_check_view *check)
     const struct state *state = replica_state(node->replica);
     const struct probe_target *target = check->target;
     const struct probe_result *last = &check->debounce->last;
-    if (target->service >= state->spec.service_count ||
+    if (node->probing->is_from_disk || target->service >= state->spec.service_count ||
         target->region >= state->spec.region_count) {
-        return; /* of a spec that was just replaced */
+        return; /* the probe may belong to another spec than the applied one */
     }
     metrics_count_probe(node->metrics, state->spec.services[target->service].name,
                         state->spec.regions[target->region].name, probe_result_text(last->code),

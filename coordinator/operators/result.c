@@ -166,6 +166,11 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
         " The open move goes on, but Noctua begins no undo, redirection or failover.",
         " The open move starts no further step.", " The open move goes on."};
     const char *effect = sent ? on_open_move[held->kind] : " Nothing was sent.";
+    if (sent && held->kind == OVERRIDE_MAINTENANCE &&
+        spec_find_region(&facts->state->spec, held->region) ==
+            facts->state->services[service].active) {
+        effect = " The open move goes on, but Noctua begins no undo or redirection.";
+    }
     if (held->until_ms != 0) {
         (void)document_clock_or_date(facts, held->until_ms, until);
     }

@@ -85,6 +85,32 @@ def test_a_node_that_starts_alone_probes_by_the_spec_in_its_log(group, world):
 
 
 @pytest.mark.slow
+def test_a_node_that_starts_alone_probes_the_active_region_of_its_log(tmp_path, world):
+    """The snapshot has the same spec, but is older than the move. The check skips a standby."""
+    with running_group(tmp_path / "group", world, threshold=128) as group:
+        group.wait_for_level()
+        group.apply_spec(group.spec_text().replace("        rise: 2\n", "        rise: 2\n        standby: skip\n"))
+        group.adopt()
+        last = group.wait_for_leader()
+        for _ in range(128):
+            if list(last.directory.rglob("snapshot-*.meta")):
+                break
+            group.ctl("pause", "nocturnal", "--reason", "to fill the log")
+            group.ctl("resume", "nocturnal")
+        group.ctl("switchover", "nocturnal", "--to", NEW, "--yes", "--skip", "target_healthy",
+                  "--reason", "a test", "--wait", "30")
+        for node in group.nodes.values():
+            node.kill()
+        world.region(NEW, "refuse")
+        last.start()
+
+        def status():
+            return group.ctl("status", "--timeout", "2s", nodes=[last.name], check=False).stdout
+
+        noctua.wait_until(lambda: f"{NEW} looks down" in status(), 30, "the node sees the outage")
+
+
+@pytest.mark.slow
 @pytest.mark.sanitizers
 def test_rejoins_by_snapshot(tmp_path, world):
     with running_group(tmp_path / "group", world, threshold=64) as group:

@@ -256,7 +256,7 @@ static bool is_pending(const struct facts *facts, enum alarm alarm, uint32_t ser
                dns_find_facts(facts, service).answers.result == ANSWERS_NOT_YET;
     case ALARM_FOREIGN_CHANGE:
         return !concern_targets_are_read(facts, service) ||
-               !concern_zones_are_readable(facts, service);
+               !concern_targets_are_readable(facts, service);
     case ALARM_NOT_READY:
         return !concern_targets_are_read(facts, service);
     case ALARM_MOVE_STOPPED:

@@ -57,7 +57,7 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
 
 /* Whether the leader has read each of the service's zones, and its replica set, in this epoch. */
 bool concern_targets_are_read(const struct facts *facts, uint32_t service);
-/* Whether the last reading of each zone has succeeded. */
-bool concern_zones_are_readable(const struct facts *facts, uint32_t service);
+/* Whether the last reading of each zone, of the replica set and of the latch has succeeded. */
+bool concern_targets_are_readable(const struct facts *facts, uint32_t service);
 
 #endif

@@ -41,11 +41,13 @@ bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
     return all;
 }
 
-bool concern_zones_are_readable(const struct facts *facts, uint32_t service) {
+bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
+    uint32_t count =
+        count_places(facts, service) + spec_has_latch(&facts->state->spec.services[service]);
     bool all = facts->target != NULL;
-    for (uint32_t zone = 0; all && zone < facts->state->spec.services[service].zone_count; zone++) {
+    for (uint32_t place = 0; all && place < count; place++) {
         struct target_facts target;
-        (void)read_place(facts, service, zone, &target);
+        (void)read_place(facts, service, place, &target);
         all = target.result != TARGET_UNREADABLE;
     }
     return all;
@@ -237,8 +239,7 @@ bool concern_unprepared(const struct facts *facts, uint32_t service, struct conc
 bool concern_not_ready(const struct facts *facts, uint32_t service, struct concern *concern) {
     char why[REASON_SIZE];
     if (facts->policy == NULL || !document_should_be_ready(facts, service) ||
-        !concern_targets_are_read(facts, service) ||
-        document_is_ready(facts, service, why, sizeof why)) {
+        !concern_targets_are_read(facts, service) || document_is_ready(facts, service, why)) {
         return false;
     }
     concern->page_after_ms = facts->page_after.not_ready_ms;

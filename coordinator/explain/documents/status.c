@@ -95,6 +95,14 @@ static json_t *if_window_ends(const struct facts *facts, uint32_t service) {
                : document_format("moves in ~%llus", (unsigned long long)(in_ms + 999) / 1000);
 }
 
+static bool has_critical_check(const struct spec_service *spec) {
+    bool has = false;
+    for (uint32_t i = 0; i < spec->check_count; i++) {
+        has = has || spec->checks[i].critical;
+    }
+    return has;
+}
+
 static json_t *if_active_died(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct service *s = &facts->state->services[service];
@@ -119,7 +127,7 @@ static json_t *if_active_died(const struct facts *facts, uint32_t service, uint3
     if (to == NONE_INDEX) {
         return document_text("stays: no target is fit");
     }
-    if (facts->state->feature_level >= 4 && !spec_has_own_check(spec) &&
+    if (facts->state->feature_level >= 4 && !has_critical_check(spec) &&
         !spec_promotes(&spec->mongo)) {
         return document_text("stays: no check would notice");
     }
@@ -206,6 +214,12 @@ static json_t *verdict_of_active(const struct state *state, uint32_t service) {
     return document_text(opinion_text(votes_verdict(&votes)));
 }
 
+/* The records may lag behind the active region during a move, and after a move that stopped. */
+static json_t *users_region(const struct state *state, const struct service *s) {
+    bool may_lag = is_moving(s) || s->half_moved;
+    return s->adopted ? document_region(state, may_lag ? course_users_region(s) : s->active) : NULL;
+}
+
 static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
@@ -215,6 +229,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "name", document_text(spec->name));
     document_set(row, "owner", document_text(spec->owner));
     document_set(row, "active", s->adopted ? document_region(state, s->active) : NULL);
+    document_set(row, "users_in", users_region(state, s));
     document_set(row, "epoch", document_number(s->epoch));
     document_set(row, "mode", document_text(mode_text(spec->mode)));
     document_set(row, "state", document_text(document_service_state(facts, service)));

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "documents/checks.h"
@@ -22,6 +23,11 @@ void ready_add(struct ready *ready, const char *what, json_t *value, const char 
     document_set(row, "result", document_text(words[result]));
     document_append(ready->rows, row);
     ready->failures += result == READY_FAIL;
+    if (result == READY_FAIL && !text_equal(what, gate_word(GATE_VETOED))) {
+        size_t used = strlen(ready->faults);
+        (void)snprintf(ready->faults + used, sizeof ready->faults - used, "%s%s",
+                       used == 0 ? "" : ", ", what);
+    }
 }
 
 static void add_checks(struct ready *ready) {
@@ -190,14 +196,14 @@ static json_t *summary_of(const struct ready *ready, const struct move_preview *
                                  service, to);
 }
 
-json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
-                       bool *ret_ready) {
+static json_t *examine(const struct facts *facts, const struct move_preview *preview,
+                       bool *ret_ready, char ret_faults[REASON_SIZE]) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[preview->service];
     struct rehearsal rehearsal;
     struct failures failures;
     rehearse(facts, preview->service, preview->to, &rehearsal);
-    struct ready ready = {facts, preview->service, &rehearsal, json_array(), 0};
+    struct ready ready = {facts, preview->service, &rehearsal, json_array(), 0, ""};
     ready_add_rehearsal(&ready, preview);
     failures.rehearsal = ready.failures;
     ready_add_latch(&ready);
@@ -227,41 +233,33 @@ json_t *document_ready(const struct facts *facts, const struct move_preview *pre
     document_set(object, "summary", summary_of(&ready, preview, failures));
     document_set(object, "rows", ready.rows);
     *ret_ready = failures.all == 0;
+    memcpy(ret_faults, ready.faults, REASON_SIZE);
     return object;
+}
+
+json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
+                       bool *ret_ready) {
+    char faults[REASON_SIZE];
+    return examine(facts, preview, ret_ready, faults);
 }
 
 bool document_should_be_ready(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    bool held = state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL ||
+    bool held = state_has_persons_veto_after(state, s->name, 0) ||
                 state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL;
     return !held && service_is_managed(s) && state->spec.services[service].mode != MODE_OBSERVE &&
            !s->suspect.open && !execution_is_moving(&s->execution);
 }
 
-/* "quorum, target_healthy" */
-static void name_failing(const json_t *rows, char *text, size_t size) {
-    size_t used = 0;
-    for (size_t i = 0; i < json_array_size(rows) && used < size; i++) {
-        const json_t *row = json_array_get(rows, i);
-        const char *result = json_string_value(json_object_get(row, "result"));
-        const char *what = json_string_value(json_object_get(row, "what"));
-        if (result != NULL && what != NULL && text_equal(result, "FAIL")) {
-            int written = snprintf(text + used, size - used, "%s%s", used == 0 ? "" : ", ", what);
-            used += written > 0 ? (size_t)written : 0;
-        }
-    }
-}
-
-bool document_is_ready(const struct facts *facts, uint32_t service, char *why, size_t size) {
+bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]) {
     struct move_preview preview;
-    bool ready = false;
+    bool passes_all;
     enum core_error error = document_ready_move(facts, service, NONE_INDEX, &preview);
-    (void)snprintf(why, size, "%s", error == CORE_OK ? "" : core_error_text(error));
-    if (error == CORE_OK) {
-        json_t *document = document_ready(facts, &preview, &ready);
-        name_failing(json_object_get(document, "rows"), why, size);
-        json_decref(document);
+    if (error != CORE_OK) {
+        (void)snprintf(why, REASON_SIZE, "%s", core_error_text(error));
+        return false;
     }
-    return ready;
+    json_decref(examine(facts, &preview, &passes_all, why));
+    return why[0] == '\0';
 }

@@ -17,6 +17,9 @@ struct ready {
     const struct rehearsal *rehearsal; /* its `to` is a region */
     json_t *rows;
     uint32_t failures; /* rows that fail */
+    /* The names of the failing rows for the alarm `not_ready`, such as "quorum, target_healthy". A
+     * veto is left out, because it is an order and no fault. */
+    char faults[REASON_SIZE];
 };
 
 /* Takes the value over. */

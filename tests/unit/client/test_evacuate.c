@@ -453,9 +453,9 @@ TEST(test_questions, PLAYED) {
 static void look_at(struct evacuation *evacuation, const char *active, const char *from,
                     const char *to, bool is_held) {
     json_t *status = json_pack(
-        "{s:[{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:b, s:s, s:s}}]}", "services", "name",
+        "{s:[{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s}, s:s, s:{s:b, s:s, s:s}}]}", "services", "name",
         "shop", "active", active, "state", "moving", "move", "kind", "failover", "phase", "running",
-        "from", from, "to", to, "course", "users_in", EAST, "held", is_held, "text",
+        "from", from, "to", to, "users_in", EAST, "course", "held", is_held, "text",
         "The move waits", "command", "noctuactl explain shop");
     assert_true(evacuation_take_status(evacuation, status));
     json_decref(status);
@@ -482,4 +482,27 @@ TEST(test_a_held_move_is_explained, PLAYED) {
     assert_string_equal(evacuation.evacuees[0].why, "The move waits");
     assert_string_equal(evacuation.evacuees[0].command, "noctuactl explain shop");
     evacuation_finish(&evacuation);
+}
+
+/* Whether the east is empty after a first look at a service that is active in the west. */
+static bool is_empty_with(const char *state, const char *phase, const char *from,
+                          const char *users_in) {
+    struct evacuation evacuation;
+    json_t *status = json_pack("{s:[{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:s}}]}", "services", "name",
+                               "shop", "active", WEST, "state", state, "users_in", users_in, "move",
+                               "kind", "failover", "phase", phase, "from", from);
+    evacuation_init(&evacuation, EAST);
+    assert_true(evacuation_take_status(&evacuation, status));
+    bool is_empty = evacuation_is_empty(&evacuation);
+    evacuation_finish(&evacuation);
+    json_decref(status);
+    return is_empty;
+}
+
+TEST(test_a_first_look_finds_users_who_were_left_behind) {
+    assert_true(is_empty_with("ok", "ended", EAST, WEST));
+    assert_false(is_empty_with("moving", "running", WEST, EAST));   /* a takeover */
+    assert_false(is_empty_with("moving", "running", EAST, WEST));   /* one zone of several */
+    assert_false(is_empty_with("half-moved", "ended", WEST, EAST)); /* a cancelled takeover */
+    assert_false(is_empty_with("half-moved", "ended", EAST, WEST));
 }

@@ -226,6 +226,32 @@ TEST(test_records_that_can_not_be_moved, SHOWN) {
     expect_text("level", "now");
 }
 
+static void right(const void *context, const char *service, const char *zone,
+                  struct target_facts *ret) {
+    (void)context, (void)service, (void)zone;
+    *ret = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
+}
+
+/* A scheduled backup with `moves: hold` would otherwise end the alarm at each run. */
+TEST(test_the_veto_of_a_run_neither_raises_nor_ends_not_ready, SHOWN) {
+    struct facts facts;
+    char why[REASON_SIZE];
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    assert_false(document_should_be_ready(&facts, 0));
+    group.state->runs[group.state->run_count++] =
+        (struct run){.number = group.state->overrides[0].index,
+                     .phase = RUN_OPEN,
+                     .service = "nocturnal",
+                     .step_count = 1};
+    assert_true(document_should_be_ready(&facts, 0));
+    facts.target = right;
+    assert_true(document_is_ready(&facts, 0, why));
+    facts.target = immovable;
+    assert_false(document_is_ready(&facts, 0, why));
+    assert_string_equal(why, "zone Z1");
+}
+
 static void unread(const void *context, const char *service, const char *zone,
                    struct target_facts *ret) {
     (void)context, (void)service, (void)zone;

@@ -468,6 +468,8 @@ TEST(test_no_undo_is_promised_for_a_half_moved_service, SHOWN) {
     expect_course_part(LEADER_PLACE, "Noctua doesn't give this move up by itself");
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     expect_course_part(LEADER_PLACE, "us-west-2 is down, and alice paused moves");
+    expect_course_part(LEADER_PLACE, "After the pause, the move goes on when us-west-2 is up");
+    expect_text("command", "noctuactl cancel nocturnal --reason \"...\"");
 }
 
 TEST(test_a_step_at_work_does_not_hide_a_dead_destination, SHOWN) {
@@ -478,6 +480,27 @@ TEST(test_a_step_at_work_does_not_hide_a_dead_destination, SHOWN) {
     }
     group.state->services[0].back_ms[WEST] = STEADY_DOWN;
     expect_course_part(LEADER_PLACE, "not yet in force everywhere, and us-west-2 is down");
+}
+
+TEST(test_a_step_at_work_promises_no_switch_to_a_dead_destination, SHOWN) {
+    open_with(0);
+    begin_switchover(STEP_LEASE);
+    begin_step(STEP_LEASE);
+    struct execution *execution = &group_service(&group)->execution;
+    execution->steps[execution_find_step(execution, STEP_LEASE) - execution->steps].kind =
+        STEP_PROMOTE;
+    group.state->services[0].back_ms[WEST] = STEADY_DOWN;
+    expect_course_part(LEADER_PLACE, "goes on after that if us-west-2 is up. If it stays down");
+}
+
+TEST(test_the_status_says_where_the_users_of_a_half_moved_service_are, SHOWN) {
+    open_with(0);
+    begin_switchover(STEP_DNS);
+    group_service(&group)->execution.phase = EXECUTION_ENDED;
+    group_service(&group)->half_moved = true;
+    show(document_status, LEADER_PLACE);
+    expect_text("services.0.active", "us-west-2");
+    expect_text("services.0.users_in", "us-east-1");
 }
 
 TEST(test_only_the_leader_knows_the_gates_of_a_replica_set, SHOWN) {

@@ -245,4 +245,9 @@ TEST(test_a_foreign_change_stays_paged_while_the_zone_is_unreadable, SHOWN) {
     assert_true(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
     zone.result = TARGET_UNREADABLE;
     assert_false(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+    zone.result = TARGET_RIGHT;
+    object.result = TARGET_UNREADABLE;
+    assert_true(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+    (void)TEXT_COPY(group.state->spec.services[0].latch.bucket.id, "latch");
+    assert_false(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
 }

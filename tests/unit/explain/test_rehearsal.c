@@ -40,7 +40,8 @@ static bool is_ready(void) {
     leaders_facts(&facts);
     assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
     keep(document_ready(&facts, &preview, &ready));
-    assert_int_equal(document_is_ready(&facts, 0, NULL, 0), ready);
+    char why[REASON_SIZE];
+    assert_int_equal(document_is_ready(&facts, 0, why), ready);
     return ready;
 }
 

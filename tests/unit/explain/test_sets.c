@@ -138,6 +138,13 @@ TEST(test_ready_wants_a_check_of_its_own_with_steer_none, SHOWN_WITH_SET) {
     assert_non_null(strstr(ready_row("checks", "warning"), "would stay in a dead region"));
     show(document_status, LEADER_PLACE);
     expect_text("services.0.if_active_died", "stays: no check would notice");
+    struct spec_check *check = &group.state->spec.services[0].checks[0];
+    enum check_type type = check->type;
+    check->critical = true;
+    check->type = CHECK_CLOUDWATCH;
+    show(document_status, LEADER_PLACE);
+    assert_null(strstr(json_string_value(at("services.0.if_active_died")), "no check"));
+    check->type = type;
     group.state->spec.services[0].checks[0].critical = true;
     assert_null(ready_row("checks", "warning"));
 }

@@ -7,6 +7,7 @@
 #include "facts.h"
 #include "replica/background_file.h"
 #include "reporting.h"
+#include "probing.h"
 #include "restart.h"
 
 static struct state empty_state;
@@ -79,7 +80,9 @@ static struct noctuad *start(bool with_quorum) {
     static struct noctuad node;
     struct error error;
     known = (struct known){0};
-    node = (struct noctuad){.clock = &clock, .known = &known, .began_ms = now_ms};
+    static struct probing probing;
+    node =
+        (struct noctuad){.clock = &clock, .known = &known, .probing = &probing, .began_ms = now_ms};
     has_quorum = with_quorum;
     assert_int_equal(node_open_restart(&node, &error), ERROR_OK);
     return &node;

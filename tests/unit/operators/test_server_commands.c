@@ -346,6 +346,10 @@ TEST(test_a_move_that_gives_way_can_be_vetoed, set_up, tear_down) {
     override.region = (char *)"us-west-2";
     reply = ask(&tester, &request);
     expect(reply, 0, "");
+    assert_non_null(strstr(reply->message, "Noctua begins no undo or redirection"));
+    make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE, 0);
+    override.region = (char *)"us-east-1";
+    reply = ask(&tester, &request);
     assert_non_null(strstr(reply->message, "The open move goes on."));
     leave(&tester);
 }

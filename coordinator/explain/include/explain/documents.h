@@ -117,11 +117,11 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
 /* Whether that could be carried out if the active region died now; *ret_ready: nothing is FAIL. */
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready);
-/* It may move by itself, nothing happens to it, and nobody has said that it mustn't move. */
+/* Whether the service may move by itself, has no outage or move, and no person holds it. */
 bool document_should_be_ready(const struct facts *facts, uint32_t service);
-/* The same as `ready` says of it without a region. Only the leader can tell. `why`: the rows that
- * fail, by name. */
-bool document_is_ready(const struct facts *facts, uint32_t service, char *why, size_t size);
+/* Whether `ready` passes, apart from a veto. Only the leader can tell. `why` gets the names of the
+ * rows that fail. */
+bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]);
 json_t *document_plan(const struct facts *facts, const struct move_preview *preview);
 
 #define HISTORY_EVENT_MAX 1024 /* rows of events a document */
