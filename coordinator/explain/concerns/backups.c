@@ -1,12 +1,16 @@
-/* The concerns about watched backups. Each concern names all backups of the service that have it.
- */
+/* The concerns about a service's backups in S3: they are late, too small, or can't be listed.
+ * explain/backups.h judges each backup. One concern names all backups of the service that have the
+ * same problem. rows.h describes how these functions are called. */
 #include "explain/backups.h"
 #include "rows.h"
 
-/* One failed listing is no reason to wake a person. */
+/* One failed listing is no reason to wake a person, so the page waits this long. */
 #define UNREAD_PAGE_AFTER_MS (15 * 60 * 1000)
 
-static bool find_backups(const struct facts *facts, uint32_t service, struct concern *concern) {
+/* Appends each backup that has the problem for which the concern's alarm stands. Returns whether
+ * there is such a backup. */
+static bool describe_bad_backups(const struct facts *facts, uint32_t service,
+                                 struct concern *concern) {
     for (uint32_t i = 0; i < facts->state->spec.services[service].backup_count; i++) {
         struct backup_verdict verdict;
         char text[BACKUP_TEXT_SIZE];
@@ -23,10 +27,10 @@ static bool find_backups(const struct facts *facts, uint32_t service, struct con
 }
 
 bool concern_backup_bad(const struct facts *facts, uint32_t service, struct concern *concern) {
-    return find_backups(facts, service, concern);
+    return describe_bad_backups(facts, service, concern);
 }
 
 bool concern_backup_unread(const struct facts *facts, uint32_t service, struct concern *concern) {
     concern->page_after_ms = UNREAD_PAGE_AFTER_MS;
-    return find_backups(facts, service, concern);
+    return describe_bad_backups(facts, service, concern);
 }

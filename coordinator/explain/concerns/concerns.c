@@ -1,6 +1,11 @@
-/* The table of concerns. A new kind of concern is one row, and the function that the row names. */
+/* The table of all kinds of concerns, and the search that evaluates the table against the facts
+ * (see explain/concerns.h). The other files of this folder have the functions that the rows name;
+ * the helpers with which those functions write their texts are at the end of this file.
+ *
+ * To add a kind of concern, add one row here, and declare the row's function in rows.h. */
 #include "explain/concerns.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,17 +15,20 @@
 #include "explain/backups.h"
 #include "rows.h"
 
-/* What a row's function is asked about, one at a time. */
+/* What a row is about. The row's function is called once for each subject of that sort. */
 enum subject { OF_GROUP, OF_SERVICE, OF_RUN, OF_OVERRIDE, OF_NODE };
 
 struct row {
     struct concern_kind kind;
     enum subject subject;
     concern_test *holds;
-    const char *predicate; /* of the sentence, behind the service's name; NULL: `holds` writes it */
+    /* The concern's sentence is the service's name followed by this text. If this is NULL, `holds`
+     * writes the sentence itself. */
+    const char *predicate;
 };
 
-/* Loudest first. After a change, `make reference` writes the manual's table again. */
+/* The most urgent kinds come first. After a change, run `make reference` to regenerate the table in
+ * the manual. */
 /* clang-format off */
 static const struct row rows[] = {
 #define ROW(word, subject, level, alarm, test, predicate, meaning, remedy) \
@@ -159,8 +167,8 @@ const struct concern_kind *concern_kind_at(uint32_t kind) {
 
 struct search {
     const struct facts *facts;
-    uint64_t alarms;  /* bits of those that are wanted, ALARM_NONE among them */
-    uint32_t service; /* NONE_INDEX: all of them */
+    uint64_t alarms;  /* the ALARM_BITs that are wanted; may include the bit of ALARM_NONE */
+    uint32_t service; /* NONE_INDEX to search all services */
     concern_visit visit;
     void *context;
 };
@@ -174,14 +182,17 @@ static uint32_t count_subjects(const struct state *state, enum subject subject) 
     return counts[subject];
 }
 
-static uint32_t service_of(const struct state *state, enum subject subject, uint32_t place) {
+/* Returns the service to which a subject belongs. Returns NONE_INDEX for the group, a node, an
+ * override of all services, and a run whose service is no longer in the spec. */
+static uint32_t service_of_subject(const struct state *state, enum subject subject,
+                                   uint32_t index) {
     switch (subject) {
     case OF_SERVICE:
-        return place;
+        return index;
     case OF_RUN:
-        return state_find_service(state, state->runs[place].service);
+        return state_find_service(state, state->runs[index].service);
     case OF_OVERRIDE:
-        return state_find_service(state, state->overrides[place].service);
+        return state_find_service(state, state->overrides[index].service);
     default:
         return NONE_INDEX;
     }
@@ -191,24 +202,28 @@ static const char *service_name(const struct facts *facts, const struct concern 
     return concern->service == NONE_INDEX ? "" : facts->state->services[concern->service].name;
 }
 
-static void judge(const struct search *search, uint32_t kind, uint32_t place) {
+/* Evaluates one row for one subject, and passes the concern to the visitor if the concern holds. */
+static void evaluate_row(const struct search *search, uint32_t kind, uint32_t index) {
+    assert(kind < ARRAY_LENGTH(rows));
     const struct facts *facts = search->facts;
     const struct row *row = &rows[kind];
     struct concern concern = {.kind = kind,
                               .word = row->kind.word,
                               .level = row->kind.level,
-                              .service = service_of(facts->state, row->subject, place),
+                              .service = service_of_subject(facts->state, row->subject, index),
                               .region = NONE_INDEX,
                               .alarm = row->kind.alarm};
     bool is_wanted = search->service == NONE_INDEX || concern.service == NONE_INDEX ||
                      search->service == concern.service;
-    if (!is_wanted || !row->holds(facts, place, &concern) ||
+    /* The alarm is checked again after the call, because the row's function may change it. */
+    if (!is_wanted || !row->holds(facts, index, &concern) ||
         (search->alarms & ALARM_BIT(concern.alarm)) == 0) {
         return;
     }
     if (row->predicate != NULL) {
         concern_say(concern.sentence, "%s %s.", service_name(facts, &concern), row->predicate);
     }
+    /* A concern of level SOON becomes urgent once its alarm has been paged. */
     if (concern.level == CONCERN_SOON && concern.alarm != ALARM_NONE && facts->is_paged != NULL &&
         facts->is_paged(facts->paged_context, concern.alarm, service_name(facts, &concern))) {
         concern.level = CONCERN_NOW;
@@ -216,32 +231,35 @@ static void judge(const struct search *search, uint32_t kind, uint32_t place) {
     search->visit(search->context, &concern);
 }
 
-static void find(const struct search *search) {
+static void visit_concerns(const struct search *search) {
     for (uint32_t kind = 0; kind < ARRAY_LENGTH(rows); kind++) {
         bool is_wanted = (search->alarms & ALARM_BIT(rows[kind].kind.alarm)) != 0;
         uint32_t count = is_wanted ? count_subjects(search->facts->state, rows[kind].subject) : 0;
-        for (uint32_t place = 0; place < count; place++) {
-            judge(search, kind, place);
+        for (uint32_t index = 0; index < count; index++) {
+            evaluate_row(search, kind, index);
         }
     }
 }
 
 void concerns_each(const struct facts *facts, concern_visit visit, void *context) {
-    find(&(struct search){facts, UINT64_MAX, NONE_INDEX, visit, context});
+    visit_concerns(&(struct search){facts, UINT64_MAX, NONE_INDEX, visit, context});
 }
 
 void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visit visit,
                         void *context) {
-    find(&(struct search){facts, alarms & ~ALARM_BIT(ALARM_NONE), NONE_INDEX, visit, context});
+    visit_concerns(
+        &(struct search){facts, alarms & ~ALARM_BIT(ALARM_NONE), NONE_INDEX, visit, context});
 }
 
 void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
                          void *context) {
-    find(&(struct search){facts, UINT64_MAX, service, visit, context});
+    visit_concerns(&(struct search){facts, UINT64_MAX, service, visit, context});
 }
 
-/* A node that has just started has no stopwatch and no probe yet. */
-static bool is_pending(const struct facts *facts, enum alarm alarm, uint32_t service) {
+/* Whether this node still lacks the readings, probes or waiting time to decide on the alarm. For
+ * example, a node that has just started has no probe results, and its stopwatches begin at 0. */
+static bool lacks_facts_for_alarm(const struct facts *facts, enum alarm alarm, uint32_t service) {
+    assert(service < SERVICE_MAX);
     const struct service *s = &facts->state->services[service];
     const struct report *own = facts->own_report;
     if (alarm == ALARM_BACKUP_LATE || alarm == ALARM_BACKUP_SMALL || alarm == ALARM_BACKUP_UNREAD) {
@@ -275,12 +293,13 @@ bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t ser
     if (!facts->was_caught_up) {
         return false;
     }
-    /* After that time every node that lives has reported to a new leader. */
+    /* A new leader can't judge before REPORT_EXPIRE_MS has passed. By then, every living node has
+     * sent it a report. */
     if (alarm_judge(alarm) == ALARM_BY_LEADER &&
         (policy == NULL || facts->now_ms < policy->term_start_ms + REPORT_EXPIRE_MS)) {
         return false;
     }
-    return service == NONE_INDEX || !is_pending(facts, alarm, service);
+    return service == NONE_INDEX || !lacks_facts_for_alarm(facts, alarm, service);
 }
 
 void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...) {
@@ -297,7 +316,7 @@ void concern_advise(struct concern *concern, const char *command) {
 }
 
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
-    /* The words may be cut; half a command is none. */
+    /* Cut the words if necessary, so that the command fits: a part of a command is useless. */
     size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
     concern_say(concern->sentence, "%.*s. %s: %s",
                 taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words, purpose,
@@ -328,6 +347,7 @@ void concern_line(const struct facts *facts, const struct concern *concern, char
 }
 
 const char *concern_level_text(enum concern_level level) {
+    assert(level <= CONCERN_NOW);
     static const char *const words[] = {"know", "soon", "now"};
     return words[level];
 }

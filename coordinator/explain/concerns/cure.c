@@ -1,3 +1,5 @@
+/* Chooses the command that puts a service's DNS records or fences right: an adoption, a repair, a
+ * new spec, or a correction by hand. See cure.h. */
 #include "cure.h"
 
 #include <stdio.h>
@@ -10,10 +12,10 @@
 
 #define BY_HAND ". Correct that first, in Route 53 or in the spec"
 
-/* Appends an adoption or a repair, with --skip for the gates that would refuse it. False: the
- * command would be refused all the same. */
-static bool say_command(const struct facts *facts, uint32_t service, enum execution_kind kind,
-                        char command[CONCERN_TEXT_SIZE]) {
+/* Appends the command for an adoption or a repair, with --skip for the gates that would refuse it.
+ * Returns false, and appends nothing, if the command would be refused even with --skip. */
+static bool append_cure_command(const struct facts *facts, uint32_t service,
+                                enum execution_kind kind, char command[CONCERN_TEXT_SIZE]) {
     const struct service *s = &facts->state->services[service];
     struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
@@ -32,16 +34,17 @@ static bool say_command(const struct facts *facts, uint32_t service, enum execut
     return true;
 }
 
-/* An adoption puts a lost fence back; a repair corrects the records. */
-static void advise(const struct facts *facts, uint32_t service, bool adopts, bool repairs,
-                   struct concern *concern) {
-    if ((adopts && !say_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
-        (repairs && !say_command(facts, service, EXECUTION_REPAIR, concern->command))) {
+/* Advises an adoption, which restores a lost fence, or a repair, which corrects the records, or
+ * both in that order. If one of them would be refused, advises `explain` instead. */
+static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, bool adopts,
+                                   bool repairs, struct concern *concern) {
+    if ((adopts && !append_cure_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
+        (repairs && !append_cure_command(facts, service, EXECUTION_REPAIR, concern->command))) {
         concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
     }
 }
 
-static bool needs(const struct target_facts *target, const char *remedy) {
+static bool has_remedy(const struct target_facts *target, const char *remedy) {
     return target->remedy != NULL && text_equal(target->remedy, remedy);
 }
 
@@ -51,13 +54,14 @@ void cure_target(const struct facts *facts, uint32_t service, const struct targe
     if (target->is_newer) {
         concern_advise(concern,
                        ADVICE(adopt, facts->state->services[service].name, target->points_to));
-    } else if (needs(target, "spec")) {
+    } else if (has_remedy(target, "spec")) {
         concern_advise(concern, ADVICE(spec_apply));
-    } else if (needs(target, "edit")) {
+    } else if (has_remedy(target, "edit")) {
         concern_say(concern->text, BY_HAND);
     } else {
-        advise(facts, service, needs(target, "adopt"),
-               needs(target, "repair") || target_points_elsewhere(target), concern);
+        advise_adopt_or_repair(facts, service, has_remedy(target, "adopt"),
+                               has_remedy(target, "repair") || target_points_elsewhere(target),
+                               concern);
     }
 }
 
@@ -69,25 +73,28 @@ void cure_step(const struct facts *facts, uint32_t service, const struct step *s
     if (facts->target != NULL && step->zone < spec->zone_count) {
         facts->target(facts->trouble_context, spec->name, spec->zones[step->zone].id, &target);
     }
-    /* The refusal says what stood against the step: the fence, or the records. A repair that
-     * Route 53 has refused would be refused again. */
+    /* Simply trying again is useless if the step was refused before its INTENT recorded a fence, or
+     * if Route 53 has refused a repair. The step's detail says whether the fence or the records
+     * were the obstacle. */
     bool was_hopeless = step->phase == STEP_REFUSED && !execution->cancelled &&
                         (step->fence_before[0] == '\0' || execution->kind == EXECUTION_REPAIR);
     bool adopts =
         step->phase == STEP_UNKNOWN || (was_hopeless && strstr(step->detail, "fence") != NULL);
     bool by_hand = was_hopeless && !adopts && step->zone != PLACE_OF_LATCH;
     if (target.result == TARGET_RIGHT || target.result == TARGET_FOREIGN) {
-        /* The leader has read the zone since. */
-        adopts = needs(&target, "adopt") || step->phase == STEP_UNKNOWN;
-        by_hand = needs(&target, "edit") || (by_hand && step->fence_before[0] != '\0');
+        /* The leader has read the zone since the step failed, so use that reading. */
+        adopts = has_remedy(&target, "adopt") || step->phase == STEP_UNKNOWN;
+        by_hand = has_remedy(&target, "edit") || (by_hand && step->fence_before[0] != '\0');
     }
-    /* A new zone has no fence yet. */
+    /* If the zone no longer exists, a person must make a new one. The new zone has no fence, so it
+     * needs an adoption. */
     adopts = adopts || (by_hand && strstr(step->detail, "NoSuchHostedZone") != NULL);
+    /* The detail may end with a part of the command that is advised below. Cut that part off. */
     const char *advice = strstr(step->detail, ": run noctuactl"); /* half of the command below */
     int length = (int)(advice != NULL ? (size_t)(advice - step->detail) : strlen(step->detail));
     concern_say(concern->text, "%s%.*s%s", length == 0 ? "" : ": ", length, step->detail,
                 by_hand ? BY_HAND ", then go on" : "");
-    advise(facts, service, adopts, true, concern);
+    advise_adopt_or_repair(facts, service, adopts, true, concern);
 }
 
 bool cure_find_elsewhere(const struct facts *facts, uint32_t service, struct target_facts *ret) {

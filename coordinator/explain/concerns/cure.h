@@ -1,4 +1,6 @@
-/* What puts a service's records and fences right. Each command is tried on the facts first. */
+/* Advice on how to put a service's DNS records and fences right. The concerns about targets and
+ * stopped moves use it. An adoption or a repair is first previewed against the current facts, so
+ * that people aren't told to type a command that would be refused. */
 #ifndef EXPLAIN_CONCERNS_CURE_H
 #define EXPLAIN_CONCERNS_CURE_H
 
@@ -9,11 +11,12 @@
 void cure_target(const struct facts *facts, uint32_t service, const struct target_facts *target,
                  struct concern *concern);
 
-/* The same for a step that was to write the active region's records, and has failed. */
+/* Like cure_target, but for a failed step that should have written the active region's records. */
 void cure_step(const struct facts *facts, uint32_t service, const struct step *step,
                struct concern *concern);
 
-/* The first zone whose records send users to another region. False: this node knows none. */
+/* Finds the first zone whose records send users to another region, or whose fence is newer than the
+ * group's epochs, and stores its reading in *ret. Returns false if this node knows no such zone. */
 bool cure_find_elsewhere(const struct facts *facts, uint32_t service, struct target_facts *ret);
 
 #endif

@@ -1,4 +1,6 @@
-/* The concerns of regions that fail in part. */
+/* The concerns about a region that answers, but fails many of its probes ("Regions that fail in
+ * part" in docs/internals/protocol.md). core/ counts the votes; this file says whether a move would
+ * help. rows.h describes how these functions are called. */
 #include "base/advice.h"
 #include "rows.h"
 #include "core/capacity.h"
@@ -7,7 +9,8 @@
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 
-/* The page tells whether another region is better, and the last node's word may be on its way. */
+/* The page says whether another region is better, and the last node's opinion on that may still be
+ * on its way. So the page waits this long. */
 #define ERRORS_PAGE_AFTER_MS 3000
 
 static bool is_standby(const struct state *state, uint32_t service, uint32_t region) {
@@ -15,7 +18,9 @@ static bool is_standby(const struct state *state, uint32_t service, uint32_t reg
            spec_may_serve(&state->spec, service, region);
 }
 
-static bool moves_by_errors(const struct state *state, uint32_t service) {
+/* Whether some node says that the active region has too many errors. A node only says so if the
+ * check has the key `errors`, which allows a move because of errors. */
+static bool errors_may_move_service(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool moves = false;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -24,8 +29,9 @@ static bool moves_by_errors(const struct state *state, uint32_t service) {
     return moves;
 }
 
-/* The region that automation would choose if it is better, else the first better one. */
-static uint32_t find_better(const struct facts *facts, uint32_t service) {
+/* Returns a standby that is better than the active region: the automatic choice if that qualifies,
+ * otherwise the first such standby. Returns NONE_INDEX if no standby is better. */
+static uint32_t find_better_standby(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     uint32_t chosen = preview_choose_target(facts, service);
     uint32_t better = NONE_INDEX;
@@ -38,16 +44,18 @@ static uint32_t find_better(const struct facts *facts, uint32_t service) {
     return better;
 }
 
-static void say_no_help(const struct facts *facts, uint32_t service, struct concern *concern) {
+/* Appends, for each standby, why a move there wouldn't help. */
+static void say_why_no_standby_helps(const struct facts *facts, uint32_t service,
+                                     struct concern *concern) {
     const struct state *state = facts->state;
     concern_say(concern->text, ", and moving won't help");
-    const char *before = ": ";
+    const char *separator = ": ";
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         if (!is_standby(state, service, r)) {
             continue;
         }
-        concern_say(concern->text, "%s", before);
-        before = "; ";
+        concern_say(concern->text, "%s", separator);
+        separator = "; ";
         uint64_t retry_ms = errors_retry_ms(state, service, r);
         char at[CLOCK_TEXT_SIZE];
         if (capacity_is_cold(state, service, r) && state->time_ms < retry_ms) {
@@ -62,7 +70,8 @@ static void say_no_help(const struct facts *facts, uint32_t service, struct conc
     }
 }
 
-/* Its alarm stays open until the active region is well, whatever windows come and go. */
+/* The alarm stays open until the active region is well again, even if confirm windows open and
+ * close in the meantime. */
 bool concern_errors(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -73,17 +82,18 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         concern->alarm = ALARM_NONE;
     }
     concern->page_after_ms = ERRORS_PAGE_AFTER_MS;
-    concern->hidden = errors_are_the_reason(state, service); /* the window's row says more */
+    /* If the errors have opened a confirm window, the concern about that window says more. */
+    concern->hidden = errors_are_the_reason(state, service);
     document_say_errors(facts, service, s->active, concern->text);
     concern_advise(concern, ADVICE(explain, s->name));
-    uint32_t to = find_better(facts, service);
+    uint32_t to = find_better_standby(facts, service);
     if (to == NONE_INDEX) {
-        say_no_help(facts, service, concern);
+        say_why_no_standby_helps(facts, service, concern);
     } else {
         const char *name = document_region_name(state, to);
         concern_say(concern->text, "; %s is %s", name,
                     capacity_is_cold(state, service, to) ? "a cold standby" : "clearly better");
-        if (!moves_by_errors(state, service) && !execution_is_moving(&s->execution)) {
+        if (!errors_may_move_service(state, service) && !execution_is_moving(&s->execution)) {
             concern_say(concern->text,
                         ", but errors move the service only if the check has `errors`");
             (void)outage_find_failover(facts, service, to, concern->command);

@@ -1,5 +1,7 @@
-/* The concerns about the group's nodes, and about what people have ordered: vetoes, pauses and
- * maintenance. */
+/* The concerns about the group itself (its quorum, clocks, certificates and observers), and about
+ * the overrides that people have ordered: vetoes, pauses and maintenance. rows.h describes how
+ * these functions are called. */
+#include <assert.h>
 #include <inttypes.h>
 
 #include "base/advice.h"
@@ -9,9 +11,11 @@
 #include "explain/outage.h"
 
 #define CERTIFICATE_DAYS 7
-#define CLOCKS_STEADY_MS 2000 /* a report that comes late makes a clock look wrong for a second */
+/* A report that arrives late makes a clock look wrong for a second, so the page waits this long. */
+#define CLOCKS_STEADY_MS 2000
 
-/* Appends the names of the nodes that this node doesn't see, behind `before`. */
+/* Appends `before` and the names of the nodes that this node doesn't see. Appends nothing if this
+ * node sees all nodes. */
 static void say_silent_nodes(const struct facts *facts, const char *before, char *text) {
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (!document_node_is_seen(facts, n)) {
@@ -63,8 +67,8 @@ bool concern_halted(const struct facts *facts, uint32_t group, struct concern *c
     return true;
 }
 
-static bool clocks_are(const struct facts *facts, enum clock_trouble trouble, const char *sentence,
-                       struct concern *concern) {
+static bool clocks_have_trouble(const struct facts *facts, enum clock_trouble trouble,
+                                const char *sentence, struct concern *concern) {
     if (document_clock_line(facts, concern->text, sizeof concern->text) != trouble) {
         return false;
     }
@@ -75,16 +79,17 @@ static bool clocks_are(const struct facts *facts, enum clock_trouble trouble, co
 
 bool concern_clocks_differ(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
-    return clocks_are(facts, CLOCKS_DIFFER, "Nothing moves by itself: the nodes' clocks differ.",
-                      concern);
+    return clocks_have_trouble(facts, CLOCKS_DIFFER,
+                               "Nothing moves by itself: the nodes' clocks differ.", concern);
 }
 
 bool concern_clock_wrong(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
-    return clocks_are(facts, CLOCKS_WRONG, "A node's clock is wrong.", concern);
+    return clocks_have_trouble(facts, CLOCKS_WRONG, "A node's clock is wrong.", concern);
 }
 
-/* The leader shows every node's; each node pages about its own. */
+/* The leader shows this concern for every node, but each node pages only about its own
+ * certificate. */
 bool concern_certificate(const struct facts *facts, uint32_t node, struct concern *concern) {
     const char *name = facts->state->nodes[node].name;
     const struct report *report = document_report(facts, node);
@@ -100,7 +105,7 @@ bool concern_certificate(const struct facts *facts, uint32_t node, struct concer
     return true;
 }
 
-/* The group has its quorum, and still could not vote an active region down. */
+/* The group has a quorum, but too few regions vote to declare an active region down. */
 bool concern_few_observers(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     if (document_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
@@ -116,68 +121,71 @@ bool concern_few_observers(const struct facts *facts, uint32_t group, struct con
 
 /* --- overrides --- */
 
-static bool is_in_force(const struct facts *facts, const struct override *held,
+static bool is_in_force(const struct facts *facts, const struct override *override,
                         enum override_kind kind) {
-    return held->kind == kind && (held->until_ms == 0 || facts->state->time_ms < held->until_ms);
+    return override->kind == kind &&
+           (override->until_ms == 0 || facts->state->time_ms < override->until_ms);
 }
 
-static bool is_forgotten(const struct facts *facts, const struct override *held) {
-    return facts->wall_ms > held->wall_ms + facts->page_after.pause_forgotten_ms;
+static bool is_forgotten(const struct facts *facts, const struct override *override) {
+    return facts->wall_ms > override->wall_ms + facts->page_after.pause_forgotten_ms;
 }
 
-/* "by alice until 04:10:00Z, \"bad deploy\"" */
-static void describe_override(const struct facts *facts, const struct override *held,
+/* Writes the concern's sentence and command, and a text such as: by alice until 04:10:00Z, "bad
+ * deploy" */
+static void describe_override(const struct facts *facts, const struct override *override,
                               struct concern *concern) {
-    bool of_all = held->service[0] == '\0';
-    bool of_region = held->region[0] != '\0';
+    bool of_all = override->service[0] == '\0';
+    bool of_region = override->region[0] != '\0';
     char until[CLOCK_TEXT_SIZE] = "it is taken back";
-    if (held->until_ms != 0) {
-        (void)document_clock_or_date(facts, held->until_ms, until);
+    if (override->until_ms != 0) {
+        (void)document_clock_or_date(facts, override->until_ms, until);
     }
-    concern->since_wall_ms = held->wall_ms;
-    concern_say(concern->text, "%s%s%s%sby %s until %s", held->region,
+    concern->since_wall_ms = override->wall_ms;
+    concern_say(concern->text, "%s%s%s%sby %s until %s", override->region,
                 of_region && of_all ? ", " : "", of_all ? "all services" : "",
-                of_region || of_all ? ": " : "", held->actor, until);
-    if (held->reason[0] != '\0') {
-        concern_say(concern->text, ", \"%s\"", held->reason);
+                of_region || of_all ? ": " : "", override->actor, until);
+    if (override->reason[0] != '\0') {
+        concern_say(concern->text, ", \"%s\"", override->reason);
     }
-    if (held->kind == OVERRIDE_MAINTENANCE) {
-        concern_advise(concern, ADVICE(unmaintenance, held->region, held->service));
-        concern_say(concern->sentence, "%s is in maintenance until %s.", held->region, until);
+    if (override->kind == OVERRIDE_MAINTENANCE) {
+        concern_advise(concern, ADVICE(unmaintenance, override->region, override->service));
+        concern_say(concern->sentence, "%s is in maintenance until %s.", override->region, until);
         return;
     }
-    bool is_veto = held->kind == OVERRIDE_VETO;
+    bool is_veto = override->kind == OVERRIDE_VETO;
     const char *end = is_veto ? (of_all ? advice_unveto_all : advice_unveto)
                               : (of_all ? advice_resume_all : advice_resume);
-    concern_advise(concern, ADVICE_ROW(end, held->service));
+    concern_advise(concern, ADVICE_ROW(end, override->service));
     concern_say(concern->sentence, "A %s holds every move of %s until %s.",
-                is_veto ? "veto" : "pause", of_all ? "all services" : held->service, until);
+                is_veto ? "veto" : "pause", of_all ? "all services" : override->service, until);
 }
 
-static bool override_holds(const struct facts *facts, uint32_t place, enum override_kind kind,
+static bool override_holds(const struct facts *facts, uint32_t index, enum override_kind kind,
                            struct concern *concern) {
-    const struct override *held = &facts->state->overrides[place];
-    if (!is_in_force(facts, held, kind)) {
+    assert(index < facts->state->override_count);
+    const struct override *override = &facts->state->overrides[index];
+    if (!is_in_force(facts, override, kind)) {
         return false;
     }
-    describe_override(facts, held, concern);
+    describe_override(facts, override, concern);
     return true;
 }
 
-bool concern_veto(const struct facts *facts, uint32_t place, struct concern *concern) {
-    return override_holds(facts, place, OVERRIDE_VETO, concern);
+bool concern_veto(const struct facts *facts, uint32_t index, struct concern *concern) {
+    return override_holds(facts, index, OVERRIDE_VETO, concern);
 }
 
-bool concern_pause(const struct facts *facts, uint32_t place, struct concern *concern) {
-    return !is_forgotten(facts, &facts->state->overrides[place]) &&
-           override_holds(facts, place, OVERRIDE_PAUSE, concern);
+bool concern_pause(const struct facts *facts, uint32_t index, struct concern *concern) {
+    return !is_forgotten(facts, &facts->state->overrides[index]) &&
+           override_holds(facts, index, OVERRIDE_PAUSE, concern);
 }
 
-bool concern_pause_forgotten(const struct facts *facts, uint32_t place, struct concern *concern) {
-    return is_forgotten(facts, &facts->state->overrides[place]) &&
-           override_holds(facts, place, OVERRIDE_PAUSE, concern);
+bool concern_pause_forgotten(const struct facts *facts, uint32_t index, struct concern *concern) {
+    return is_forgotten(facts, &facts->state->overrides[index]) &&
+           override_holds(facts, index, OVERRIDE_PAUSE, concern);
 }
 
-bool concern_maintenance(const struct facts *facts, uint32_t place, struct concern *concern) {
-    return override_holds(facts, place, OVERRIDE_MAINTENANCE, concern);
+bool concern_maintenance(const struct facts *facts, uint32_t index, struct concern *concern) {
+    return override_holds(facts, index, OVERRIDE_MAINTENANCE, concern);
 }

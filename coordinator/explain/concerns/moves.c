@@ -1,4 +1,6 @@
-/* The concerns about a service's open or last operation. */
+/* The concerns about a service's open or last operation: it is under way, one of its steps makes no
+ * progress, it has stopped, or it has left too little capacity. turns.c covers moves that wait for
+ * their destination or were given up. rows.h describes how these functions are called. */
 #include <inttypes.h>
 
 #include "base/advice.h"
@@ -12,21 +14,28 @@
 #include "explain/document_parts.h"
 #include "explain/ending.h"
 
-#define SYNC_LATE_MS 180000        /* for Route 53's proof: mostly there within 60 s */
-#define OTHERS_LATER_MS 10000      /* the leader tells first: only it knows why */
-#define MOVE_TOLD_AT_LEAST_MS 5000 /* a move may end before anybody looks */
+/* How long Route 53 may take to report that a change is in sync. It usually needs less than 60
+ * s. */
+#define SYNC_LATE_MS 180000
+/* Followers wait this much longer than the leader, because only the leader knows why a step
+ * waits. */
+#define OTHERS_LATER_MS 10000
+/* A move may end before anybody has looked, so its alarm stays open this long after the end. */
+#define MOVE_TOLD_AT_LEAST_MS 5000
 
+/* Returns the failing region that a failover leaves, or NONE_INDEX for any other operation. */
 static uint32_t region_left(const struct execution *execution) {
     return execution->kind == EXECUTION_FAILOVER ? execution->from : NONE_INDEX;
 }
 
 /* --- an operation that stopped --- */
 
-/* The step that holds up its open move until a person acts; while a cancel runs, only unknown steps
- * do. Of an ended move the first step that failed: the others needed it. */
+/* For an open operation, returns the step that holds it up until a person acts. While the operation
+ * is being cancelled, only a step with an unknown result does that. For an ended operation, returns
+ * the first step that failed, on which the later steps depended. Returns NULL if there is none. */
 static const struct step *find_failed_step(const struct execution *execution) {
     bool open = execution_is_open(execution);
-    /* The inspector tells what an automatic repair has left wrong. */
+    /* Automatic repairs are skipped: the inspector finds whatever they have left wrong. */
     for (uint32_t i = 0; !execution_is_own_repair(execution) && i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool refused =
@@ -38,7 +47,9 @@ static const struct step *find_failed_step(const struct execution *execution) {
     return NULL;
 }
 
-static bool has_stopped(const struct facts *facts, uint32_t service, struct concern *concern) {
+/* Whether the operation has stopped, or the service is half-moved. If so, fills in the concern. */
+static bool describe_if_stopped(const struct facts *facts, uint32_t service,
+                                struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const struct step *step = find_failed_step(execution);
@@ -70,16 +81,19 @@ static bool has_stopped(const struct facts *facts, uint32_t service, struct conc
 }
 
 bool concern_half_moved(const struct facts *facts, uint32_t service, struct concern *concern) {
-    return ending_left_half_moved(facts->state, service) && has_stopped(facts, service, concern);
+    return ending_left_half_moved(facts->state, service) &&
+           describe_if_stopped(facts, service, concern);
 }
 
 bool concern_stopped(const struct facts *facts, uint32_t service, struct concern *concern) {
-    return !ending_left_half_moved(facts->state, service) && has_stopped(facts, service, concern);
+    return !ending_left_half_moved(facts->state, service) &&
+           describe_if_stopped(facts, service, concern);
 }
 
 /* --- an operation that goes on --- */
 
-/* The records can't be written, and their traffic has left all the same. */
+/* Whether the waiting step writes a zone's records, while the latch has already moved the
+ * traffic. */
 static bool moved_by_latch(const struct service *s, const struct step *waiting) {
     const struct execution *execution = &s->execution;
     bool moved = false;
@@ -92,9 +106,9 @@ static bool moved_by_latch(const struct service *s, const struct step *waiting) 
            waiting->zone != PLACE_OF_LATCH;
 }
 
-static void say_why_it_waits(const struct facts *facts, const struct service *s,
-                             const struct step *step, const char *trouble,
-                             struct concern *concern) {
+static void say_why_step_waits(const struct facts *facts, const struct service *s,
+                               const struct step *step, const char *trouble,
+                               struct concern *concern) {
     const struct override *pause = state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL);
     const struct dns_answers answers =
         dns_find_facts(facts, (uint32_t)(s - facts->state->services)).answers;
@@ -118,7 +132,8 @@ static void say_why_it_waits(const struct facts *facts, const struct service *s,
     }
 }
 
-/* A forgotten pause holds the step, or its target does. */
+/* A step has made no progress for too long, either because of a forgotten pause or because of its
+ * target. */
 bool concern_step_waits(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct waiting_facts *waiting = &facts->waiting[service];
@@ -129,20 +144,22 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     const char *trouble = facts->trouble == NULL
                               ? ""
                               : facts->trouble(facts->trouble_context, s->name, waiting->step);
-    bool spreads = (step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING) &&
-                   step_zone(facts->state, service, waiting->step) != NULL && trouble[0] == '\0';
-    uint64_t limit_ms = spreads ? SYNC_LATE_MS : STEP_LATE_MS;
+    /* A zone has taken the request, and the change only has to reach the name servers. */
+    bool awaits_sync = (step->phase == STEP_ACCEPTED || step->phase == STEP_CLOSING) &&
+                       step_zone(facts->state, service, waiting->step) != NULL &&
+                       trouble[0] == '\0';
+    uint64_t limit_ms = awaits_sync ? SYNC_LATE_MS : STEP_LATE_MS;
     if (waiting->for_ms < limit_ms + (facts->leads ? 0 : OTHERS_LATER_MS)) {
         return false;
     }
     struct course course;
     bool is_move = course_judge(facts, service, &course);
     if (is_move && course_is_held(&course)) {
-        return false;
+        return false; /* the concerns in turns.c cover this case */
     }
     concern->region = region_left(&s->execution);
     concern->since_wall_ms = facts->wall_ms - waiting->for_ms;
-    say_why_it_waits(facts, s, step, trouble, concern);
+    say_why_step_waits(facts, s, step, trouble, concern);
     if (is_move) {
         concern_say(concern->text, ". %s", course.users);
     }

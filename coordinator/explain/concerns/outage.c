@@ -1,4 +1,7 @@
-/* The concerns of a service whose active region is down. Screens show one of them at a time. */
+/* The concerns about a service whose active region is down. explain/outage.h decides which stage
+ * the outage is in; this file chooses the alarm for each stage, and words it. Several of these
+ * concerns may hold at once to keep their alarms open, but screens show only one of them. rows.h
+ * describes how these functions are called. */
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
@@ -9,12 +12,15 @@
 #include "explain/document_parts.h"
 #include "explain/outage.h"
 
-/* Nodes notice an outage one after the other, and a leader may have died with the region. */
+/* How long the page DOWN waits. The nodes notice an outage one after the other, and the leader may
+ * have died with the region, so a decision takes some time even if all goes well. */
 #define DOWN_PAGE_AFTER_MS 30000
-#define OVERDUE_AFTER_MS 55000 /* invariant 30 allows a minute */
-#define DECISION_MS 5000
+/* When a move counts as overdue. Invariant 30 (docs/internals/protocol.md) demands a page within a
+ * minute. */
+#define OVERDUE_AFTER_MS 55000
+#define DECISION_MS 5000 /* the time allowed for a decision after `confirm` has passed */
 
-static const char *name_of(const struct facts *facts, const struct outage *outage) {
+static const char *outage_service_name(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
 }
 
@@ -22,13 +28,15 @@ static bool is_observed(const struct facts *facts, uint32_t service) {
     return facts->state->spec.services[service].mode == MODE_OBSERVE;
 }
 
-/* Mode observe has a row of its own, which pages nobody. */
-static bool judge_paged(const struct facts *facts, uint32_t service, struct outage *ret) {
+/* Like outage_judge, but returns false in mode observe. That mode has a row of its own, which pages
+ * nobody. */
+static bool find_pageable_outage(const struct facts *facts, uint32_t service, struct outage *ret) {
     return !is_observed(facts, service) && outage_judge(facts, service, ret);
 }
 
-/* Text and sentence both begin with the region. */
-static void begin(const struct facts *facts, const struct outage *outage, struct concern *concern) {
+/* Begins both the concern's text and its sentence by saying which region is down. */
+static void begin_outage_texts(const struct facts *facts, const struct outage *outage,
+                               struct concern *concern) {
     concern->region = outage->region;
     concern->since_wall_ms = outage->since_wall_ms;
     outage_say_down(facts, outage, concern->text);
@@ -36,14 +44,16 @@ static void begin(const struct facts *facts, const struct outage *outage, struct
     outage_say_down(facts, outage, concern->sentence);
     const struct service *s = &facts->state->services[outage->service];
     uint32_t users = course_users_region(s);
-    /* After a released step, a person may have changed the records. */
+    /* Name the users' region only during a move, or while the service is half-moved. At other times
+     * Noctua can't be sure: after a released step, a person may have changed the records. */
     if (users != outage->region && (execution_is_moving(&s->execution) || s->half_moved)) {
         concern_say(concern->sentence, ", and users are still in %s",
                     document_region_name(facts->state, users));
     }
 }
 
-/* Only a person may say which members are dead: the page asks, with the command to answer. */
+/* If the replica set has lost its majority, says so and returns true. Only a person may declare
+ * members dead, so the page asks whether they are, and gives the command that says yes. */
 static bool say_lost_majority(const struct facts *facts, const struct outage *outage,
                               struct concern *concern) {
     char line[CONCERN_TEXT_SIZE];
@@ -54,19 +64,22 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
     concern_take_line(concern, line);
     concern_say(concern->sentence,
                 ". %s does not move by itself: its replica set has no majority. The choices: %s",
-                name_of(facts, outage), ADVICE(explain, name_of(facts, outage)));
+                outage_service_name(facts, outage),
+                ADVICE(explain, outage_service_name(facts, outage)));
     return true;
 }
 
-/* Says why the service stays, and what moves it. False: nothing holds it. */
-static bool say_stays(const struct facts *facts, const struct outage *outage,
-                      struct concern *concern) {
-    const char *name = name_of(facts, outage);
+/* Says why the service doesn't move by itself, and which command would move it. Returns false, and
+ * says nothing, if nothing holds the move. */
+static bool say_why_service_stays(const struct facts *facts, const struct outage *outage,
+                                  struct concern *concern) {
+    const char *name = outage_service_name(facts, outage);
     char why[CONCERN_TEXT_SIZE] = "";
     if (!outage_say_why(facts, outage, why)) {
         return false;
     }
-    bool is_early = outage->stage == OUTAGE_CONFIRMING; /* the set may yet elect a primary */
+    /* While the confirm window runs, the replica set may still elect a primary by itself. */
+    bool is_early = outage->stage == OUTAGE_CONFIRMING;
     if (!is_early && say_lost_majority(facts, outage, concern)) {
         return true;
     }
@@ -85,7 +98,7 @@ static bool say_stays(const struct facts *facts, const struct outage *outage,
 
 static void say_approval(const struct facts *facts, const struct outage *outage,
                          struct concern *concern) {
-    const char *name = name_of(facts, outage);
+    const char *name = outage_service_name(facts, outage);
     const char *to =
         document_region_name(facts->state, preview_choose_target(facts, outage->service));
     concern_advise(concern, ADVICE(approve, name, to));
@@ -93,14 +106,16 @@ static void say_approval(const struct facts *facts, const struct outage *outage,
     concern_say(concern->sentence, ". %s moves when you approve: %s", name, concern->command);
 }
 
-/* Rounded up to whole seconds. */
+/* Returns the time that is left of the window, rounded up to whole seconds. */
 static uint64_t seconds_left_ms(uint64_t window_ms, uint64_t held_ms) {
     return held_ms < window_ms ? (window_ms - held_ms + 999) / 1000 * 1000 : 0;
 }
 
-/* Probes that hang may outlast `confirm`, and probes that are refused don't. Whoever wants to veto
- * the move needs the earlier time. */
-static void say_when(uint64_t soonest_ms, uint64_t latest_ms, char text[CONCERN_TEXT_SIZE]) {
+/* Appends when the move comes, as a range if necessary. Probes that hang may delay the decision
+ * beyond `confirm`, while probes that are refused don't. A person who wants to veto the move needs
+ * to know the earlier time. */
+static void say_when_move_comes(uint64_t soonest_ms, uint64_t latest_ms,
+                                char text[CONCERN_TEXT_SIZE]) {
     char soonest[DURATION_TEXT_SIZE];
     char latest[DURATION_TEXT_SIZE];
     (void)document_duration(soonest_ms, soonest);
@@ -116,9 +131,10 @@ static void say_when(uint64_t soonest_ms, uint64_t latest_ms, char text[CONCERN_
     }
 }
 
-/* Nothing holds the move: says when it comes, and how to stop it. */
-static void say_next(const struct facts *facts, const struct outage *outage,
-                     struct concern *concern) {
+/* For an outage in which nothing holds the move: says when the move or the request for approval
+ * comes, and how to stop or approve the move. */
+static void say_what_comes_next(const struct facts *facts, const struct outage *outage,
+                                struct concern *concern) {
     const struct service *s = &facts->state->services[outage->service];
     const struct spec_service *spec = &facts->state->spec.services[outage->service];
     const char *to =
@@ -134,8 +150,9 @@ static void say_next(const struct facts *facts, const struct outage *outage,
     }
     char next[CONCERN_TEXT_SIZE] = "";
     concern_say(next, "%s to %s ", asks ? "asks for approval to move" : "moves", to);
-    say_when(seconds_left_ms(confirm_ms, held_ms),
-             seconds_left_ms(pace_window_ms(facts->state, outage->service), held_ms), next);
+    say_when_move_comes(seconds_left_ms(confirm_ms, held_ms),
+                        seconds_left_ms(pace_window_ms(facts->state, outage->service), held_ms),
+                        next);
     concern_say(concern->text, "; the service %s", next);
     concern_advise(concern, ADVICE(explain, s->name));
     concern_say(concern->sentence, ". %s %s.", s->name, next);
@@ -146,15 +163,15 @@ static void say_next(const struct facts *facts, const struct outage *outage,
 
 void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern) {
-    begin(facts, outage, concern);
-    if (!say_stays(facts, outage, concern)) {
-        say_next(facts, outage, concern);
+    begin_outage_texts(facts, outage, concern);
+    if (!say_why_service_stays(facts, outage, concern)) {
+        say_what_comes_next(facts, outage, concern);
     }
 }
 
 bool concern_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
-    if (!judge_paged(facts, service, &outage) || outage.stage != OUTAGE_BLOCKED ||
+    if (!find_pageable_outage(facts, service, &outage) || outage.stage != OUTAGE_BLOCKED ||
         outage_is_declined(facts, &outage)) {
         return false;
     }
@@ -162,24 +179,25 @@ bool concern_blocked(const struct facts *facts, uint32_t service, struct concern
     return true;
 }
 
-/* The window should have ended by then, and a move or a note should have followed. */
+/* Returns the time after which the confirm window should have ended, and the leader should have
+ * committed either a move or a note on why there is none. */
 static uint64_t overdue_ms(const struct facts *facts, uint32_t service) {
     uint64_t end_ms = facts->state->spec.services[service].policy.confirm_ms + DECISION_MS;
     return end_ms > OVERDUE_AFTER_MS ? end_ms : OVERDUE_AFTER_MS;
 }
 
-/* After false alarms, or with slow probes, the window is longer than the spec's `confirm`. People
- * must then hear of the outage before the window ends. */
-static bool is_drawn_out(const struct facts *facts, const struct outage *outage) {
+/* Whether the open window may last longer than the spec's `confirm`, as it does after false alarms
+ * or with slow probes. People must then hear of the outage before the window ends. */
+static bool window_outlasts_confirm(const struct facts *facts, const struct outage *outage) {
     const struct spec_policy *policy = &facts->state->spec.services[outage->service].policy;
     return outage->stage == OUTAGE_CONFIRMING && outage->down_nodes != 0 &&
            pace_window_ms(facts->state, outage->service) > policy->confirm_ms;
 }
 
-/* Every outage that the group's own decision doesn't page about. */
+/* Pages about every outage for which the group's own decision raises no page. */
 bool concern_down(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
-    if (!judge_paged(facts, service, &outage)) {
+    if (!find_pageable_outage(facts, service, &outage)) {
         return false;
     }
     concern->told_once = outage_is_declined(facts, &outage);
@@ -187,9 +205,9 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
     if (concern->hidden && (outage.stage != OUTAGE_CONFIRMING || outage.down_nodes == 0)) {
         return false;
     }
-    /* The concern holds during a window, too, so that its stopwatch goes on while windows and the
-     * quorum come and go. */
-    bool is_usual = concern->hidden && !is_drawn_out(facts, &outage);
+    /* The concern also holds, hidden, during a confirm window. That keeps its stopwatch running
+     * while windows open and close, or the quorum comes and goes. */
+    bool is_usual = concern->hidden && !window_outlasts_confirm(facts, &outage);
     concern->page_after_ms = is_usual ? overdue_ms(facts, service) : DOWN_PAGE_AFTER_MS;
     concern_describe_outage(facts, &outage, concern);
     return true;
@@ -197,7 +215,7 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
 
 bool concern_approval(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
-    if (!judge_paged(facts, service, &outage) || outage.stage != OUTAGE_ASKS ||
+    if (!find_pageable_outage(facts, service, &outage) || outage.stage != OUTAGE_ASKS ||
         outage_is_declined(facts, &outage)) {
         return false;
     }
@@ -205,15 +223,16 @@ bool concern_approval(const struct facts *facts, uint32_t service, struct concer
     return true;
 }
 
-/* Its alarm stays open for as long as the window does. */
+/* The alarm stays open for as long as the confirm window is open. */
 bool concern_suspect(const struct facts *facts, uint32_t service, struct concern *concern) {
     struct outage outage;
-    if (!facts->state->services[service].suspect.open || !judge_paged(facts, service, &outage) ||
-        outage_is_declined(facts, &outage)) {
+    if (!facts->state->services[service].suspect.open ||
+        !find_pageable_outage(facts, service, &outage) || outage_is_declined(facts, &outage)) {
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING;
-    /* Among errors, runs of failures open one window after the other. `errors` is their page. */
+    /* In a region with errors, runs of failed probes open one window after the other. The alarm
+     * `errors` already pages about that region, so these windows don't. */
     if (!outage.of_errors && errors_are_seen(facts->state, service, outage.region)) {
         concern->alarm = ALARM_NONE;
     }

@@ -1,16 +1,18 @@
-/* The tests and texts behind the rows of concerns.c.
+/* The functions that the rows of the table in concerns.c name, and the helpers that they share.
  *
- * Each function judges one subject: a service, a run, an override or a node, by its place; the
- * group's place is 0. The concern arrives filled from its row. The function returns whether the
- * concern holds, writes its text and command, and may change what the row has said. */
+ * Each concern_test examines one subject: a service, a run, an override or a node. `index` is the
+ * subject's position in its array in the state, or 0 for the group. The caller has filled in the
+ * concern from its row. The function returns whether the concern holds, and writes the concern's
+ * text and command. It may also change what the row has set, such as the alarm. */
 #ifndef EXPLAIN_CONCERNS_ROWS_H
 #define EXPLAIN_CONCERNS_ROWS_H
 
 #include "explain/concerns.h"
 
-#define STEP_LATE_MS 30000 /* for the yes of a step's target */
+/* How long a step may wait for its target to accept a request before people are told. */
+#define STEP_LATE_MS 30000
 
-typedef bool concern_test(const struct facts *facts, uint32_t place, struct concern *concern);
+typedef bool concern_test(const struct facts *facts, uint32_t index, struct concern *concern);
 
 /* outage.c */
 concern_test concern_blocked, concern_down, concern_approval, concern_suspect, concern_observed;
@@ -34,30 +36,33 @@ concern_test concern_records_elsewhere, concern_records_repaired, concern_answer
 /* runs.c */
 concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_run_missed,
     concern_backup_missing;
-/* backups.c; the alarm of the row says what is bad */
+/* backups.c. Two rows share concern_backup_bad; the row's alarm says which problem is meant. */
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
 concern_test concern_no_primary, concern_writes_fail;
 
-/* Appends to one of a concern's texts; what doesn't fit is left out. */
+/* Appends to one of a concern's texts, and keeps that text on one line. Whatever doesn't fit is cut
+ * off. */
 void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* command: by ADVICE. */
+/* Sets the concern's command. Make `command` with the macro ADVICE (base/advice.h). */
 void concern_advise(struct concern *concern, const char *command);
 /* Appends "WORDS. PURPOSE: COMMAND" to the concern's sentence. */
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
-/* Takes text and command from a line that ends with its command: "epoch 8 stopped; noctuactl ...".
- */
+/* Splits a line that ends with a command, such as "epoch 8 stopped; noctuactl ...". Appends the
+ * first part to the concern's text, and makes the rest the concern's command. */
 void concern_take_line(struct concern *concern, const char *line);
 
-/* Text, sentence and command for an outage, whichever row it belongs to. */
+/* Writes the text, sentence and command for an outage. All rows about outages use these words, and
+ * so does `noctuactl explain`. */
 struct outage;
 void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern);
 
 /* Whether the leader has read each of the service's zones, and its replica set, in this epoch. */
 bool concern_targets_are_read(const struct facts *facts, uint32_t service);
-/* Whether the last reading of each zone, of the replica set and of the latch has succeeded. */
+/* Whether this node reads targets, and the last reading failed for none of the service's zones, its
+ * replica set and its latch. A target that hasn't been read yet counts as readable. */
 bool concern_targets_are_readable(const struct facts *facts, uint32_t service);
 
 #endif

@@ -1,4 +1,7 @@
-/* The concerns about runbooks. */
+/* The concerns about runbooks: a run waits for a person, has failed or is late, a scheduled run was
+ * missed, or no backup runbook has succeeded for too long. rows.h describes how these functions are
+ * called. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,9 +14,11 @@
 #include "explain/page.h"
 #include "explain/document_parts.h"
 
-/* Whoever has just started a run may be about to answer its question. */
+/* The page waits this long, because the person who has just started a run may be about to answer
+ * its question. */
 #define WAITS_PAGE_AFTER_MS 20000
-/* No command acknowledges a failure: it counts for so long, or until the runbook runs again. */
+/* No command acknowledges a failed run. So the concern lasts this long, or until a later run of the
+ * same runbook has ended. */
 #define FAILURE_COUNTS_MS 3600000
 
 #define NUMBER_SIZE 24
@@ -23,11 +28,12 @@ static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
     return text;
 }
 
-/* "restore, step 2 (approve): ", "restore, step 3 (run on n2): " */
-static const struct run_step *say_step(const struct state *state, const struct run *run,
-                                       struct concern *concern) {
-    uint32_t place = run->step < run->step_count ? run->step : run->step_count - 1;
-    const struct node *node = run_step_node(state, &run->steps[place]);
+/* Appends the run's current step, or its last step if the run is past the end, and returns that
+ * step. Examples: "restore, step 2 (approve): " and "restore, step 3 (run on n2): ". */
+static const struct run_step *say_run_step(const struct state *state, const struct run *run,
+                                           struct concern *concern) {
+    uint32_t index = run->step < run->step_count ? run->step : run->step_count - 1;
+    const struct node *node = run_step_node(state, &run->steps[index]);
     if (run_is_before_switch(run)) {
         concern_say(concern->text, "the %s to %s %s ", run->of_failover ? "failover" : "switchover",
                     run->to,
@@ -35,13 +41,14 @@ static const struct run_step *say_step(const struct state *state, const struct r
                     : run->of_failover ? "went on without"
                                        : "stopped at");
     }
-    concern_say(concern->text, "%s, step %" PRIu32 " (%s%s%s): ", run->runbook, place + 1,
-                run_step_kind_text(run->steps[place].what.kind), node == NULL ? "" : " on ",
+    concern_say(concern->text, "%s, step %" PRIu32 " (%s%s%s): ", run->runbook, index + 1,
+                run_step_kind_text(run->steps[index].what.kind), node == NULL ? "" : " on ",
                 node == NULL ? "" : node->name);
-    return &run->steps[place];
+    return &run->steps[index];
 }
 
-/* The node of a program under way is silent: only a person can know whether it is dead. */
+/* Whether the run's program was started on a node that has fallen silent. If so, fills in the
+ * concern, because only a person can know whether that node is dead. */
 static bool waits_for_node(const struct facts *facts, const struct run *run,
                            struct concern *concern) {
     const struct node *silent = run->phase == RUN_OPEN ? run_silent_node(facts->state, run) : NULL;
@@ -49,7 +56,7 @@ static bool waits_for_node(const struct facts *facts, const struct run *run,
     if (silent == NULL) {
         return false;
     }
-    const struct run_step *step = say_step(facts->state, run, concern);
+    const struct run_step *step = say_run_step(facts->state, run, concern);
     concern_say(concern->text, "%s is silent; the program may still run there", silent->name);
     concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
     concern->page_after_ms = WAITS_PAGE_AFTER_MS;
@@ -57,8 +64,9 @@ static bool waits_for_node(const struct facts *facts, const struct run *run,
     return true;
 }
 
-bool concern_run_waits(const struct facts *facts, uint32_t place, struct concern *concern) {
-    const struct run *run = &facts->state->runs[place];
+bool concern_run_waits(const struct facts *facts, uint32_t index, struct concern *concern) {
+    assert(index < facts->state->run_count);
+    const struct run *run = &facts->state->runs[index];
     char number[NUMBER_SIZE];
     char step[NUMBER_SIZE];
     char question[RUN_TEXT_SIZE];
@@ -66,7 +74,7 @@ bool concern_run_waits(const struct facts *facts, uint32_t place, struct concern
         return waits_for_node(facts, run, concern);
     }
     bool is_question = run->phase == RUN_OPEN;
-    const struct run_step *current = say_step(facts->state, run, concern);
+    const struct run_step *current = say_run_step(facts->state, run, concern);
     (void)run_step_text(run, run->step, question);
     concern_say(concern->text, "%.*s",
                 is_question ? (int)sizeof question : document_shown_length(facts, current),
@@ -84,6 +92,7 @@ bool concern_run_waits(const struct facts *facts, uint32_t place, struct concern
     return true;
 }
 
+/* Whether a later run of the same runbook has ended, with any result. */
 static bool has_run_again(const struct state *state, const struct run *run) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *other = &state->runs[i];
@@ -95,15 +104,15 @@ static bool has_run_again(const struct state *state, const struct run *run) {
     return false;
 }
 
-bool concern_run_failed(const struct facts *facts, uint32_t place, struct concern *concern) {
-    const struct run *run = &facts->state->runs[place];
+bool concern_run_failed(const struct facts *facts, uint32_t index, struct concern *concern) {
+    const struct run *run = &facts->state->runs[index];
     char number[NUMBER_SIZE];
     if (run->phase != RUN_STOPPED || run->step_count == 0 || concern->service == NONE_INDEX ||
         facts->wall_ms >= run->ended_wall_ms + FAILURE_COUNTS_MS ||
         has_run_again(facts->state, run) || run_gave_way(run)) {
         return false;
     }
-    const struct run_step *failed = say_step(facts->state, run, concern);
+    const struct run_step *failed = say_run_step(facts->state, run, concern);
     concern_say(concern->text, "%.*s%s", document_shown_length(facts, failed), failed->detail,
                 failed->detail[0] == '\0' ? "failed" : "");
     concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
@@ -112,7 +121,8 @@ bool concern_run_failed(const struct facts *facts, uint32_t place, struct concer
     return true;
 }
 
-/* The time by the clocks of a majority, which only the leader hears; 0: not known. */
+/* Returns the time on which a majority of the clocks agrees. Returns 0 if they don't agree, or if
+ * this node doesn't lead, since only the leader hears all clocks. */
 static uint64_t agreed_wall_ms(const struct facts *facts) {
     struct clocks clocks;
     if (facts->policy == NULL) {
@@ -122,8 +132,8 @@ static uint64_t agreed_wall_ms(const struct facts *facts) {
     return clocks.agree ? clocks.wall_ms : 0;
 }
 
-bool concern_run_late(const struct facts *facts, uint32_t place, struct concern *concern) {
-    const struct run *run = &facts->state->runs[place];
+bool concern_run_late(const struct facts *facts, uint32_t index, struct concern *concern) {
+    const struct run *run = &facts->state->runs[index];
     char number[NUMBER_SIZE];
     char expected[TEXT_DURATION_SIZE];
     if (!run_is_open(run) || concern->service == NONE_INDEX) {
@@ -157,7 +167,8 @@ bool concern_backup_missing(const struct facts *facts, uint32_t service, struct 
     return false;
 }
 
-/* Until the runbook runs again, by its schedule or by a person's command. */
+/* The concern lasts until the runbook runs again, either by its schedule or by a person's
+ * command. */
 bool concern_run_missed(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];

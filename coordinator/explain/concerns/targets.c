@@ -1,5 +1,8 @@
-/* The concerns about a service at rest: what the leader reads at its targets, and whether the next
- * outage would be noticed and handled. */
+/* The concerns about a service at rest: what the leader has read at the service's targets (zones,
+ * replica set and latch), and whether the next outage would be noticed and handled. cure.c chooses
+ * the commands that put a target right. rows.h describes how these functions are called. */
+#include <assert.h>
+
 #include "base/advice.h"
 #include "base/text.h"
 #include "core/repair.h"
@@ -10,32 +13,37 @@
 #include "explain/document_parts.h"
 #include "recent.h"
 
-#define ANSWERS_PAGE_AFTER_MS 30000 /* Route 53's checkers may need so long to turn */
-#define REPAIR_TOLD_MS 300000
+/* Route 53's health checkers may need this long to change their result. */
+#define ANSWERS_PAGE_AFTER_MS 30000
+#define REPAIR_TOLD_MS 300000 /* how long the alarm about an automatic repair stays open */
 #define UNWATCHED_PAGE_AFTER_MS 45000
 
-/* A service's zones, then its replica set if that has a fence. */
-static uint32_t count_places(const struct facts *facts, uint32_t service) {
+/* Counts the service's zones, plus its replica set if that has a fence. The latch is not counted.
+ * Returns 0 if this node reads no targets. */
+static uint32_t count_zones_and_set(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     return facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
 }
 
-/* Returns the zone's id; NULL for the replica set. The place behind all others is the latch's. */
-static const char *read_place(const struct facts *facts, uint32_t service, uint32_t place,
-                              struct target_facts *ret) {
+/* Gets the last reading of one target. `index` counts the zones first, then the replica set if it
+ * has a fence, and then the latch. Returns the zone's ID, NULL for the replica set, or
+ * LATCH_NAME. */
+static const char *read_target_at(const struct facts *facts, uint32_t service, uint32_t index,
+                                  struct target_facts *ret) {
+    assert(facts->target != NULL);
     const struct spec_service *spec = &facts->state->spec.services[service];
-    const char *zone = place < spec->zone_count               ? spec->zones[place].id
-                       : place < count_places(facts, service) ? NULL
-                                                              : LATCH_NAME;
+    const char *zone = index < spec->zone_count                      ? spec->zones[index].id
+                       : index < count_zones_and_set(facts, service) ? NULL
+                                                                     : LATCH_NAME;
     facts->target(facts->trouble_context, spec->name, zone, ret);
     return zone;
 }
 
 bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
     bool all = facts->target != NULL;
-    for (uint32_t place = 0; all && place < count_places(facts, service); place++) {
+    for (uint32_t index = 0; all && index < count_zones_and_set(facts, service); index++) {
         struct target_facts target;
-        (void)read_place(facts, service, place, &target);
+        (void)read_target_at(facts, service, index, &target);
         all = target.result != TARGET_NOT_READ;
     }
     return all;
@@ -43,17 +51,18 @@ bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
 
 bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
     uint32_t count =
-        count_places(facts, service) + spec_has_latch(&facts->state->spec.services[service]);
+        count_zones_and_set(facts, service) + spec_has_latch(&facts->state->spec.services[service]);
     bool all = facts->target != NULL;
-    for (uint32_t place = 0; all && place < count; place++) {
+    for (uint32_t index = 0; all && index < count; index++) {
         struct target_facts target;
-        (void)read_place(facts, service, place, &target);
+        (void)read_target_at(facts, service, index, &target);
         all = target.result != TARGET_UNREADABLE;
     }
     return all;
 }
 
-/* Whoever wrote `foreign_change: repair` doesn't expect this page. */
+/* A person who has set `foreign_change: repair` doesn't expect this page, so say why Noctua doesn't
+ * repair the records itself. */
 static void say_why_not_repaired(const struct state *state, uint32_t service,
                                  const struct target_facts *target, struct concern *concern) {
     const char *why;
@@ -77,7 +86,7 @@ bool concern_records_elsewhere(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Whatever changed the records will do so again, so each repair is news. */
+/* Whatever changed the records will probably do so again, so each repair pages anew. */
 bool concern_records_repaired(const struct facts *facts, uint32_t service,
                               struct concern *concern) {
     const struct service *s = &facts->state->services[service];
@@ -87,6 +96,7 @@ bool concern_records_repaired(const struct facts *facts, uint32_t service,
         !is_recent(facts, repairs->wall_ms, REPAIR_TOLD_MS)) {
         return false;
     }
+    /* Count the repairs in the hour that ends with the newest repair. */
     for (uint32_t i = 0; i < REPAIR_MAX; i++) {
         count += repairs->time_ms[i] != 0 &&
                  repairs->time_ms[i] + REPAIR_WINDOW_MS > repairs->time_ms[0];
@@ -101,7 +111,8 @@ bool concern_records_repaired(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* The records name the active region, or haven't been read yet, and Route 53 answers otherwise. */
+/* Route 53's name servers answer with another region, although the records name the active region
+ * or haven't been read yet. */
 bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct service *s = &facts->state->services[service];
@@ -133,15 +144,15 @@ static void describe_target(const struct facts *facts, uint32_t service, const c
 
 bool concern_foreign_change(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    uint32_t count = count_places(facts, service);
+    uint32_t count = count_zones_and_set(facts, service);
     bool has_latch = facts->target != NULL && spec_has_latch(spec);
-    for (uint32_t place = 0; place < count + has_latch; place++) {
+    for (uint32_t index = 0; index < count + has_latch; index++) {
         struct target_facts target;
-        const char *zone = read_place(facts, service, place, &target);
+        const char *zone = read_target_at(facts, service, index, &target);
         if (target.result == TARGET_FOREIGN && !target.is_fenced) {
-            /* RECORDS ELSEWHERE shows the same line. */
+            /* Hide the concern if RECORDS ELSEWHERE shows the same line. */
             concern->hidden =
-                place < spec->zone_count && (target_points_elsewhere(&target) || target.is_newer);
+                index < spec->zone_count && (target_points_elsewhere(&target) || target.is_newer);
             describe_target(facts, service, zone, &target, concern);
             return true;
         }
@@ -150,9 +161,9 @@ bool concern_foreign_change(const struct facts *facts, uint32_t service, struct 
 }
 
 bool concern_immovable(const struct facts *facts, uint32_t service, struct concern *concern) {
-    for (uint32_t place = 0; place < count_places(facts, service); place++) {
+    for (uint32_t index = 0; index < count_zones_and_set(facts, service); index++) {
         struct target_facts target;
-        const char *zone = read_place(facts, service, place, &target);
+        const char *zone = read_target_at(facts, service, index, &target);
         if (target.result == TARGET_IMMOVABLE) {
             describe_target(facts, service, zone, &target, concern);
             return true;
@@ -161,7 +172,8 @@ bool concern_immovable(const struct facts *facts, uint32_t service, struct conce
     return false;
 }
 
-/* A person or an election moved the primary. Priorities may bring it back, so the page waits. */
+/* A person or an election has moved the primary out of the active region. The members' priorities
+ * may bring it back, so the page waits. */
 bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
                                struct concern *concern) {
     const struct state *state = facts->state;
@@ -221,7 +233,8 @@ bool concern_unwatched(const struct facts *facts, uint32_t service, struct conce
     return true;
 }
 
-/* After a failback, say: the next outage would need Route 53's control plane. */
+/* The service is at home, but its latch isn't armed, for example after a failback. The next
+ * failover would then depend on Route 53's control plane. */
 bool concern_unprepared(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -235,7 +248,7 @@ bool concern_unprepared(const struct facts *facts, uint32_t service, struct conc
 }
 
 /* A leader reads the targets within seconds of its election and of each move. Until then `ready`
- * can't pass, though nothing is wrong. */
+ * can't pass even if nothing is wrong, so this concern waits for those readings. */
 bool concern_not_ready(const struct facts *facts, uint32_t service, struct concern *concern) {
     char why[REASON_SIZE];
     if (facts->policy == NULL || !document_should_be_ready(facts, service) ||

@@ -1,4 +1,6 @@
-/* The concerns about a move that waits or was given up, and about what it may have left behind. */
+/* The concerns about a move that waits, a move that Noctua gave up (ended, undid or redirected),
+ * and a data store that such a move may have left writable. The words come from explain/course.h
+ * and explain/ending.h. rows.h describes how these functions are called. */
 #include <inttypes.h>
 
 #include "base/advice.h"
@@ -11,8 +13,11 @@
 #include "explain/outage.h"
 #include "recent.h"
 
-#define GATE_PAGE_AFTER_MS 5000 /* a replica set that elects closes a gate for a moment */
-#define TURN_TOLD_MS 300000     /* no command acknowledges it, and it may be over in a second */
+/* An election in a replica set closes a gate for a moment, so the page waits this long. */
+#define GATE_PAGE_AFTER_MS 5000
+/* How long the alarm about a move that Noctua gave up stays open. No command acknowledges the
+ * alarm, and the undo or redirection itself may be over in a second. */
+#define TURN_TOLD_MS 300000
 
 /* --- a move that waits --- */
 
@@ -31,8 +36,8 @@ static void describe_wait(const struct facts *facts, uint32_t service, const str
     concern_end_sentence(concern, words, course->purpose);
 }
 
-static bool waits_for(const struct facts *facts, uint32_t service, enum course_wait wait,
-                      struct concern *concern) {
+static bool move_waits_for(const struct facts *facts, uint32_t service, enum course_wait wait,
+                           struct concern *concern) {
     struct course course;
     if (!course_judge(facts, service, &course) || course.wait != wait) {
         return false;
@@ -43,14 +48,17 @@ static bool waits_for(const struct facts *facts, uint32_t service, enum course_w
 
 bool concern_turn_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
     concern->page_after_ms = GATE_PAGE_AFTER_MS;
-    return waits_for(facts, service, COURSE_GATE, concern);
+    return move_waits_for(facts, service, COURSE_GATE, concern);
 }
 
 bool concern_turn_approval(const struct facts *facts, uint32_t service, struct concern *concern) {
-    return waits_for(facts, service, COURSE_APPROVAL, concern);
+    return move_waits_for(facts, service, COURSE_APPROVAL, concern);
 }
 
-/* The destination is in trouble, or the move has made no progress for a minute (invariant 30). */
+/* Whether the move's destination is in trouble, or the move has made no progress for a minute.
+ * Invariant 30 (docs/internals/protocol.md) demands a page for such a move. `has_switched` selects
+ * moves after their switch, or before it. A stalled move is left to concern_step_waits if that
+ * concern holds. */
 static bool move_waits(const struct facts *facts, uint32_t service, bool has_switched,
                        struct concern *concern) {
     uint64_t stalled_ms = facts->waiting[service].stalled_ms;
@@ -58,12 +66,13 @@ static bool move_waits(const struct facts *facts, uint32_t service, bool has_swi
     if (!course_judge(facts, service, &course) || course.has_switched != has_switched) {
         return false;
     }
-    struct concern of_step = {0};
+    struct concern step_concern = {0};
     if (!course_is_held(&course) &&
-        (stalled_ms < COURSE_STALLED_MS || concern_step_waits(facts, service, &of_step))) {
+        (stalled_ms < COURSE_STALLED_MS || concern_step_waits(facts, service, &step_concern))) {
         return false;
     }
-    concern->hidden = course.wait >= COURSE_GATE; /* the rows above say the same */
+    /* For a gate or a missing approval, BLOCKED or WAITS FOR APPROVAL shows the same text. */
+    concern->hidden = course.wait >= COURSE_GATE;
     concern->since_wall_ms = course_is_held(&course) ? 0 : facts->wall_ms - stalled_ms;
     describe_wait(facts, service, &course, concern);
     return true;
@@ -79,8 +88,8 @@ bool concern_records_wait(const struct facts *facts, uint32_t service, struct co
 
 /* --- a move that Noctua gave up --- */
 
-/* A move that began by a clock that was ahead seems to have taken no time. Then only the event of
- * its end has the time of the end. */
+/* Returns when the move ended. If the move began on a leader whose clock was ahead, it seems to
+ * have taken no time. In that case only the event of its end has the right time. */
 static uint64_t ended_wall_ms(const struct state *state, const struct move *move) {
     for (uint64_t number = state->event_count; move->took_ms == 0; number--) {
         const struct event *event = document_find_event(state, number);
@@ -94,6 +103,8 @@ static uint64_t ended_wall_ms(const struct state *state, const struct move *move
     return move->wall_ms + move->took_ms;
 }
 
+/* Finds the service's newest move that Noctua gave up within the last TURN_TOLD_MS. If there is
+ * none, the result's kind is ENDING_NONE. */
 static struct ending find_recent_turn(const struct facts *facts, const char *service) {
     const struct state *state = facts->state;
     for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
@@ -122,7 +133,9 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
     if (course_judge(facts, service, &course)) {
         concern_say(concern->text, ". Epoch %" PRIu64 " is under way: ", s->execution.epoch);
         course_say(&course, concern->text);
-    } else if (!s->half_moved) { /* else the records are a guess, and another row pages */
+    } else if (!s->half_moved) {
+        /* Say where the users are only if the service isn't half-moved. If it is, the records are
+         * only a guess, and HALF MOVED pages about that. */
         concern_say(concern->text, ". ");
         course_say_users(state, service, concern->text);
         if (!execution_is_open(&s->execution) && s->execution.epoch > ending.move->epoch) {
@@ -150,8 +163,10 @@ bool concern_move_redirected(const struct facts *facts, uint32_t service, struct
 
 /* --- a store that `before_switch` may have left writable --- */
 
-/* A move to the active region runs the runbook, and puts the rest right as well. */
-static void advise_move_home(const struct facts *facts, uint32_t service, struct concern *concern) {
+/* Advises a move to the active region. Such a move runs `before_switch`, and also brings the other
+ * parts of a half-moved service back. */
+static void advise_move_to_active(const struct facts *facts, uint32_t service,
+                                  struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     struct move_preview move;
     if (preview_move(facts, service, EXECUTION_SWITCHOVER, s->active, 0, &move) == CORE_OK &&
@@ -180,7 +195,7 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
                 other, active, runbook, other, active);
     if (s->half_moved) {
         concern_say(concern->text, "; a move to %s runs it", active);
-        advise_move_home(facts, service, concern);
+        advise_move_to_active(facts, service, concern);
     } else {
         concern_advise(concern, ADVICE(run, s->name, runbook));
     }

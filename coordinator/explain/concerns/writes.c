@@ -1,17 +1,19 @@
-/* Replica sets that take no writes, although no region is voted down for that. */
+/* The concerns about a replica set that takes no writes, although no region is voted down for that:
+ * the set has no primary, or its primary finishes no write. rows.h describes how these functions
+ * are called. */
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
 
-/* An election has ended by then, and each node has tried a newly elected primary. */
+/* The page waits this long, so that an election can end and each node can try the new primary. */
 #define PAGE_AFTER_MS 15000
 
-/* A node that can't log in, or hasn't asked yet, sees no primary either, but its check doesn't
- * fail.
- */
-static bool is_missed_by_a_check(const struct facts *facts, uint32_t service) {
+/* Whether some node sees the active region degraded or down; always false on a follower. This shows
+ * that the primary is really missing: a node that can't log in, or hasn't asked yet, sees no
+ * primary either, but its check doesn't fail. */
+static bool some_node_sees_check_fail(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     bool is_missed = false;
@@ -22,14 +24,15 @@ static bool is_missed_by_a_check(const struct facts *facts, uint32_t service) {
     return is_missed;
 }
 
-/* With `steer: none` the check `mongo` casts no vote, so no outage pages for it. */
+/* With `steer: none`, the check `mongo` never votes a region down. A missing primary therefore
+ * causes no outage and no page about one, and needs this concern. */
 bool concern_no_primary(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
     struct mongo_view view;
     if (state->feature_level < 4 || !spec->mongo.used || spec_promotes(&spec->mongo) ||
-        !service_is_managed(s) || !is_missed_by_a_check(facts, service)) {
+        !service_is_managed(s) || !some_node_sees_check_fail(facts, service)) {
         return false;
     }
     document_view_set(facts, service, &view);
@@ -47,14 +50,16 @@ bool concern_no_primary(const struct facts *facts, uint32_t service, struct conc
     return true;
 }
 
-static bool would_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
-                       uint32_t to) {
+static bool move_would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
+                            uint32_t to) {
     struct move_preview move;
     return preview_move(facts, service, kind, to, 0, &move) == CORE_OK && move.failing == 0;
 }
 
-static void advise_move(const struct facts *facts, uint32_t service, uint32_t primary_region,
-                        struct concern *concern) {
+/* Adds the advice to fail over, if a failover would promote a member in another region than the
+ * primary's and would pass its gates. */
+static void advise_failover(const struct facts *facts, uint32_t service, uint32_t primary_region,
+                            struct concern *concern) {
     const char *name = facts->state->services[service].name;
     uint32_t to = preview_choose_target(facts, service);
     if (to == NONE_INDEX || to == primary_region ||
@@ -62,15 +67,16 @@ static void advise_move(const struct facts *facts, uint32_t service, uint32_t pr
         return;
     }
     const char *region = document_region_name(facts->state, to);
-    /* A switchover would wait for this primary to step down, which it may be unable to do. */
-    if (would_move(facts, service, EXECUTION_FAILOVER, to)) {
+    /* Don't advise a switchover: it would wait for the primary to step down, which this primary may
+     * be unable to do. */
+    if (move_would_pass(facts, service, EXECUTION_FAILOVER, to)) {
         concern_say(concern->text, ", or move the service");
         concern_advise(concern, ADVICE(failover, name, region, "", ""));
     }
 }
 
-/* A primary that answers and finishes no write. The set elects nobody for that, and a health URL
- * may pass: only the nodes' `write_check` shows it. */
+/* The primary answers, but finishes no write. The replica set holds no election for that, and a
+ * health URL may still pass, so only the nodes' `write_check` reveals the problem. */
 bool concern_writes_fail(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
@@ -99,7 +105,7 @@ bool concern_writes_fail(const struct facts *facts, uint32_t service, struct con
         concern_say(concern->text, "Too few members acknowledge writes: look at the secondaries");
     } else {
         concern_say(concern->text, "Stop that mongod, so that the set elects another");
-        advise_move(facts, service, primary->region, concern);
+        advise_failover(facts, service, primary->region, concern);
     }
     return true;
 }

@@ -1,5 +1,9 @@
+/* Describes a service's capacity for `status`, `plan` and `ready` (see capacity.h), and finds out
+ * whether the active region runs fewer copies than its move wanted. Only the leader reads the
+ * numbers of copies; core/capacity.h says how many are wanted. */
 #include "capacity.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,8 +13,8 @@
 #include "base/text.h"
 #include "core/capacity.h"
 
-/* For so long after a move, an autoscaler that could run more is expected to keep the move's
- * number. */
+/* For this long after a move, an autoscaler that could run enough copies is expected to keep the
+ * number that the move asked for. Afterwards it may follow the load. */
 #define FLOOR_WATCHED_MS (UINT64_C(24) * 3600 * 1000)
 
 struct copies_facts document_read_copies(const struct facts *facts, uint32_t service,
@@ -36,8 +40,8 @@ json_t *document_copies_then(const struct facts *facts, uint32_t service, enum s
     return document_format("%" PRIu32, copies);
 }
 
-/* What stands in the way of a raise comes first. */
-static json_t *trouble_of(const struct copies_facts *copies) {
+/* Returns the obstacle to a raise, followed by what a person should check before a raise. */
+static json_t *copies_trouble(const struct copies_facts *copies) {
     if (copies->caution == NULL) {
         return document_text(copies->words);
     }
@@ -45,8 +49,8 @@ static json_t *trouble_of(const struct copies_facts *copies) {
                            copies->caution);
 }
 
-static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t capacity,
-                          uint32_t region) {
+static json_t *capacity_region_row(const struct facts *facts, uint32_t service, uint32_t capacity,
+                                   uint32_t region) {
     struct copies_facts copies = document_read_copies(facts, service, capacity, region);
     json_t *row = json_object();
     document_set(row, "region", document_region(facts->state, region));
@@ -56,7 +60,7 @@ static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t 
                  copies.known && !copies.lacks_ready ? document_number(copies.ready) : NULL);
     document_set(row, "read_ms_ago",
                  copies.read_ms == 0 ? NULL : document_number(facts->now_ms - copies.read_ms));
-    document_set(row, "trouble", trouble_of(&copies));
+    document_set(row, "trouble", copies_trouble(&copies));
     return row;
 }
 
@@ -75,7 +79,7 @@ json_t *document_capacities(const struct facts *facts, uint32_t service) {
         json_t *regions = json_array();
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             if (spec_may_serve(&state->spec, service, r)) {
-                document_append(regions, region_row(facts, service, c, r));
+                document_append(regions, capacity_region_row(facts, service, c, r));
             }
         }
         document_set(row, "name", document_text(capacity->name));
@@ -92,6 +96,7 @@ json_t *document_capacities(const struct facts *facts, uint32_t service) {
 
 struct copies_line document_copies_line(const struct facts *facts, uint32_t service,
                                         uint32_t capacity, uint32_t region) {
+    assert(capacity < facts->state->spec.services[service].capacity_count);
     const struct state *state = facts->state;
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
     const char *name = document_region_name(state, region);
@@ -126,8 +131,9 @@ struct copies_line document_copies_line(const struct facts *facts, uint32_t serv
     return line;
 }
 
-/* Users were sent to a cold standby that no majority of the nodes has seen alive since the move was
- * decided. A later outage there is another matter. */
+/* Whether users were sent to a cold standby that no majority of the nodes has seen alive since the
+ * move was decided. A standby that came up and failed later doesn't count: that is an ordinary
+ * outage. */
 static bool has_not_warmed_up(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -142,7 +148,8 @@ static bool has_not_warmed_up(const struct state *state, uint32_t service) {
     return witnesses * 2 <= state->node_count && !votes_say_alive(state, service, s->active);
 }
 
-/* The step of the open or last execution that raises the capacity in the active region. */
+/* Returns the step of the open or last execution that raises this capacity in the active region, or
+ * NONE_INDEX if there is no such step. */
 static uint32_t find_raising_step(const struct state *state, uint32_t service, uint32_t capacity) {
     const struct service *s = &state->services[service];
     for (uint32_t i = 0; i < s->execution.step_count && s->execution.to == s->active; i++) {
@@ -153,14 +160,15 @@ static uint32_t find_raising_step(const struct state *state, uint32_t service, u
     return NONE_INDEX;
 }
 
-/* The copies that the move wanted have never all come. The spec may want fewer by now. */
-static bool is_unmet(const struct facts *facts, uint32_t service, uint32_t capacity,
-                     const struct raise *raise, char why[REASON_SIZE]) {
+/* Whether the copies that the move wanted have never all become ready. If the spec wants fewer
+ * copies by now, that lower number is enough. If the result is true, `why` gets the reason. */
+static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t capacity,
+                           const struct raise *raise, char why[REASON_SIZE]) {
     const struct service *s = &facts->state->services[service];
     struct copies_facts copies = document_read_copies(facts, service, capacity, s->active);
     uint32_t wanted = capacity_wanted(facts->state, service, capacity);
-    uint32_t place = find_raising_step(facts->state, service, capacity);
-    const struct step *step = place == NONE_INDEX ? NULL : &s->execution.steps[place];
+    uint32_t step_index = find_raising_step(facts->state, service, capacity);
+    const struct step *step = step_index == NONE_INDEX ? NULL : &s->execution.steps[step_index];
     bool is_open = step != NULL && !step_is_ended(step->phase);
     bool is_unread = copies.known ? copies.lacks_ready : copies.read_ms == 0;
     wanted = wanted < raise->unmet[capacity] ? wanted : raise->unmet[capacity];
@@ -168,17 +176,19 @@ static bool is_unmet(const struct facts *facts, uint32_t service, uint32_t capac
         return false;
     }
     if (is_open && facts->trouble != NULL) {
-        (void)text_copy(why, REASON_SIZE, facts->trouble(facts->trouble_context, s->name, place));
+        (void)text_copy(why, REASON_SIZE,
+                        facts->trouble(facts->trouble_context, s->name, step_index));
     } else {
         (void)text_copy(why, REASON_SIZE, step != NULL ? step->detail : copies.words);
     }
     return true;
 }
 
-/* The copies came, and somebody has asked for fewer since. Only a reading from after the raise
- * counts. The tenth that a peak has to spare may go: a deployment restores the usual number. */
-static bool is_set_back(const struct facts *facts, uint32_t service, uint32_t capacity,
-                        const struct raise *raise, char why[REASON_SIZE]) {
+/* Whether somebody has lowered the number of copies since the move raised it. If so, `why` says
+ * who. Only a reading from after the raise counts. Losing the 10 % that are added to the peak is
+ * tolerated, because a deployment restores the usual number. */
+static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint32_t capacity,
+                               const struct raise *raise, char why[REASON_SIZE]) {
     const struct state *state = facts->state;
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
     struct copies_facts copies =
@@ -207,8 +217,8 @@ bool document_short_of_capacity(const struct facts *facts, uint32_t service, cha
     const struct raise raise = capacity_last_raise(state, service);
     char why[REASON_SIZE];
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
-        if (is_unmet(facts, service, c, &raise, why) ||
-            is_set_back(facts, service, c, &raise, why)) {
+        if (raise_is_unmet(facts, service, c, &raise, why) ||
+            raise_was_set_back(facts, service, c, &raise, why)) {
             (void)snprintf(text, size, "%s has too little of %s%s%.150s; %s",
                            document_region_name(state, s->active), spec->capacity[c].name,
                            why[0] == '\0' ? "" : ": ", why, ADVICE(capacity, s->name));
@@ -223,8 +233,9 @@ bool document_short_of_capacity(const struct facts *facts, uint32_t service, cha
     return false;
 }
 
-/* The copies that a step of the run will find: earlier steps may raise their number. */
-static uint32_t count_at_step(const struct run *run, uint32_t step, uint32_t copies) {
+/* Returns how many copies the run will find at `step`, if there are `copies` at its start. Earlier
+ * `scale` steps of the run may raise the number. */
+static uint32_t copies_at_step(const struct run *run, uint32_t step, uint32_t copies) {
     for (uint32_t i = 0; i < step; i++) {
         const struct spec_run_step *earlier = &run->steps[i].what;
         if (earlier->kind == RUN_SCALE && text_equal(earlier->text, run->steps[step].what.text) &&
@@ -247,11 +258,12 @@ bool document_append_restart_warnings(const struct facts *facts, const struct ru
         }
         uint32_t capacity = spec_find_capacity(&state->spec.services[service], step->text);
         struct copies_facts copies = document_read_copies(facts, service, capacity, region);
-        /* A move raises a standby before a runbook works there. */
+        /* If the region is a standby, a move will have raised its copies before the runbook runs
+         * there. */
         uint32_t raised = region == state->services[service].active
                               ? 0
                               : capacity_wanted(state, service, capacity);
-        uint32_t count = count_at_step(run, i, copies.asked > raised ? copies.asked : raised);
+        uint32_t count = copies_at_step(run, i, copies.asked > raised ? copies.asked : raised);
         const char *refusal = restart_refusal(&copies.restart, count, step->outage);
         if (refusal != NULL) {
             document_append(warnings,

@@ -1,3 +1,5 @@
+/* Reads the nodes' reports to say which check of a region fails, and which checks a node can't make
+ * at all. See checks.h. */
 #include "checks.h"
 
 #include <string.h>
@@ -6,10 +8,12 @@
 #include "recent.h"
 #include "yaml/mongo_uri.h"
 
-/* Until then nodes may not have applied a spec, or made the first probe of its checks. */
+/* For this long after a new spec, nodes may not have applied it yet, or may not have made the first
+ * probe of its checks. */
 #define SPEC_IS_NEW_MS 10000
 
-/* Codes of probe/result.h that mean: the check gives no result until somebody acts. */
+/* The codes of probe/result.h that mean that a check gives no result until a person acts. If the
+ * code is about a file, the file's name is put before the words. */
 static const struct reason {
     const char *code, *words; /* behind the name of the file, if it is about one */
 } reasons[] = {
@@ -31,7 +35,7 @@ static const struct reason {
     {"auth", "the server refuses the credentials, or they lack rights"},
 };
 
-static const struct reason *reason_of(const char *code) {
+static const struct reason *find_reason_by_code(const char *code) {
     for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
         if (text_equal(reasons[i].code, code)) {
             return &reasons[i];
@@ -40,9 +44,10 @@ static const struct reason *reason_of(const char *code) {
     return NULL;
 }
 
-/* The node's opinion of the region under the current spec; NULL: it has none. */
-static const struct report_opinion *opinion_of(const struct facts *facts, uint32_t node,
-                                               uint32_t service, uint32_t region) {
+/* Returns the node's opinion of the region, or NULL if this node has no report of that node under
+ * the current spec. */
+static const struct report_opinion *reported_opinion(const struct facts *facts, uint32_t node,
+                                                     uint32_t service, uint32_t region) {
     const struct report *report = document_report(facts, node);
     bool usable = report != NULL && report->spec_index == facts->state->spec_index;
     return usable ? &report->opinions[service][region] : NULL;
@@ -53,14 +58,14 @@ const struct report_opinion *document_worst_opinion(const struct facts *facts, u
     const struct report_opinion *worst = NULL;
     const struct report_opinion *unmade = NULL;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report_opinion *opinion = opinion_of(facts, n, service, region);
+        const struct report_opinion *opinion = reported_opinion(facts, n, service, region);
         if (opinion == NULL || opinion->worst_check[0] == '\0') {
             continue;
         }
         if (opinion->failing_ms > 0 && (worst == NULL || opinion->failing_ms > worst->failing_ms)) {
             worst = opinion;
         }
-        unmade = reason_of(opinion->worst_code) != NULL ? opinion : unmade;
+        unmade = find_reason_by_code(opinion->worst_code) != NULL ? opinion : unmade;
     }
     return worst != NULL ? worst : unmade;
 }
@@ -70,7 +75,7 @@ json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32
     if (worst == NULL) {
         return json_null();
     }
-    /* "status 403" */
+    /* Split a code such as "status 403" into its word and the HTTP status. */
     size_t length = strcspn(worst->worst_code, " ");
     uint64_t http_status = UINT64_MAX;
     if (worst->worst_code[length] == ' ') {
@@ -93,32 +98,35 @@ bool document_node_is_probing(const struct facts *facts, uint32_t node, uint32_t
     if (revision != NULL && is_recent(facts, revision->wall_ms, SPEC_IS_NEW_MS)) {
         return true;
     }
-    const struct report_opinion *opinion = opinion_of(facts, node, service, region);
+    const struct report_opinion *opinion = reported_opinion(facts, node, service, region);
     if (opinion == NULL) {
         return false;
     }
-    /* A check that has no state yet, and whose last result counted. */
+    /* An unknown opinion will soon be known if the check's last probe gave a real result, whether
+     * success or failure, and the node isn't cut off from its `control` hosts. */
     bool counts = opinion->failing_ms > 0 || text_equal(opinion->worst_code, "ok");
     const struct report *report = document_report(facts, node);
     bool is_cut_off = report->control_total > 0 && report->control_reachable == 0;
     return opinion->value != OPINION_UNKNOWN || (counts && !is_cut_off);
 }
 
-/* The file's name in the spec; "": the reason isn't about a file. */
-static const char *file_of(const struct spec_check *check, const char *code) {
+/* Returns the name that the spec gives the file which `code` is about, or "" if the code isn't
+ * about a file. */
+static const char *file_of_code(const struct spec_check *check, const char *code) {
     return text_starts_with(code, "ca_")     ? check->ca_file
            : text_starts_with(code, "cert_") ? check->cert_file
            : text_starts_with(code, "key_")  ? check->key_file
                                              : "";
 }
 
-/* The first reason that a node gives in any region; NULL: it can make the check. */
-static const struct reason *find_reason(const struct facts *facts, uint32_t node, uint32_t service,
-                                        const char *check) {
+/* Returns why the node can't make the check, from the first region for which it gives a reason.
+ * Returns NULL if the node gives no such reason. */
+static const struct reason *find_reason_of_node(const struct facts *facts, uint32_t node,
+                                                uint32_t service, const char *check) {
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
-        const struct report_opinion *opinion = opinion_of(facts, node, service, r);
+        const struct report_opinion *opinion = reported_opinion(facts, node, service, r);
         const struct reason *reason = opinion != NULL && text_equal(opinion->worst_check, check)
-                                          ? reason_of(opinion->worst_code)
+                                          ? find_reason_by_code(opinion->worst_code)
                                           : NULL;
         if (reason != NULL) {
             return reason;
@@ -127,18 +135,19 @@ static const struct reason *find_reason(const struct facts *facts, uint32_t node
     return NULL;
 }
 
-/* Appends a sentence for each reason: nodes may have different ones. */
-static void tell(const struct facts *facts, uint32_t service, const struct spec_check *check,
-                 json_t *sentences) {
+/* Appends a sentence for each reason why nodes can't make the check, since different nodes may have
+ * different reasons. */
+static void append_unmade_sentences(const struct facts *facts, uint32_t service,
+                                    const struct spec_check *check, json_t *sentences) {
     for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
         const struct reason *reason = &reasons[i];
-        const char *file = file_of(check, reason->code);
+        const char *file = file_of_code(check, reason->code);
         struct buffer line;
         uint32_t count = 0;
         buffer_init(&line, 0);
         buffer_append_format(&line, "check %s on ", check->name);
         for (uint32_t n = 0; n < facts->state->node_count; n++) {
-            if (find_reason(facts, n, service, check->name) == reason) {
+            if (find_reason_of_node(facts, n, service, check->name) == reason) {
                 buffer_append_format(&line, "%s%s", count++ == 0 ? "" : ", ",
                                      facts->state->nodes[n].name);
             }
@@ -155,7 +164,7 @@ void document_append_unmade(const struct facts *facts, uint32_t service, bool wi
                             json_t *sentences) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     for (uint32_t c = 0; c < spec->check_count; c++) {
-        tell(facts, service, &spec->checks[c], sentences);
+        append_unmade_sentences(facts, service, &spec->checks[c], sentences);
     }
     if (with_set && spec->mongo.used) {
         struct spec_check set = {.name = MONGO_CHECK_NAME};
@@ -163,6 +172,6 @@ void document_append_unmade(const struct facts *facts, uint32_t service, bool wi
         if (mongo_uri_parse(spec->mongo.uri, &uri) == NULL) {
             (void)TEXT_COPY(set.key_file, uri.cert_file);
         }
-        tell(facts, service, &set, sentences);
+        append_unmade_sentences(facts, service, &set, sentences);
     }
 }

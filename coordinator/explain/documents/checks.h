@@ -1,20 +1,23 @@
-/* Checks as the nodes report them. */
+/* What the nodes' reports say about a service's checks, for documents and concerns. The leader has
+ * the reports of all nodes; a follower only has its own. */
 #ifndef EXPLAIN_DOCUMENTS_CHECKS_H
 #define EXPLAIN_DOCUMENTS_CHECKS_H
 
 #include "explain/document_parts.h"
 
-/* {check, code, failing_ms}: the region's check that has failed longest on any node; else a check
- * that a node can't make, with failing_ms 0; null: neither exists. */
+/* Returns {check, code, http_status, failing_ms} for the region's check that has failed longest on
+ * any node. If no check fails, returns a check that some node can't make, with failing_ms 0.
+ * Returns JSON null if there is neither. */
 json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32_t region);
 
 /* Appends a sentence for each check that some node can't make, because of a file, a login or an
- * answer that it can't read: which nodes, why, and what to do. with_set: the replica set's own
- * check, too. */
+ * answer that the node can't read. The sentence says which nodes are affected, why, and what to do.
+ * If `with_set` is true, the replica set's own check is included. */
 void document_append_unmade(const struct facts *facts, uint32_t service, bool with_set,
                             json_t *sentences);
 
-/* The opinion behind document_worst_check; NULL: no check fails. */
+/* Returns the opinion from which document_worst_check is made, or NULL if there is no such
+ * check. */
 const struct report_opinion *document_worst_opinion(const struct facts *facts, uint32_t service,
                                                     uint32_t region);
 

@@ -1,4 +1,8 @@
-/* What a person can do about a replica set that keeps its service where it is. */
+/* The choices that a person has when a replica set keeps a service from moving: the set has lost
+ * its majority, has no member to promote, or got a forced config with an unknown result. Each
+ * choice is a line of text, usually with a command to paste. `explain`, `status SERVICE` and the
+ * pages about outages show them. The functions are declared in forced.h and explain/documents.h. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -7,27 +11,30 @@
 #include "forced.h"
 #include "explain/document_mongo.h"
 
+/* A replica set that may be in a move's way, and the list of choices that is being built for it. */
 struct stuck {
     const struct facts *facts;
     const struct spec_service *spec;
     uint32_t service;
     struct mongo_view view;
-    uint32_t silent; /* bits of places */
+    uint32_t silent; /* the members that don't answer, as bits of their positions in `view` */
     uint32_t voters, need, voters_alive;
-    json_t *choices;
+    json_t *choices; /* NULL if the caller only wants to examine the set */
 };
 
 static bool majority_is_lost(const struct stuck *stuck) {
     return stuck->view.facts.member_total > 0 && stuck->voters_alive < stuck->need;
 }
 
+/* Whether a person may declare members dead. The spec must allow a forced config, and the view must
+ * list all members of the set. */
 static bool may_be_declared(const struct stuck *stuck) {
     return spec_forbids_force(&stuck->spec->mongo) == NULL &&
            stuck->view.facts.member_total == stuck->view.facts.member_count;
 }
 
-static void begin_stuck(struct stuck *stuck, const struct facts *facts, uint32_t service,
-                        json_t *choices) {
+static void init_stuck(struct stuck *stuck, const struct facts *facts, uint32_t service,
+                       json_t *choices) {
     struct mongo_verdict verdict;
     stuck->facts = facts;
     stuck->spec = &facts->state->spec.services[service];
@@ -50,7 +57,8 @@ static void end_line(json_t *choices, struct buffer *line) {
     buffer_clear(line);
 }
 
-/* The command to paste. `dead`: the members to declare dead, as bits of their places in `set`. */
+/* Appends a failover command to paste. `dead` has the members to declare dead, as bits of their
+ * positions in `set`, and `skip` has the gates to skip. */
 static void append_failover(const struct state *state, uint32_t service, uint32_t to,
                             const struct mongo_facts *set, uint32_t dead, uint32_t skip,
                             struct buffer *line) {
@@ -62,7 +70,8 @@ static void append_failover(const struct state *state, uint32_t service, uint32_
         (void)document_members_by_region(state, set, dead, ",", &members);
     }
     if (members.failed) {
-        line->failed = true; /* a list of them that is cut names others */
+        /* An incomplete list would declare other members dead than intended. */
+        line->failed = true;
     } else {
         ADVICE_APPEND(line, failover, state->services[service].name,
                       document_region_name(state, to), members.data,
@@ -71,15 +80,18 @@ static void append_failover(const struct state *state, uint32_t service, uint32_
     buffer_finish(&members);
 }
 
+/* What a person's failover to one region would meet. */
 struct reading {
     struct mongo_verdict verdict;
-    uint32_t failing;  /* gates, without the set's own time to elect, which passes */
-    uint64_t early_ms; /* for how long that holds it yet */
+    /* The failing gates, as bits. mongo_election is left out, because waiting is enough to pass
+     * it. */
+    uint32_t failing;
+    uint64_t early_ms; /* how much longer mongo_election holds the move */
 };
 
 /* Reads the gates of a move to the region; if the majority is lost, with the silent members
  * declared dead. */
-static void read_region(const struct stuck *stuck, uint32_t region, struct reading *ret) {
+static void read_region_gates(const struct stuck *stuck, uint32_t region, struct reading *ret) {
     struct policy_input nothing;
     struct gate_reading gates[GATE_COUNT];
     struct mongo_view view = stuck->view;
@@ -92,15 +104,18 @@ static void read_region(const struct stuck *stuck, uint32_t region, struct readi
     ret->failing &= ~GATE_BIT(GATE_MONGO_ELECTION);
 }
 
-static uint32_t unskippable(uint32_t gates) {
+/* Returns those of the gates that can't be skipped. */
+static uint32_t unskippable_gates(uint32_t gates) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         gates &= gate_is_skippable((enum gate)gate) ? ~GATE_BIT(gate) : UINT32_MAX;
     }
     return gates;
 }
 
-/* "  db-w1:27017 is 94s behind (51s old). May be lost: ..." */
-static void say_member(const struct stuck *stuck, const struct mongo_verdict *verdict) {
+/* Appends a line with the lag of the member that would be promoted, and what may be lost:
+ * "db-w1:27017 could be promoted, 94s behind (51s old). May be lost: ..." */
+static void say_member_to_promote(const struct stuck *stuck, const struct mongo_verdict *verdict) {
+    assert(verdict->member < stuck->view.facts.member_count);
     struct buffer line;
     char lag[DURATION_TEXT_SIZE] = "";
     char age[DURATION_TEXT_SIZE] = "";
@@ -118,9 +133,9 @@ static void say_member(const struct stuck *stuck, const struct mongo_verdict *ve
     buffer_finish(&line);
 }
 
-/* Noctua may not force a config, or can't name all members that stay: a person at the servers
- * can. */
-static void say_by_hand(const struct stuck *stuck, uint32_t region, const char *why) {
+/* Explains how to force a config by hand on the servers. This is the only way if Noctua may not
+ * force a config, or doesn't know all the members that would stay. */
+static void say_force_by_hand(const struct stuck *stuck, uint32_t region, const char *why) {
     const struct mongo_facts *set = &stuck->view.facts;
     struct mongo_verdict verdict;
     struct buffer line;
@@ -135,11 +150,12 @@ static void say_by_hand(const struct stuck *stuck, uint32_t region, const char *
     buffer_append_text(&line, " (docs/topics/mongodb-recovery.md, \"By hand\")");
     end_line(stuck->choices, &line);
     buffer_finish(&line);
-    say_member(stuck, &verdict);
+    say_member_to_promote(stuck, &verdict);
 }
 
-/* Says which members of the region could be promoted if they were healthy. */
-static void say_nobody(const struct stuck *stuck, uint32_t region) {
+/* For a region without a member to promote: says which of its members could be promoted if they
+ * were healthy. */
+static void say_nobody_to_promote(const struct stuck *stuck, uint32_t region) {
     const struct mongo_facts *set = &stuck->view.facts;
     struct buffer line;
     bool any = false;
@@ -159,15 +175,16 @@ static void say_nobody(const struct stuck *stuck, uint32_t region) {
     buffer_finish(&line);
 }
 
-static void say_region(const struct stuck *stuck, uint32_t region) {
+/* Appends the choice for one region: a failover command, or the reason why there is none. */
+static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
     const struct state *state = stuck->facts->state;
     bool lost = majority_is_lost(stuck);
     struct reading reading;
     struct buffer line;
     char early[DURATION_TEXT_SIZE];
-    read_region(stuck, region, &reading);
+    read_region_gates(stuck, region, &reading);
     if (reading.verdict.member == NONE_INDEX) {
-        say_nobody(stuck, region);
+        say_nobody_to_promote(stuck, region);
         return;
     }
     if (lost && !may_be_declared(stuck)) {
@@ -176,11 +193,11 @@ static void say_region(const struct stuck *stuck, uint32_t region) {
         if (forbidden != NULL) {
             (void)snprintf(why, sizeof why, "the spec says %s", forbidden);
         }
-        say_by_hand(stuck, region, why);
+        say_force_by_hand(stuck, region, why);
         return;
     }
     buffer_init(&line, 0);
-    if (unskippable(reading.failing) != 0) {
+    if (unskippable_gates(reading.failing) != 0) {
         buffer_append_format(
             &line,
             "%s: wait for more members to answer: those that answer can't elect a primary there",
@@ -197,11 +214,12 @@ static void say_region(const struct stuck *stuck, uint32_t region) {
         end_line(stuck->choices, &line);
     }
     buffer_finish(&line);
-    say_member(stuck, &reading.verdict);
+    say_member_to_promote(stuck, &reading.verdict);
 }
 
-/* Home, then the targets: all regions where the service may run. */
-static void say_regions(const struct stuck *stuck) {
+/* Appends a choice for each region in which the service may run: first its home, then the regions
+ * of the spec's `targets`. */
+static void say_choices_for_regions(const struct stuck *stuck) {
     const struct service *s = &stuck->facts->state->services[stuck->service];
     for (uint32_t i = 0; i <= stuck->spec->target_count; i++) {
         uint32_t region = i == 0 ? stuck->spec->home : stuck->spec->targets[i - 1];
@@ -209,15 +227,15 @@ static void say_regions(const struct stuck *stuck) {
             continue;
         }
         if (region != s->active || s->half_moved) {
-            say_region(stuck, region);
+            say_choice_for_region(stuck, region);
         } else if (majority_is_lost(stuck)) {
-            say_by_hand(stuck, region,
-                        "the service is there already, and a failover moves it elsewhere");
+            say_force_by_hand(stuck, region,
+                              "the service is there already, and a failover moves it elsewhere");
         }
     }
 }
 
-static void say_who_is_waited_for(const struct stuck *stuck) {
+static void say_silent_voters(const struct stuck *stuck) {
     const struct mongo_facts *set = &stuck->view.facts;
     uint32_t more = stuck->need - stuck->voters_alive;
     struct buffer line;
@@ -237,8 +255,8 @@ static void say_who_is_waited_for(const struct stuck *stuck) {
     buffer_finish(&line);
 }
 
-/* Whether the replica set blocks the move, or leaves the move without a target. */
-static bool set_holds(const struct facts *facts, const struct move_preview *move) {
+/* Whether the replica set blocks the move, or is a reason why the move has no destination. */
+static bool set_blocks_move(const struct facts *facts, const struct move_preview *move) {
     const uint32_t of_member = GATE_BIT(GATE_MONGO_MEMBER) | GATE_BIT(GATE_REPLICATION_LAG);
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
@@ -254,18 +272,18 @@ static bool set_holds(const struct facts *facts, const struct move_preview *move
     return holds;
 }
 
-bool document_choose_of_set(const struct facts *facts, const struct move_preview *move, bool calm,
-                            json_t *choices) {
+bool document_choose_of_set(const struct facts *facts, const struct move_preview *move,
+                            bool is_calm, json_t *choices) {
     struct stuck stuck;
     if (!facts->state->spec.services[move->service].mongo.used) {
         return false;
     }
-    begin_stuck(&stuck, facts, move->service, choices);
+    init_stuck(&stuck, facts, move->service, choices);
     if (document_choose_of_old_side(facts, move->service, &stuck.view, choices)) {
         return true;
     }
     bool lost = majority_is_lost(&stuck);
-    if (!lost && (calm || !set_holds(facts, move))) {
+    if (!lost && (is_calm || !set_blocks_move(facts, move))) {
         return false;
     }
     if (stuck.view.facts.member_total == 0) {
@@ -274,10 +292,10 @@ bool document_choose_of_set(const struct facts *facts, const struct move_preview
         return true;
     }
     if (lost) {
-        say_who_is_waited_for(&stuck);
+        say_silent_voters(&stuck);
     }
     if (spec_promotes(&stuck.spec->mongo)) {
-        say_regions(&stuck);
+        say_choices_for_regions(&stuck);
     } else {
         document_append(choices,
                         document_text("the spec says steer: none, so recover the set where it is "
@@ -327,14 +345,15 @@ bool document_choose_after_force(const struct facts *facts, uint32_t service, js
     return true;
 }
 
-/* The first region where a member could be promoted, with the silent declared dead. */
-static uint32_t find_way_out(const struct stuck *stuck, struct reading *ret) {
+/* Returns the first region in which a member could be promoted if the silent members were declared
+ * dead, or NONE_INDEX. *ret gets the gates of a move to that region. */
+static uint32_t find_region_to_force(const struct stuck *stuck, struct reading *ret) {
     const struct service *s = &stuck->facts->state->services[stuck->service];
     for (uint32_t i = 0; i <= stuck->spec->target_count; i++) {
         uint32_t region = i == 0 ? stuck->spec->home : stuck->spec->targets[i - 1];
-        read_region(stuck, region, ret);
+        read_region_gates(stuck, region, ret);
         if ((region != s->active || s->half_moved) && ret->verdict.declared &&
-            unskippable(ret->failing) == 0) {
+            unskippable_gates(ret->failing) == 0) {
             return region;
         }
     }
@@ -350,7 +369,7 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
     if (!state->spec.services[service].mongo.used) {
         return false;
     }
-    begin_stuck(&stuck, facts, service, NULL);
+    init_stuck(&stuck, facts, service, NULL);
     if (!majority_is_lost(&stuck)) {
         return false;
     }
@@ -358,13 +377,13 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
                         stuck.view.facts.set_name, name, stuck.voters_alive, stuck.voters);
     size_t left = used > 0 && (size_t)used < size ? size - (size_t)used : 0;
     buffer_init(&line, 0);
-    uint32_t to = find_way_out(&stuck, &way_out);
+    uint32_t to = find_region_to_force(&stuck, &way_out);
     if (to != NONE_INDEX) {
         buffer_append_text(&line, "are the others dead? ");
         append_failover(state, service, to, &stuck.view.facts, stuck.silent, way_out.failing,
                         &line);
     }
-    /* Half a command is none. */
+    /* Give the command only if all of it fits: a part of a command is useless. */
     bool fits = to != NONE_INDEX && !line.failed && line.size_bytes < left;
     if (left > 0 && fits) {
         (void)text_copy(text + used, left, line.data);

@@ -1,12 +1,14 @@
-/* Whose clock is wrong, in words. */
+/* Says in words which nodes' clocks are wrong, for the concerns about clocks and for `noctuactl
+ * nodes`. Only the leader hears all clocks; clocks_read in core/ compares them. */
 #include <stdio.h>
 
 #include "base/text.h"
 #include "core/clocks.h"
 #include "explain/document_parts.h"
 
-/* Rounded by as much as a report may be late: "1h", "90m", "3h25m", "12s". */
-static const char *off_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
+/* Formats a clock's offset, such as "12s", "90m", "1h" or "3h25m". Reports may be late, so the
+ * offset isn't exact: it is rounded to seconds, and from 10 minutes on to minutes. */
+static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
     uint64_t unit_ms = off_ms >= 600000 ? 60000 : 1000;
     uint64_t rounded_ms = (off_ms + unit_ms / 2) / unit_ms * unit_ms;
     char whole[TEXT_DURATION_SIZE];
@@ -18,14 +20,15 @@ static const char *off_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
 }
 
 static void append_clock(struct buffer *line, const char *node, const struct clock_reading *clock,
-                         const char *than) {
+                         const char *reference) {
     char off[DURATION_TEXT_SIZE];
-    buffer_append_format(line, "%s's clock is %s %s %s", node, off_text(clock->off_ms, off),
-                         clock->ahead ? "ahead of" : "behind", than);
+    buffer_append_format(line, "%s's clock is %s %s %s", node, offset_text(clock->off_ms, off),
+                         clock->ahead ? "ahead of" : "behind", reference);
 }
 
-static uint32_t append_wrong(const struct state *state, const struct clocks *clocks,
-                             struct buffer *line) {
+/* Appends each clock that differs from the majority's, and returns how many there are. */
+static uint32_t append_wrong_clocks(const struct state *state, const struct clocks *clocks,
+                                    struct buffer *line) {
     uint32_t wrong = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (clocks_is_wrong(clocks, n)) {
@@ -37,18 +40,19 @@ static uint32_t append_wrong(const struct state *state, const struct clocks *clo
     return wrong;
 }
 
-/* No clock is known to be right then, so the differences are those to the leader's clock. */
+/* If no majority agrees, no clock is known to be right. The differences are therefore given
+ * relative to the leader's clock. */
 static void append_disagreement(const struct facts *facts, const struct clocks *clocks,
                                 struct buffer *line) {
     const struct state *state = facts->state;
-    char than[NAME_SIZE + 4];
-    (void)snprintf(than, sizeof than, "%s's", facts->node);
+    char reference[NAME_SIZE + 4];
+    (void)snprintf(reference, sizeof reference, "%s's", facts->node);
     buffer_append_text(line, "no majority of the clocks agrees: ");
     bool any = false;
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (clocks->nodes[n].heard && clocks->nodes[n].off_ms > CLOCK_SPREAD_MAX_MS) {
             buffer_append_text(line, any ? ", " : "");
-            append_clock(line, state->nodes[n].name, &clocks->nodes[n], than);
+            append_clock(line, state->nodes[n].name, &clocks->nodes[n], reference);
             any = true;
         }
     }
@@ -65,7 +69,7 @@ enum clock_trouble document_clock_line(const struct facts *facts, char *text, si
     clocks_read(facts->state, facts->policy, &clocks);
     buffer_init(&line, 0);
     if (clocks.agree) {
-        uint32_t wrong = append_wrong(facts->state, &clocks, &line);
+        uint32_t wrong = append_wrong_clocks(facts->state, &clocks, &line);
         trouble = wrong > 0 ? CLOCKS_WRONG : CLOCKS_FINE;
         buffer_append_text(&line, wrong > 1 ? ": mend their NTP" : ": mend its NTP");
     } else if (clocks.spread_ms != UINT64_MAX) {

@@ -1,3 +1,5 @@
+/* Turns the nodes' reports into the share of probes that fail in a region, for documents and for
+ * the concerns about errors. See errors.h. */
 #include "errors.h"
 
 #include <inttypes.h>
@@ -8,8 +10,9 @@ static uint32_t percent_of(const struct report_opinion *opinion, bool of_day) {
     return of_day ? opinion->errors_day_percent : opinion->errors_percent;
 }
 
-/* The opinion with the highest share that a majority of the reports has reached: one node with a
- * bad network says nothing about the region. NULL: no node reports. */
+/* Returns the opinion with the highest share of errors that a majority of the reports has reached,
+ * because one node with a bad network says nothing about the region. `of_day` selects the worst
+ * share of the last 24 hours instead of the current share. Returns NULL if no node reports. */
 static const struct report_opinion *find_median(const struct facts *facts, uint32_t service,
                                                 uint32_t region, bool of_day) {
     const struct report_opinion *sorted[NODE_MAX];
@@ -21,17 +24,18 @@ static const struct report_opinion *find_median(const struct facts *facts, uint3
             continue;
         }
         const struct report_opinion *opinion = &report->opinions[service][region];
-        uint32_t at = count++;
-        for (; at > 0 && percent_of(sorted[at - 1], of_day) < percent_of(opinion, of_day); at--) {
-            sorted[at] = sorted[at - 1];
+        uint32_t slot = count++;
+        for (; slot > 0 && percent_of(sorted[slot - 1], of_day) < percent_of(opinion, of_day);
+             slot--) {
+            sorted[slot] = sorted[slot - 1];
         }
-        sorted[at] = opinion;
+        sorted[slot] = opinion;
     }
     return count == 0 ? NULL : sorted[count / 2];
 }
 
-static const char *check_of(const struct facts *facts, uint32_t service,
-                            const struct report_opinion *opinion) {
+static const char *check_with_errors(const struct facts *facts, uint32_t service,
+                                     const struct report_opinion *opinion) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     return opinion->errors_check < spec->check_count ? spec->checks[opinion->errors_check].name
                                                      : MONGO_CHECK_NAME;
@@ -47,8 +51,9 @@ json_t *document_errors(const struct facts *facts, uint32_t service) {
         }
         json_t *row = json_object();
         document_set(row, "region", document_region(facts->state, r));
-        document_set(row, "check",
-                     document_text(check_of(facts, service, now->errors_percent > 0 ? now : day)));
+        document_set(
+            row, "check",
+            document_text(check_with_errors(facts, service, now->errors_percent > 0 ? now : day)));
         document_set(row, "percent", document_number(now->errors_percent));
         document_set(row, "day_percent", document_number(day->errors_day_percent));
         document_append(rows, row);
@@ -67,6 +72,6 @@ void document_say_errors(const struct facts *facts, uint32_t service, uint32_t r
     bool has_code = opinion->errors != ERRORS_FEW && opinion->worst_code[0] != '\0';
     concern_say(text, "%s fails %" PRIu32 "%% of its probes (check %s%s%s)", name,
                 opinion->errors_percent,
-                has_code ? opinion->worst_check : check_of(facts, service, opinion),
+                has_code ? opinion->worst_check : check_with_errors(facts, service, opinion),
                 has_code ? ": " : "", has_code ? opinion->worst_code : "");
 }

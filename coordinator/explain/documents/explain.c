@@ -1,4 +1,10 @@
-/* `explain`: why a service was, or was not, moved; and what a person can do about it. */
+/* The document of `noctuactl explain`: why a service was moved or wasn't, and what a person can do
+ * about it.
+ *
+ * init_story first decides what to explain: a move that a person asks about, the open or last
+ * execution, a move that mode observe only recorded, or what automation would do now. The headline,
+ * gates, choices and evidence are then all made from that `struct story`. */
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -21,20 +27,21 @@
 struct story {
     const struct facts *facts;
     uint32_t service;
-    const struct move_preview *asked; /* a person's move, or NULL */
-    struct move_preview automatic;    /* what policy would do now */
+    const struct move_preview *asked; /* the move that a person asks about, or NULL */
+    struct move_preview automatic;    /* what automation would do now */
     struct outage outage;
-    bool is_down;                  /* the active region is, or looks so */
-    bool lags;                     /* ... if it were not for the target's lag */
-    const struct event *last;      /* the newest one that says how it ended, or NULL */
-    bool of_execution;             /* gates and citations are those of the execution */
-    const struct move *would_have; /* the gates are its: nothing came after it; or NULL */
-    const struct gate_reading *gates;
-    uint32_t failing;
+    bool is_down;                  /* the active region is down, or looks down */
+    bool lags;                     /* `automatic` leads to a region that only its lag rules out */
+    const struct event *last;      /* the result of find_last_ending; may be NULL */
+    bool of_execution;             /* the open or last execution is what is explained */
+    const struct move *would_have; /* the recorded move that is explained, or NULL */
+    const struct gate_reading *gates; /* of whichever move is explained */
+    uint32_t failing;                 /* the bits of the failing gates among `gates` */
 };
 
-/* The newest event that tells how the last suspicion or move of the service ended. */
-static const struct event *last_ending(const struct state *state, const char *service) {
+/* Returns the newest event that ended a suspicion or a move of the service, or NULL if no such
+ * event is kept. */
+static const struct event *find_last_ending(const struct state *state, const char *service) {
     for (uint64_t number = state->event_count; number > 0; number--) {
         const struct event *event = document_find_event(state, number);
         if (event == NULL) {
@@ -49,8 +56,9 @@ static const struct event *last_ending(const struct state *state, const char *se
     return NULL;
 }
 
-/* What mode observe would have done in the last window, if the service has not moved since. */
-static const struct move *last_would_have(const struct state *state, const char *service) {
+/* Returns the move that mode observe would have made, if that is the service's newest row in the
+ * history. Otherwise returns NULL. */
+static const struct move *find_last_would_have(const struct state *state, const char *service) {
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
         if (text_equal(move->service, service)) {
@@ -60,7 +68,7 @@ static const struct move *last_would_have(const struct state *state, const char 
     return NULL;
 }
 
-static uint32_t failing_of(const struct gate_reading gates[GATE_COUNT]) {
+static uint32_t failing_gates(const struct gate_reading gates[GATE_COUNT]) {
     uint32_t failing = 0;
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         failing |= gates[gate].result == GATE_FAIL ? GATE_BIT(gate) : 0;
@@ -68,8 +76,9 @@ static uint32_t failing_of(const struct gate_reading gates[GATE_COUNT]) {
     return failing;
 }
 
-/* If only its lag rules a target out, show that target: a person wants to know of the lag. */
-static void begin_automatic(struct story *story) {
+/* Previews the automatic move. If there is no destination only because a region lags too much,
+ * previews the move to that region, because a person wants to know of the lag. */
+static void preview_automatic_move(struct story *story) {
     uint32_t laggard = preview_laggard(story->facts, story->service);
     story->lags = laggard != NONE_INDEX;
     if (story->lags) {
@@ -79,18 +88,19 @@ static void begin_automatic(struct story *story) {
     }
 }
 
-static void begin_story(struct story *story, const struct facts *facts, uint32_t service,
-                        const struct move_preview *asked) {
+static void init_story(struct story *story, const struct facts *facts, uint32_t service,
+                       const struct move_preview *asked) {
     const struct service *s = &facts->state->services[service];
     memset(story, 0, sizeof *story);
     story->facts = facts;
     story->service = service;
     story->asked = asked;
-    begin_automatic(story);
-    story->last = last_ending(facts->state, s->name);
+    preview_automatic_move(story);
+    story->last = find_last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
     story->is_down = outage_judge(facts, service, &story->outage);
-    /* The past is no news during an outage, unless that outage's own move has lapsed. */
+    /* During an outage the last execution is of no interest, unless it is this outage's own move
+     * and has lapsed. */
     bool has_lapsed = ended_last && story->last->kind == EVENT_LAPSED &&
                       story->last->index > story->outage.since_index;
     bool has_errors = service_is_managed(s) && errors_are_seen(facts->state, service, s->active);
@@ -99,15 +109,15 @@ static void begin_story(struct story *story, const struct facts *facts, uint32_t
         asked == NULL &&
         (document_is_moving(s) || (is_calm && ended_last && s->execution.phase != EXECUTION_NONE));
     bool idle = asked == NULL && !story->of_execution && is_calm;
-    story->would_have = idle ? last_would_have(facts->state, s->name) : NULL;
+    story->would_have = idle ? find_last_would_have(facts->state, s->name) : NULL;
     story->gates = asked != NULL               ? asked->gates
                    : story->of_execution       ? s->execution.gates
                    : story->would_have != NULL ? story->would_have->gates
                                                : story->automatic.gates;
-    story->failing = failing_of(story->gates);
+    story->failing = failing_gates(story->gates);
 }
 
-/* "replication_lag fails", "replication_lag and cooldown fail". */
+/* Writes "replication_lag fails" or "replication_lag and cooldown fail". */
 static void failing_words(uint32_t failing, char *words, size_t size) {
     size_t used = 0;
     uint32_t left = (uint32_t)__builtin_popcount(failing);
@@ -247,19 +257,21 @@ static json_t *headline(const struct story *story) {
                            document_region_name(state, s->active));
 }
 
-/* words: what the command is for; "": the command needs no explanation. */
-static void choose(json_t *choices, const char *words, const char *command) {
+/* Appends a choice. `words` says what the command is for, or is "" if the command needs no
+ * explanation. */
+static void offer(json_t *choices, const char *words, const char *command) {
     document_append(choices,
                     document_format("%s%s%s", words, words[0] == '\0' ? "" : ": ", command));
 }
 
-/* An undo or a redirection is due, and a person can let it begin. A pause has its own choice. */
-static void choose_turn(const struct story *story, const struct course *course, json_t *choices) {
+/* If an undo or a redirection is due and a person can let it begin, offers the command for that. A
+ * pause is left out here, because choices_of_open offers `resume` anyway. */
+static void offer_turn(const struct story *story, const struct course *course, json_t *choices) {
     bool undoes = course->turn_to == story->facts->state->services[story->service].active;
     if (course->turn_gate == GATE_MODE || course->turn_gate == GATE_VETOED ||
         course->turn_gate == GATE_TARGET_MAINTENANCE) {
-        choose(choices, undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
-               course->command);
+        offer(choices, undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
+              course->command);
     }
 }
 
@@ -269,37 +281,37 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     const char *name = state->services[story->service].name;
     struct course course;
     if (course_judge(story->facts, story->service, &course) && course.wait >= COURSE_GATE) {
-        choose_turn(story, &course, choices);
+        offer_turn(story, &course, choices);
     }
-    choose(choices, "wait", ADVICE(watch, name));
+    offer(choices, "wait", ADVICE(watch, name));
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
         if (may_be_released && step->attempts > 0 && execution->begun_index != 0) {
-            choose(choices, "its target is dead, and is settled later",
-                   ADVICE(release_step, name, step->name));
+            offer(choices, "its target is dead, and is settled later",
+                  ADVICE(release_step, name, step->name));
         }
     }
     if (execution->phase == EXECUTION_CANCELLING) {
         return;
     }
-    choose(choices, "", ADVICE(cancel, name));
+    offer(choices, "", ADVICE(cancel, name));
     const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
-    choose(choices, "",
-           pause == NULL               ? ADVICE(pause, name)
-           : pause->service[0] == '\0' ? ADVICE(resume_all)
-                                       : ADVICE(resume, name));
+    offer(choices, "",
+          pause == NULL               ? ADVICE(pause, name)
+          : pause->service[0] == '\0' ? ADVICE(resume_all)
+                                      : ADVICE(resume, name));
 }
 
-/* Offers a person's move to that region, with --skip for the gates that fail. False: nothing was
- * offered, because even that move would be refused. */
-static bool choose_failover(const struct story *story, uint32_t to, const char *words,
-                            json_t *choices) {
+/* Offers a person's failover to the region, with --skip for the gates that fail. Returns false, and
+ * offers nothing, if even that move would be refused or the region looks down, too. */
+static bool offer_failover(const struct story *story, uint32_t to, const char *words,
+                           json_t *choices) {
     struct move_preview move;
     char skips[512];
     uint32_t skip = 0;
     if (story->is_down && outage_looks_down(story->facts, story->service, to)) {
-        return false; /* from one dead region to the next */
+        return false; /* don't move from one dead region to another */
     }
     enum core_error error =
         preview_move(story->facts, story->service, EXECUTION_FAILOVER, to, 0, &move);
@@ -310,32 +322,32 @@ static bool choose_failover(const struct story *story, uint32_t to, const char *
     if (error != CORE_OK || move.failing != 0) {
         return false;
     }
-    choose(choices, words,
-           ADVICE(failover, story->facts->state->services[story->service].name,
-                  document_region_name(story->facts->state, to), "",
-                  document_gate_list(skip, skips, sizeof skips)));
+    offer(choices, words,
+          ADVICE(failover, story->facts->state->services[story->service].name,
+                 document_region_name(story->facts->state, to), "",
+                 document_gate_list(skip, skips, sizeof skips)));
     return true;
 }
 
-/* Offers the region that was asked for or that policy would choose; else every region that can take
- * the service. */
-static void choose_failovers(const struct story *story, json_t *choices) {
+/* Offers a failover to the region that the person asked about, or that automation would choose. If
+ * that isn't possible, offers every region that can take the service. */
+static void offer_failovers(const struct story *story, json_t *choices) {
     const struct spec_service *spec = &story->facts->state->spec.services[story->service];
     const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
-    if (move->to != NONE_INDEX && choose_failover(story, move->to, "", choices)) {
+    if (move->to != NONE_INDEX && offer_failover(story, move->to, "", choices)) {
         return;
     }
-    bool any = choose_failover(story, spec->home, "", choices);
+    bool any = offer_failover(story, spec->home, "", choices);
     for (uint32_t i = 0; i < spec->target_count; i++) {
         any = (spec->targets[i] != spec->home &&
-               choose_failover(story, spec->targets[i], "", choices)) ||
+               offer_failover(story, spec->targets[i], "", choices)) ||
               any;
     }
     if (!any && story->is_down && outage_is_everywhere(story->facts, &story->outage)) {
-        choose(choices,
-               "every region of the service looks down, so no move helps. If users are served, "
-               "the probes are blocked or wrong; what they got",
-               ADVICE(status, spec->name));
+        offer(choices,
+              "every region of the service looks down, so no move helps. If users are served, "
+              "the probes are blocked or wrong; what they got",
+              ADVICE(status, spec->name));
     } else if (!any) {
         document_append(
             choices,
@@ -346,10 +358,12 @@ static void choose_failovers(const struct story *story, json_t *choices) {
 
 static void choices_of_half_moved(const struct story *story, json_t *choices) {
     const struct service *s = &story->facts->state->services[story->service];
-    bool knows = s->execution.to != s->execution.from; /* else something else came after it */
-    (void)choose_failover(story, s->execution.to, knows ? "continue" : "", choices);
-    if (knows) {
-        (void)choose_failover(story, s->execution.from, "reverse", choices);
+    /* If `from` and `to` are equal, another operation has followed the move that stopped, and the
+     * direction of that move is no longer known. */
+    bool knows_direction = s->execution.to != s->execution.from;
+    (void)offer_failover(story, s->execution.to, knows_direction ? "continue" : "", choices);
+    if (knows_direction) {
+        (void)offer_failover(story, s->execution.from, "reverse", choices);
     }
 }
 
@@ -365,7 +379,8 @@ static bool is_worth_waiting(const struct story *story) {
            story->outage.stage != OUTAGE_ASKS;
 }
 
-/* While the window is open: wait, hold the move, or say yes or no. */
+/* The choices while the confirm window is open: wait, veto the move, end a veto or a pause, and
+ * approve or reject the move. */
 static void choices_of_window(const struct story *story, json_t *choices) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
@@ -376,38 +391,39 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     if (is_worth_waiting(story)) {
         document_append(choices, document_text("wait"));
         if (veto == NULL) {
-            choose(choices, "", ADVICE(veto, s->name));
+            offer(choices, "", ADVICE(veto, s->name));
         }
     }
     if (mode == MODE_OBSERVE) {
         return;
     }
     if (veto != NULL) {
-        choose(choices, "let it move",
-               veto->service[0] == '\0' ? ADVICE(unveto_all) : ADVICE(unveto, s->name));
+        offer(choices, "let it move",
+              veto->service[0] == '\0' ? ADVICE(unveto_all) : ADVICE(unveto, s->name));
     }
     if (pause != NULL) {
-        choose(choices, "let it move",
-               pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
+        offer(choices, "let it move",
+              pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
     }
     if (mode == MODE_ADVISE && to != NONE_INDEX && !story->lags && !s->suspect.approved) {
         uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-        choose(choices, (story->automatic.failing & ~own) == 0 ? "" : "for when the gates pass",
-               ADVICE(approve, s->name, document_region_name(state, to)));
+        offer(choices, (story->automatic.failing & ~own) == 0 ? "" : "for when the gates pass",
+              ADVICE(approve, s->name, document_region_name(state, to)));
         if (!s->suspect.rejected) {
-            choose(choices, "", ADVICE(reject, s->name));
+            offer(choices, "", ADVICE(reject, s->name));
         }
     }
 }
 
-/* A region in maintenance is never suspected. */
-static void choose_unmaintenance(const struct story *story, json_t *choices) {
+/* A region in maintenance is never suspected, so offer to end the maintenance. */
+static void offer_unmaintenance(const struct story *story, json_t *choices) {
     const struct state *state = story->facts->state;
-    const struct override *held =
+    const struct override *maintenance =
         state_override(state, OVERRIDE_MAINTENANCE, state->services[story->service].name,
                        document_region_name(state, story->outage.region));
-    if (held != NULL) {
-        choose(choices, "end the maintenance", ADVICE(unmaintenance, held->region, held->service));
+    if (maintenance != NULL) {
+        offer(choices, "end the maintenance",
+              ADVICE(unmaintenance, maintenance->region, maintenance->service));
     }
 }
 
@@ -421,12 +437,12 @@ static json_t *choices_of(const struct story *story) {
     }
     if (!service_is_managed(s)) {
         uint32_t active = s->adopted ? s->active : state->spec.services[story->service].home;
-        choose(choices, "", ADVICE(adopt_to, s->name, document_region_name(state, active)));
+        offer(choices, "", ADVICE(adopt_to, s->name, document_region_name(state, active)));
         return choices;
     }
     const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
     bool refused = story->asked != NULL && story->asked->failing != 0;
-    bool wanted = s->suspect.open || story->is_down || refused;
+    bool wants_move = s->suspect.open || story->is_down || refused;
     if (story->asked == NULL &&
         document_choose_after_force(story->facts, story->service, choices)) {
         return choices;
@@ -440,27 +456,29 @@ static json_t *choices_of(const struct story *story) {
     if (s->suspect.open) {
         choices_of_window(story, choices);
     } else if (story->is_down) {
-        choose_unmaintenance(story, choices);
+        offer_unmaintenance(story, choices);
     }
     if (state->halted) {
-        choose(choices, "after replacing the node that differs", ADVICE(resume_automation));
+        offer(choices, "after replacing the node that differs", ADVICE(resume_automation));
     }
-    bool says = (wanted || story->asked == NULL) && execution_kind_moves(move->kind) &&
-                document_choose_of_set(story->facts, move, !wanted, choices);
-    if (wanted && !says) {
-        choose_failovers(story, choices);
+    bool has_set_choices = (wants_move || story->asked == NULL) &&
+                           execution_kind_moves(move->kind) &&
+                           document_choose_of_set(story->facts, move, !wants_move, choices);
+    if (wants_move && !has_set_choices) {
+        offer_failovers(story, choices);
     }
     return choices;
 }
 
-static void cite(json_t *evidence, uint64_t index, uint64_t *last) {
+/* Appends a log index, unless it is 0, isn't above the last one, or the list is full. */
+static void append_evidence(json_t *evidence, uint64_t index, uint64_t *last) {
     if (index != 0 && index > *last && json_array_size(evidence) < EVIDENCE_MAX) {
         document_append(evidence, document_number(index));
         *last = index;
     }
 }
 
-/* Log indexes that the answer rests on, oldest first. */
+/* Returns the indexes of the log entries on which the explanation rests, oldest first. */
 static json_t *evidence_of(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
@@ -468,10 +486,10 @@ static json_t *evidence_of(const struct story *story) {
     uint64_t last = 0;
     if (story->of_execution) {
         const struct execution *execution = &s->execution;
-        cite(evidence, execution->suspect_index, &last);
-        cite(evidence, execution->tick_index, &last);
-        cite(evidence, execution->decide_index, &last);
-        cite(evidence, execution->begun_index, &last);
+        append_evidence(evidence, execution->suspect_index, &last);
+        append_evidence(evidence, execution->tick_index, &last);
+        append_evidence(evidence, execution->decide_index, &last);
+        append_evidence(evidence, execution->begun_index, &last);
         return evidence;
     }
     const char *region = document_region_name(state, s->active);
@@ -484,12 +502,13 @@ static json_t *evidence_of(const struct story *story) {
                        text_equal(event->region, region) && s->suspect.open;
         bool later = about && event->index >= from && event->kind != EVENT_OPINION;
         if (opinion || later || (event != NULL && event == story->last && !s->suspect.open)) {
-            cite(evidence, event->index, &last);
+            append_evidence(evidence, event->index, &last);
         }
     }
     return evidence;
 }
 
+/* Returns the nodes' reports that the execution's decision has cited. */
 static json_t *cited_of(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
@@ -523,7 +542,8 @@ static json_t *sent_sentence(const struct story *story) {
                                            attempts == 1 ? " was" : "s were");
 }
 
-/* Only for a move that hasn't begun: not for a past one, or one that mode observe recorded. */
+/* Returns the writes that the move may lose. This is only given for a move that hasn't begun, not
+ * for an execution or for a move that mode observe has recorded. */
 static json_t *loss_of(const struct story *story) {
     const struct move_preview *move = story->asked != NULL ? story->asked : &story->automatic;
     bool past = story->of_execution || story->would_have != NULL;
@@ -541,9 +561,10 @@ static json_t *outage_line(const struct story *story) {
 
 json_t *document_explain(const struct facts *facts, uint32_t service,
                          const struct move_preview *preview) {
+    assert(service < SERVICE_MAX);
     const struct state *state = facts->state;
     struct story story;
-    begin_story(&story, facts, service, preview);
+    init_story(&story, facts, service, preview);
     uint32_t passing = 0;
     uint32_t total = 0;
     uint32_t to = story.of_execution ? state->services[service].execution.to

@@ -1,13 +1,17 @@
+/* Describes a forced reconfiguration of a replica set: which members it leaves out, which writes
+ * may be lost, and what to do if only the members that were left out answer. See forced.h;
+ * choices.c has the other functions of that header. */
 #include "forced.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "base/advice.h"
 #include "base/text.h"
 #include "core/mongo_count.h"
 
-static bool has(uint32_t bits, uint32_t place) {
-    return (bits >> place & 1) != 0;
+static bool has_bit(uint32_t bits, uint32_t index) {
+    return (bits >> index & 1) != 0;
 }
 
 void document_loss_line(const struct mongo_view *view, const struct mongo_verdict *verdict,
@@ -18,7 +22,7 @@ void document_loss_line(const struct mongo_view *view, const struct mongo_verdic
     char about[TEXT_ABOUT_SIZE];
     if (verdict->kind != MONGO_CASE_FORCED) {
         buffer_append_text(line, "May be lost: nothing that a majority acknowledged");
-        return; /* only who has all of that is elected */
+        return; /* an elected member has all of those writes */
     }
     if (verdict->member == NONE_INDEX || verdict->lag_ms == UINT64_MAX) {
         buffer_append_text(line, "May be lost: nobody knows how much");
@@ -43,19 +47,20 @@ void document_loss_line(const struct mongo_view *view, const struct mongo_verdic
     }
 }
 
-/* Whether all members of the place's region are among them. */
-static bool is_whole_region(const struct mongo_facts *facts, uint32_t bits, uint32_t place) {
-    uint32_t region = facts->members[place].region;
+/* Whether `bits` includes every member of the region in which the member at `index` is. */
+static bool is_whole_region(const struct mongo_facts *facts, uint32_t bits, uint32_t index) {
+    assert(index < facts->member_count);
+    uint32_t region = facts->members[index].region;
     bool whole = region != NONE_INDEX;
     for (uint32_t i = 0; i < facts->member_count; i++) {
-        whole = whole && (facts->members[i].region != region || has(bits, i));
+        whole = whole && (facts->members[i].region != region || has_bit(bits, i));
     }
     return whole;
 }
 
-static bool is_first_of_region(const struct mongo_facts *facts, uint32_t place) {
-    for (uint32_t i = 0; i < place; i++) {
-        if (facts->members[i].region == facts->members[place].region) {
+static bool is_first_of_region(const struct mongo_facts *facts, uint32_t index) {
+    for (uint32_t i = 0; i < index; i++) {
+        if (facts->members[i].region == facts->members[index].region) {
             return false;
         }
     }
@@ -67,7 +72,7 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
     uint32_t count = 0;
     for (uint32_t i = 0; i < facts->member_count; i++) {
         bool whole = is_whole_region(facts, bits, i);
-        if (!has(bits, i) || (whole && !is_first_of_region(facts, i))) {
+        if (!has_bit(bits, i) || (whole && !is_first_of_region(facts, i))) {
             continue;
         }
         buffer_append_format(text, "%s%s", count > 0 ? separator : "",
@@ -81,21 +86,21 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
 static void append_hosts(const struct mongo_facts *facts, uint32_t bits, struct buffer *text) {
     bool any = false;
     for (uint32_t i = 0; i < facts->member_count; i++) {
-        if (has(bits, i)) {
+        if (has_bit(bits, i)) {
             buffer_append_format(text, "%s%s", any ? ", " : "", facts->members[i].host);
             any = true;
         }
     }
 }
 
-/* Ends a sentence: appends it, and empties the buffer for the next one. */
+/* Ends the sentence in the buffer, appends it to `sentences`, and empties the buffer. */
 static void end_sentence(json_t *sentences, struct buffer *text) {
     buffer_append_text(text, ".");
     document_append(sentences, document_line(text));
     buffer_clear(text);
 }
 
-/* Survivors that have a vote now, and none in the forced config. */
+/* Returns the surviving members that have a vote now, but would have none in the forced config. */
 static uint32_t find_losing_votes(const struct mongo_view *view) {
     uint32_t bits = 0;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
@@ -106,8 +111,9 @@ static uint32_t find_losing_votes(const struct mongo_view *view) {
     return bits & ~view->dead;
 }
 
-static json_t *sentences_of(const struct facts *facts, const struct move_preview *preview,
-                            const struct mongo_verdict *verdict) {
+/* Returns the warnings that a person reads before confirming the forced config. */
+static json_t *forced_warnings(const struct facts *facts, const struct move_preview *preview,
+                               const struct mongo_verdict *verdict) {
     const struct mongo_view *view = &preview->mongo;
     const struct mongo_facts *set = &view->facts;
     const char *service = facts->state->services[preview->service].name;
@@ -133,11 +139,11 @@ static json_t *sentences_of(const struct facts *facts, const struct move_preview
                              set->members[preview->pinned].host);
         end_sentence(sentences, &text);
     }
-    bool one = document_members_by_region(facts->state, set, view->dead, ", ", &text) == 1;
+    bool is_single = document_members_by_region(facts->state, set, view->dead, ", ", &text) == 1;
     buffer_append_format(&text,
                          " %s declared dead by you: if %s still takes writes, %s will have two "
                          "primaries, and those writes are lost",
-                         one ? "is" : "are", one ? "it" : "any of them", set->set_name);
+                         is_single ? "is" : "are", is_single ? "it" : "any of them", set->set_name);
     end_sentence(sentences, &text);
     buffer_append_format(&text, "They leave the set. When a member runs again, bring it back: %s",
                          ADVICE(mongo_readmit, service));
@@ -157,7 +163,7 @@ json_t *document_forced(const struct facts *facts, const struct move_preview *pr
     bool primary_known = view->facts.primary_age_ms != MONGO_AGE_NEVER;
     json_t *left_out = json_array();
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
-        if (has(view->dead, i)) {
+        if (has_bit(view->dead, i)) {
             json_t *row = json_object();
             document_set(row, "host", document_text(view->facts.members[i].host));
             document_set(row, "region", document_region(state, view->facts.members[i].region));
@@ -173,7 +179,7 @@ json_t *document_forced(const struct facts *facts, const struct move_preview *pr
     document_set(object, "lag_ms", document_known(verdict.lag_ms));
     document_set(object, "primary_age_ms",
                  primary_known ? document_number(view->facts.primary_age_ms) : NULL);
-    document_set(object, "sentences", sentences_of(facts, preview, &verdict));
+    document_set(object, "sentences", forced_warnings(facts, preview, &verdict));
     return object;
 }
 

@@ -1,4 +1,6 @@
-/* `history` and single events. */
+/* The document of `noctuactl history`, and the documents of single events, which `watch` and the
+ * HTTP port stream. The state keeps the newest moves and events in two ring buffers; this file
+ * finds them there, and gives each event a sentence. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -30,8 +32,8 @@ static json_t *gates_sentence(const struct event *event) {
 
 static json_t *override_sentence(const struct event *event) {
     const char *what = override_kind_text((enum override_kind)event->value);
-    const char *whom = event->service[0] == '\0' ? "all services" : event->service;
-    return document_format("%s of %s%s%s%s%s%s%s", what, whom,
+    const char *services = event->service[0] == '\0' ? "all services" : event->service;
+    return document_format("%s of %s%s%s%s%s%s%s", what, services,
                            event->region[0] == '\0' ? "" : " in ", event->region,
                            event->actor[0] == '\0' ? "" : " by ", event->actor,
                            event->detail[0] == '\0' ? "" : ": ", event->detail);
@@ -52,7 +54,7 @@ static json_t *run_sentence(const struct event *event) {
                            event->detail[0] == '\0' ? "" : ": ", event->detail);
 }
 
-static json_t *by_person(const struct event *event) {
+static json_t *actor_sentence(const struct event *event) {
     return document_format("by %s%s%s", event->actor[0] == '\0' ? "nobody" : event->actor,
                            event->detail[0] == '\0' ? "" : ": ", event->detail);
 }
@@ -71,7 +73,7 @@ static json_t *group_sentence(const struct event *event) {
         return document_format("digests differ at %" PRIu64 ", seen from %s", event->value,
                                event->subject);
     default:
-        return by_person(event);
+        return actor_sentence(event);
     }
 }
 
@@ -152,8 +154,11 @@ json_t *document_event(const struct event *event, uint64_t number) {
     return row;
 }
 
-/* UINT64_MAX: the event ends nothing, or the event of the beginning isn't kept. */
-static uint64_t took_ms(const struct state *state, const struct event *event, uint64_t number) {
+/* For the event of a move's end, or of a step that was accepted, done or refused, returns the time
+ * since that move or step began. Returns UINT64_MAX for other events, and if the event of the
+ * beginning is no longer kept. */
+static uint64_t event_took_ms(const struct state *state, const struct event *event,
+                              uint64_t number) {
     bool of_move = event->kind == EVENT_MOVE_ENDED;
     bool of_step = event->kind == EVENT_ACCEPTED || event->kind == EVENT_STEP_DONE ||
                    event->kind == EVENT_STEP_REFUSED;
@@ -178,7 +183,8 @@ static uint64_t took_ms(const struct state *state, const struct event *event, ui
     return UINT64_MAX;
 }
 
-/* "half-moved" would send a person to mend what the next epoch is mending. */
+/* If Noctua gave the move up, says so in the event's text. The plain result "half-moved" would send
+ * a person to repair something that the next epoch is already repairing. */
 static void add_ending(const struct state *state, const struct event *event, json_t *row) {
     const struct ending ending = ending_of_epoch(state, event->service, event->epoch);
     char words[CONCERN_TEXT_SIZE] = "";
@@ -192,7 +198,7 @@ static void add_ending(const struct state *state, const struct event *event, jso
 json_t *document_timed_event(const struct state *state, uint64_t number) {
     const struct event *event = document_find_event(state, number);
     json_t *row = document_event(event, number);
-    document_set(row, "took_ms", document_known(took_ms(state, event, number)));
+    document_set(row, "took_ms", document_known(event_took_ms(state, event, number)));
     if (event->kind == EVENT_MOVE_ENDED) {
         add_ending(state, event, row);
     }
@@ -215,7 +221,7 @@ static json_t *move_row(const struct state *state, const struct move *move) {
     document_set(row, "to", document_text(move->to));
     document_set(row, "kind", document_text(kind));
     document_set(row, "by", document_text(move->actor));
-    document_set(row, "took_ms", move->would_have ? NULL : document_number(move->took_ms));
+    document_set(row, "took_ms", move->would_have ? NULL : document_number(move->event_took_ms));
     document_fill_lost(move, row);
     document_set(row, "result", document_text(result));
     document_set(row, "ending", document_text(ending_word(ending.kind)));
@@ -232,8 +238,9 @@ static bool service_matches(const struct history_query *query, const char *servi
            text_equal(query->service, service);
 }
 
-/* `--wait` takes its exit status from the row of its epoch. A repair that only continues a move's
- * raise is still open, but its own work is done. */
+/* Adds a row with the result "done" for an open operation that has finished its own work, and only
+ * continues a move's raise of capacity (a repair, for example). The history has no row for it yet,
+ * but `--wait` takes its exit status from the row of its epoch. */
 static void append_done_but_raising(const struct state *state, const struct history_query *query,
                                     json_t *rows) {
     uint32_t service =
@@ -253,8 +260,8 @@ static void append_done_but_raising(const struct state *state, const struct hist
                         .result = RESULT_DONE};
     for (uint32_t i = 0; i < execution->step_count; i++) {
         uint64_t ended_ms = execution->steps[i].ended_wall_ms;
-        if (ended_ms > move.wall_ms + move.took_ms) {
-            move.took_ms = ended_ms - move.wall_ms;
+        if (ended_ms > move.wall_ms + move.event_took_ms) {
+            move.event_took_ms = ended_ms - move.wall_ms;
         }
     }
     (void)TEXT_COPY(move.service, query->service);
@@ -266,7 +273,7 @@ static void append_done_but_raising(const struct state *state, const struct hist
     document_append(rows, move_row(state, &move));
 }
 
-/* Newest first. */
+/* Returns the moves that match the query, newest first. */
 static json_t *history_moves(const struct state *state, const struct history_query *query) {
     json_t *rows = json_array();
     append_done_but_raising(state, query, rows);
@@ -292,7 +299,7 @@ static bool event_fits(const struct history_query *query, const struct event *ev
     return service && epoch;
 }
 
-/* Oldest first: the newest HISTORY_EVENT_MAX of those asked for. */
+/* Returns the newest HISTORY_EVENT_MAX events that match the query, oldest first. */
 static json_t *history_events(const struct state *state, const struct history_query *query) {
     uint64_t first = state->event_count + 1;
     uint32_t count = 0;

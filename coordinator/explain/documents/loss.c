@@ -1,5 +1,6 @@
-/* Which of the replica set's writes a move may lose: before a person approves the move, and in
- * history afterwards. */
+/* Says which of a replica set's writes a move may lose: in `plan` and `explain` before a person
+ * approves the move, and in `history` afterwards. mongo_loss in core/ computes the figures; the
+ * functions are declared in explain/document_mongo.h. */
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -7,15 +8,18 @@
 
 #define LOSS_TEXT_SIZE 160
 #define WRITES_TEXT_SIZE (TEXT_ABOUT_SIZE + 16)
-#define OLD_MS 10000 /* with a primary that is well, knowledge of that age is told as such */
+/* While the set has a primary, the age of the figures is only shown if they are at least this
+ * old. */
+#define OLD_MS 10000
 
-/* Rounds up to what document_duration shows: a bound must not be rounded down. */
+/* Rounds up to the precision of document_duration. That function rounds down, which would make an
+ * upper bound look smaller than it is. */
 static uint64_t rounded_up(uint64_t ms) {
     uint64_t unit = ms < 1000 ? 1 : ms < 10000 ? 100 : ms < UINT64_C(7200) * 1000 ? 1000 : 60000;
     return ms % unit == 0 ? ms : ms + unit - ms % unit;
 }
 
-/* ", ~50 writes"; "": nobody knows how many. */
+/* Returns a text such as ", ~50 writes", or "" if the number isn't known. */
 static const char *writes_text(uint64_t writes, char text[WRITES_TEXT_SIZE]) {
     char about[TEXT_ABOUT_SIZE];
     if (writes == UINT64_MAX) {
@@ -26,8 +30,9 @@ static const char *writes_text(uint64_t writes, char text[WRITES_TEXT_SIZE]) {
     return text;
 }
 
-/* "<=420ms, ~50 writes": an upper bound, while the primary is there. "~94s (51s old), ~12,300
- * writes": an estimate, because the primary is gone and its last writes aren't known. */
+/* Writes how much may be lost. While the set has a primary, this is an upper bound: "<=420ms, ~50
+ * writes". Without a primary it is an estimate, because the last writes aren't known: "~94s (51s
+ * old), ~12,300 writes". */
 static void amount_text(const struct mongo_loss *loss, bool has_primary,
                         char text[LOSS_TEXT_SIZE]) {
     char lag[DURATION_TEXT_SIZE];
@@ -63,8 +68,9 @@ static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bo
     }
 }
 
-/* An adopted config wins over the forced one: members with the forced config roll back when they
- * return. */
+/* Returns the loss of adopting the members that a forced config left out, or NULL for any other
+ * adoption. The adopted config wins over the forced one, so the members with the forced config roll
+ * their writes back when they return. */
 static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
     struct target_facts set = {.result = TARGET_NOT_READ};
     if (facts->target != NULL) {
@@ -96,7 +102,7 @@ json_t *document_loss(const struct facts *facts, const struct move_preview *prev
     }
     mongo_judge(mongo, view, preview->to, &verdict);
     if (verdict.member == NONE_INDEX) {
-        return NULL; /* nobody to promote: it says so itself */
+        return NULL; /* no member can be promoted, which the gates already show */
     }
     struct mongo_loss loss = mongo_loss(view, verdict.member);
     json_t *object = json_object();
@@ -109,7 +115,8 @@ json_t *document_loss(const struct facts *facts, const struct move_preview *prev
     return object;
 }
 
-/* "none known" promises nothing; "0" does. */
+/* Returns the column `lost` of the history. "0" promises that no write which a majority
+ * acknowledged was lost. "none known", after a forced config, promises nothing. */
 static json_t *lost_text(const struct move *move) {
     char lag[DURATION_TEXT_SIZE];
     char writes[WRITES_TEXT_SIZE];

@@ -1,12 +1,15 @@
+/* Notices when an allocation fails while a document is being built, so that nobody gets an
+ * incomplete document. See explain/document_memory.h. The flag is per thread, because the endpoints
+ * have a thread of their own. */
 #include "explain/document_memory.h"
 
 #include <stdlib.h>
 
-static _Thread_local bool lacks;
+static _Thread_local bool allocation_failed;
 
 static void *watched_malloc(size_t size_bytes) {
     void *memory = malloc(size_bytes);
-    lacks = lacks || memory == NULL;
+    allocation_failed = allocation_failed || memory == NULL;
     return memory;
 }
 
@@ -15,12 +18,12 @@ void document_memory_watch(void) {
 }
 
 void document_memory_lack(void) {
-    lacks = true;
+    allocation_failed = true;
 }
 
 bool document_memory_lacked(void) {
-    bool lacked = lacks;
-    lacks = false;
+    bool lacked = allocation_failed;
+    allocation_failed = false;
     return lacked;
 }
 

@@ -1,5 +1,8 @@
+/* Describes a service's replica set and its members, from the nodes' reports, and answers the
+ * questions that concerns and `ready` ask about the set. See explain/document_mongo.h. */
 #include "explain/document_mongo.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -38,8 +41,8 @@ bool document_set_stalls_without(const struct mongo_facts *facts, uint32_t lost)
     return count.data_alive < count.data_need;
 }
 
-/* Words of mongo/result.h. */
-static bool is_login(const char *trouble) {
+/* Whether a member's trouble, a word of mongo/result.h, means that the node can't log in. */
+static bool is_login_trouble(const char *trouble) {
     return text_equal(trouble, "auth") || text_equal(trouble, "credentials") ||
            text_equal(trouble, "key_encrypted");
 }
@@ -52,7 +55,7 @@ const char *document_set_login_trouble(const struct facts *facts, uint32_t servi
         }
         const struct mongo_facts *set = &report->mongo[service];
         for (uint32_t i = 0; i < set->member_count && i < MONGO_MEMBER_MAX; i++) {
-            if (is_login(set->members[i].trouble)) {
+            if (is_login_trouble(set->members[i].trouble)) {
                 return set->members[i].trouble;
             }
         }
@@ -71,13 +74,14 @@ bool document_is_left_out(const struct mongo_facts *set, const char *host) {
 
 bool document_would_impose(const struct left_out *left_out, const struct mongo_view *view) {
     if (view->primary == NONE_INDEX) {
-        return false; /* nor would anything be written */
+        return false; /* without a primary, nothing is written that could be lost */
     }
     const struct mongo_member *primary = &view->facts.members[view->primary];
     return primary->version >= MONGO_TERM_FIRST_VERSION && left_out->known_term > primary->term;
 }
 
-/* imposing: only members that would bring their own config back. */
+/* Returns the hosts that a forced config left out, and that are still outside the set. With
+ * `imposing`, returns only those whose old config would win if they came back. */
 static json_t *left_out_hosts(const struct service *service, const struct mongo_view *view,
                               bool imposing) {
     json_t *hosts = json_array();
@@ -96,15 +100,16 @@ static uint64_t known_age(uint32_t age_ms) {
 }
 
 static json_t *member_row(const struct state *state, const struct mongo_view *view,
-                          uint32_t place) {
-    const struct mongo_member *member = &view->facts.members[place];
+                          uint32_t index) {
+    assert(index < view->facts.member_count);
+    const struct mongo_member *member = &view->facts.members[index];
     json_t *row = json_object();
     bool has_data = !member->arbiter;
     document_set(row, "id", member->id == NONE_INDEX ? NULL : document_number(member->id));
     document_set(row, "host", document_text(member->host));
     document_set(row, "region", document_region(state, member->region));
     document_set(row, "state", document_text(mongo_state_text(member->state)));
-    document_set(row, "writable", document_bool(place == view->primary));
+    document_set(row, "writable", document_bool(index == view->primary));
     document_set(row, "lag_ms",
                  has_data ? document_known(mongo_lag_ms(&view->head, &member->optime)) : NULL);
     document_set(row, "lag_age_ms", document_known(known_age(member->optime_age_ms)));
@@ -125,8 +130,10 @@ static json_t *member_row(const struct state *state, const struct mongo_view *vi
     return row;
 }
 
-/* Before any node has read a config: the hosts that were asked, and why they didn't answer. */
-static void take_seeds(const struct facts *facts, uint32_t service, struct mongo_view *view) {
+/* For a set whose config no node has read yet: fills the view with the hosts that a node has tried,
+ * and with the reasons why they didn't answer. */
+static void fill_view_with_seeds(const struct facts *facts, uint32_t service,
+                                 struct mongo_view *view) {
     for (uint32_t n = 0; n < facts->state->node_count && view->facts.member_count == 0; n++) {
         const struct report *report = document_report(facts, n);
         if (report != NULL && report->spec_index == facts->state->spec_index &&
@@ -142,7 +149,7 @@ bool document_set_is_none(const struct facts *facts, uint32_t service, char *tex
     if (!facts->state->spec.services[service].mongo.used || view.facts.member_total > 0) {
         return false;
     }
-    take_seeds(facts, service, &view);
+    fill_view_with_seeds(facts, service, &view);
     for (uint32_t i = 0; i < view.facts.member_count; i++) {
         const char *what = mongo_stranger_text(view.facts.members[i].trouble);
         if (what == NULL) {
@@ -169,9 +176,12 @@ struct failing_writes document_failing_writes(const struct facts *facts, uint32_
         const char *trouble = report->mongo[service].write_trouble;
         if (trouble[0] != '\0' && !text_equal(trouble, "no_primary")) {
             failing = (struct failing_writes){failing.node_count + 1, trouble};
+            /* "no_primary" is no failed write: a node that sees no primary hasn't tried to write.
+             */
         }
     }
-    /* In that time each node that can write has written. */
+    /* Every node that can write does so within one round. Failures only count if no write has
+     * succeeded for that long, plus the time for a report. */
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     uint64_t round_ms = (uint64_t)MONGO_CANARY_MS + mongo->interval_ms + mongo->timeout_ms;
     return view->facts.write_age_ms > round_ms + REPORT_INTERVAL_MS
@@ -187,7 +197,7 @@ json_t *document_set_of(const struct facts *facts, uint32_t service) {
     }
     document_view_set(facts, service, &view);
     if (view.facts.member_total == 0) {
-        take_seeds(facts, service, &view);
+        fill_view_with_seeds(facts, service, &view);
     }
     json_t *set = json_object();
     json_t *members = json_array();

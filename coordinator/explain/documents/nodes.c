@@ -1,4 +1,5 @@
-/* `nodes`, `version` and `spec`. */
+/* The documents about the group itself: its nodes and quorum (`noctuactl nodes`), its version, and
+ * the revisions of its spec. explain/documents.h lists their keys. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -16,7 +17,9 @@ static const char *node_role(const struct facts *facts, uint32_t node) {
                                                : "follower";
 }
 
-/* How old the leader's knowledge of a node is; 0 while the node reports in time. */
+/* Returns the age of what is known about a node: 0 while the node reports in time, and null if this
+ * node has no report of it. For this node itself, returns the time since its last contact with the
+ * leader, or 0 if it leads. */
 static json_t *behind_ms(const struct facts *facts, uint32_t node, const struct report *report) {
     const struct policy_input *policy = facts->policy;
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
@@ -34,7 +37,7 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct state *state = facts->state;
     const struct report *report = document_report(facts, node);
     const struct policy_input *policy = facts->policy;
-    /* Shows also the last report of a silent node. */
+    /* For a silent node, the leader still shows some values of its last report. */
     const struct report *last = report == NULL && policy != NULL ? policy->reports[node] : report;
     json_t *row = json_object();
     document_set(row, "name", document_text(state->nodes[node].name));
@@ -83,7 +86,8 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
     return row;
 }
 
-/* Why no failover would start by itself, though the group has its quorum; NULL: one would. */
+/* Returns why no failover would start by itself although the group has a quorum, or NULL if a
+ * failover would start. */
 static const char *why_automation_stopped(const struct facts *facts) {
     char clocks[REASON_SIZE];
     if (facts->state->halted) {

@@ -1,4 +1,7 @@
-/* The web page's two documents: the whole group, and one service. */
+/* The two documents of the web page: one about the whole group, and one about a service. See
+ * explain/page.h. They are put together from the documents of the CLI. The HTTP port asks for no
+ * certificate, so every key that is copied is named here, and withheld.c removes what may be
+ * secret. */
 #include "explain/page.h"
 
 #include "base/advice.h"
@@ -9,7 +12,8 @@
 #include "explain/outage.h"
 #include "withheld.h"
 
-/* Takes `document` over. */
+/* Returns the rows of the array `list` in `document`, each reduced to `keys`. Releases the caller's
+ * reference to `document`. */
 static json_t *pick_rows(json_t *document, const char *list, const char *keys) {
     json_t *rows = json_array();
     size_t i;
@@ -21,16 +25,18 @@ static json_t *pick_rows(json_t *document, const char *list, const char *keys) {
     return rows;
 }
 
-/* Takes `document` over. */
+/* Returns an object with only these keys of `document`. Releases the caller's reference to
+ * `document`. */
 static json_t *pick_keys(json_t *document, const char *keys) {
     json_t *picked = document_pick(document, keys);
     json_decref(document);
     return picked;
 }
 
-/* --- an operation beside its usual times --- */
+/* --- an operation, compared with how long its steps usually take --- */
 
-/* The newest move of the service before this epoch that ended well; NULL: none is kept. */
+/* Returns the service's newest move that ended well before the current execution, or NULL if no
+ * such move is kept. */
 static const struct move *find_earlier_move(const struct state *state, const struct service *s) {
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
@@ -42,8 +48,9 @@ static const struct move *find_earlier_move(const struct state *state, const str
     return NULL;
 }
 
-/* What the steps of the same names took in that move, by place; UINT64_MAX: not known. False: the
- * move's first event is no longer kept. */
+/* For each step of `execution`, stores how long the step of the same name took in the earlier
+ * `move`, or UINT64_MAX if that isn't known. Returns false if the move's first event is no longer
+ * kept. */
 static bool time_earlier_steps(const struct state *state, const struct execution *execution,
                                const struct move *move, uint64_t ret_ms[STEP_MAX]) {
     uint64_t done_wall_ms[STEP_MAX] = {0};
@@ -65,15 +72,17 @@ static bool time_earlier_steps(const struct state *state, const struct execution
             if (event->kind == EVENT_STEP_DONE) {
                 done_wall_ms[i] = event->wall_ms;
             } else if (done_wall_ms[i] >= event->wall_ms) {
-                ret_ms[i] = done_wall_ms[i] - event->wall_ms; /* the oldest event stays */
+                /* The loop goes back in time, so the step's oldest event sets the final value. */
+                ret_ms[i] = done_wall_ms[i] - event->wall_ms;
             }
         }
     }
     return false;
 }
 
-/* The open execution, else the last one. Before a service's first move, its usual times are the
- * estimates of steps.def. */
+/* Describes the open execution, or else the last one. The usual time of each step is taken from the
+ * service's previous move. If there is none, or its events are gone, the estimates of steps.def are
+ * used. */
 static json_t *operation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
@@ -103,25 +112,27 @@ static json_t *operation_of(const struct facts *facts, uint32_t service) {
     return operation;
 }
 
-/* --- what a region is for a service --- */
+/* --- a service's regions --- */
 
-/* The leader reads copies once a minute: a reading from before an operation's end may show the
- * standby's two copies where twelve run. */
-static bool is_outdated(const struct facts *facts, uint32_t service, uint32_t region,
-                        const struct copies_facts *copies) {
+/* Whether an operation in this region is open, or has ended since the copies were read. The leader
+ * reads them only once a minute, so such a reading may show the standby's two copies although
+ * twelve run by now. */
+static bool reading_is_outdated(const struct facts *facts, uint32_t service, uint32_t region,
+                                const struct copies_facts *copies) {
     const struct execution *execution = &facts->state->services[service].execution;
     uint64_t age_ms = facts->now_ms - copies->read_ms;
     return execution->to == region &&
            (execution_is_open(execution) || execution->end_wall_ms + age_ms > facts->wall_ms);
 }
 
-/* All capacities together; null unless the leader has read each of them. */
-static json_t *copies_in(const struct facts *facts, uint32_t service, uint32_t region) {
+/* Returns the number of ready copies of all capacities together, or NULL unless the leader has a
+ * current reading of each capacity. */
+static json_t *ready_copies_in(const struct facts *facts, uint32_t service, uint32_t region) {
     uint32_t count = facts->state->spec.services[service].capacity_count;
     uint64_t ready = 0;
     for (uint32_t c = 0; c < count; c++) {
         struct copies_facts copies = document_read_copies(facts, service, c, region);
-        if (!copies.known || is_outdated(facts, service, region, &copies)) {
+        if (!copies.known || reading_is_outdated(facts, service, region, &copies)) {
             return NULL;
         }
         ready += copies.ready;
@@ -129,7 +140,7 @@ static json_t *copies_in(const struct facts *facts, uint32_t service, uint32_t r
     return count == 0 ? NULL : document_number(ready);
 }
 
-static json_t *places_of(const struct facts *facts, uint32_t service) {
+static json_t *service_region_rows(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const struct primary_facts *primary = &facts->primaries[service];
@@ -151,7 +162,7 @@ static json_t *places_of(const struct facts *facts, uint32_t service) {
             row, "maintenance",
             document_bool(state_override(state, OVERRIDE_MAINTENANCE, s->name, name) != NULL));
         document_set(row, "worst", document_worst_check(facts, service, r));
-        document_set(row, "copies", copies_in(facts, service, r));
+        document_set(row, "copies", ready_copies_in(facts, service, r));
         document_set(row, "takes_writes", document_bool(takes_writes));
         document_set(row, "lag_ms", document_known(document_set_lag_ms(facts, service, r)));
         document_append(rows, row);
@@ -161,7 +172,8 @@ static json_t *places_of(const struct facts *facts, uint32_t service) {
 
 /* --- the timeline --- */
 
-/* service "": the group's timeline, which leaves the steps and opinions to the services'. */
+/* Whether the event belongs in the service's timeline. If `service` is "", the group's timeline is
+ * meant, which leaves finished steps and opinions to the timelines of the services. */
 static bool is_in_timeline(const struct event *event, const char *service) {
     bool of_service = service[0] != '\0' && text_equal(event->service, service);
     switch (event->kind) {
@@ -184,7 +196,8 @@ static bool is_in_timeline(const struct event *event, const char *service) {
     }
 }
 
-/* The event of an operation's end doesn't say what kind of operation ended, or what it took. */
+/* The event of an operation's end doesn't say which kind of operation ended, or how long it took.
+ * This adds those facts from the history of moves. */
 static void add_operation(const struct state *state, const struct event *event, json_t *row) {
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[i];
@@ -198,7 +211,7 @@ static void add_operation(const struct state *state, const struct event *event, 
     }
 }
 
-/* Newest first. */
+/* Returns the newest PAGE_EVENT_MAX events of the timeline, newest first. */
 static json_t *timeline_of(const struct state *state, const char *service) {
     json_t *rows = json_array();
     const struct event *event;
@@ -223,7 +236,7 @@ static json_t *timeline_of(const struct state *state, const char *service) {
 
 /* --- the documents --- */
 
-static json_t *page_of_group(const struct facts *facts) {
+static json_t *web_page_of_group(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *status = document_status(facts);
     json_t *page = document_pick(status, "cluster leader node wall_at age_ms automation outlook "
@@ -235,7 +248,7 @@ static json_t *page_of_group(const struct facts *facts) {
         const struct execution *execution = &state->services[s].execution;
         bool has_ended = execution->phase == EXECUTION_ENDED;
         json_t *row = json_array_get(services, s);
-        document_set(row, "places", places_of(facts, s));
+        document_set(row, "places", service_region_rows(facts, s));
         document_set(row, "ended_at", has_ended ? document_time(execution->end_wall_ms) : NULL);
         document_set(row, "operation", has_ended ? NULL : operation_of(facts, s));
     }
@@ -257,8 +270,8 @@ static json_t *page_of_group(const struct facts *facts) {
     return page;
 }
 
-/* While nothing happens, `explain` shows the gates of the last operation. The page shows those of
- * the next failover. */
+/* While the service is neither moving nor suspected, `explain` shows the gates of the last
+ * operation. The web page shows the gates of the next failover instead. */
 static json_t *explanation_of(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     json_t *explanation =
@@ -280,7 +293,7 @@ static json_t *explanation_of(const struct facts *facts, uint32_t service) {
     return explanation;
 }
 
-static json_t *page_of_service(const struct facts *facts, uint32_t service) {
+static json_t *web_page_of_service(const struct facts *facts, uint32_t service) {
     const char *name = facts->state->services[service].name;
     const struct history_query history = {.service = name, .limit = PAGE_MOVE_MAX};
     json_t *page =
@@ -298,12 +311,13 @@ static json_t *page_of_service(const struct facts *facts, uint32_t service) {
 
 json_t *document_page(const struct facts *facts, const char *service, const char *shown_by) {
     struct facts shown = *facts;
-    uint32_t place = state_find_service(facts->state, service);
-    if (service[0] != '\0' && place == NONE_INDEX) {
+    uint32_t service_index = state_find_service(facts->state, service);
+    if (service[0] != '\0' && service_index == NONE_INDEX) {
         return NULL;
     }
     shown.for_http = true;
-    json_t *page = service[0] == '\0' ? page_of_group(&shown) : page_of_service(&shown, place);
+    json_t *page =
+        service[0] == '\0' ? web_page_of_group(&shown) : web_page_of_service(&shown, service_index);
     document_set(page, "shown_by", document_text(shown_by));
     return page;
 }

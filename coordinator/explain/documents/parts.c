@@ -1,5 +1,9 @@
+/* The small pieces that all documents share: JSON values, texts for times and durations, which
+ * reports and nodes this node sees, the values and limits of gates, and the target of a step.
+ * explain/document_parts.h and explain/documents.h describe the functions. */
 #include "explain/document_parts.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -27,6 +31,7 @@ json_t *document_text(const char *text) {
     if (string != NULL) {
         return string;
     }
+    /* jansson refuses text that isn't valid UTF-8, so try again with a cleaned copy. */
     char *copy = strdup(text);
     string = copy == NULL ? NULL : json_string(text_clean(copy));
     free(copy);
@@ -77,6 +82,7 @@ json_t *document_region(const struct state *state, uint32_t region) {
 
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]) {
     char whole[CLOCK_TEXT_SIZE];
+    /* Skip the date, "2026-01-31T", and keep "HH:MM:SS". */
     (void)snprintf(text, CLOCK_TEXT_SIZE, "%.8sZ", clock_format_utc(wall_ms, whole) + 11);
     return text;
 }
@@ -121,24 +127,25 @@ char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
 }
 
 const struct policy_input *document_policy(const struct facts *facts,
-                                           struct policy_input *nothing) {
+                                           struct policy_input *own_input) {
     if (facts->policy != NULL) {
         return facts->policy;
     }
-    memset(nothing, 0, sizeof *nothing);
-    nothing->now_ms = facts->now_ms;
-    nothing->wall_ms = facts->wall_ms;
-    nothing->term = facts->term;
+    memset(own_input, 0, sizeof *own_input);
+    own_input->now_ms = facts->now_ms;
+    own_input->wall_ms = facts->wall_ms;
+    own_input->term = facts->term;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (text_equal(facts->state->nodes[n].name, facts->node)) {
-            nothing->reports[n] = facts->own_report;
-            nothing->received_ms[n] = facts->now_ms;
+            own_input->reports[n] = facts->own_report;
+            own_input->received_ms[n] = facts->now_ms;
         }
     }
-    return nothing;
+    return own_input;
 }
 
 const struct report *document_report(const struct facts *facts, uint32_t node) {
+    assert(node < NODE_MAX);
     const struct policy_input *policy = facts->policy;
     const struct report *report = NULL;
     bool is_self = text_equal(facts->state->nodes[node].name, facts->node);
@@ -201,8 +208,9 @@ bool document_is_moving(const struct service *service) {
 bool document_waits_for_approval(const struct facts *facts, uint32_t service,
                                  const struct move_preview *preview) {
     const struct suspect *suspect = &facts->state->services[service].suspect;
-    /* Each TICK renews the evidence, and only the leader has it; the note is committed and
-     * stays. */
+    /* Each TICK makes the nodes renew their evidence, and only the leader has that evidence. So the
+     * gates `verdict` and `confirmed` may fail for a moment, or on a follower. Ignore them once the
+     * committed note says that the leader has asked for approval. */
     uint32_t renewed =
         suspect->note == NOTE_ASKED ? GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) : 0;
     return suspect->open && facts->state->spec.services[service].mode == MODE_ADVISE &&
@@ -224,6 +232,7 @@ static void count_text(const char *word, uint64_t count, char text[GATE_TEXT_SIZ
     (void)snprintf(text, GATE_TEXT_SIZE, "%s%s%" PRIu64, word, word[0] == '\0' ? "" : " ", count);
 }
 
+/* Writes an amount in the gate's unit, which is a duration or a count. */
 static void unit_text(enum gate gate, uint64_t amount, char text[GATE_TEXT_SIZE]) {
     char duration[DURATION_TEXT_SIZE];
     if (amount == UINT64_MAX) {
@@ -235,7 +244,7 @@ static void unit_text(enum gate gate, uint64_t amount, char text[GATE_TEXT_SIZE]
     }
 }
 
-/* "94s (51s old)" */
+/* Writes an amount followed by its age, if the age is known: "94s (51s old)". */
 static void aged_text(enum gate gate, uint64_t amount, uint64_t age_ms, const char *word,
                       char text[GATE_TEXT_SIZE]) {
     char value[GATE_TEXT_SIZE];
@@ -359,8 +368,8 @@ void document_gate_limit(enum gate gate, const struct gate_reading *reading,
     (void)text_copy(text, GATE_TEXT_SIZE, word);
 }
 
-/* Hides the gates of a replica set if the service has none. */
-static bool is_shown(enum gate gate, const struct gate_reading *reading) {
+/* The gates of a replica set are hidden where they don't apply, except for replication_lag. */
+static bool gate_is_shown(enum gate gate, const struct gate_reading *reading) {
     return reading->result != GATE_NOT_APPLICABLE || !gate_is_of_set(gate) ||
            gate == GATE_REPLICATION_LAG;
 }
@@ -375,7 +384,7 @@ json_t *document_gates(const struct gate_reading gates[GATE_COUNT], uint32_t *re
         char value[GATE_TEXT_SIZE] = "-";
         char limit[GATE_TEXT_SIZE] = "-";
         bool applies = gates[i].result != GATE_NOT_APPLICABLE;
-        if (!is_shown(gate, &gates[i])) {
+        if (!gate_is_shown(gate, &gates[i])) {
             continue;
         }
         if (applies) {
@@ -396,6 +405,7 @@ json_t *document_gates(const struct gate_reading gates[GATE_COUNT], uint32_t *re
 }
 
 char *document_gate_list(uint32_t bits, char *text, size_t size) {
+    assert(size > 0);
     size_t used = 0;
     text[0] = '\0';
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
@@ -418,8 +428,9 @@ json_t *document_gate_words(uint32_t bits) {
     return words;
 }
 
-static json_t *set_target(const struct spec_service *spec, enum step_kind kind,
-                          const struct mongo_view *view, uint32_t to) {
+/* Names the target of a step that works on the replica set. */
+static json_t *replica_set_target(const struct spec_service *spec, enum step_kind kind,
+                                  const struct mongo_view *view, uint32_t to) {
     struct mongo_verdict verdict;
     mongo_judge(&spec->mongo, view, to, &verdict);
     const char *name = view->facts.set_name[0] != '\0' ? view->facts.set_name : "replica set";
@@ -455,13 +466,13 @@ json_t *document_step_target(const struct state *state, uint32_t service, enum s
             return json_null();
         }
         return state->services[service].debts[debt].of_set
-                   ? set_target(spec, kind, view, to)
+                   ? replica_set_target(spec, kind, view, to)
                    : document_text(state->services[service].debts[debt].zone.fence_name);
     case TARGET_SET:
-        return set_target(spec, kind, view, to);
+        return replica_set_target(spec, kind, view, to);
     case TARGET_EACH:
         if (zone == PLACE_OF_SET) {
-            return set_target(spec, kind, view, to);
+            return replica_set_target(spec, kind, view, to);
         }
         return zone < spec->zone_count ? document_text(spec->zones[zone].fence_name) : json_null();
     case TARGET_COPIES:

@@ -1,4 +1,7 @@
-/* `plan`: what a move would do, step by step, before anybody says yes. */
+/* The document of `noctuactl plan`, which is also shown before a person confirms a move: what the
+ * move would do step by step, its gates, how long it should take, and its warnings. The plan itself
+ * comes from explain/preview.h. */
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -11,8 +14,10 @@
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
 
-/* What is there before the step; NULL: nothing. */
-static json_t *text_now(const struct facts *facts, const struct move_preview *preview, uint32_t i) {
+/* Describes the target of step `i` as it is before the step. Returns NULL if there is nothing to
+ * show. */
+static json_t *text_before_step(const struct facts *facts, const struct move_preview *preview,
+                                uint32_t i) {
     const struct state *state = facts->state;
     const char *from = document_region_name(state, preview->from);
     const struct service *s = &state->services[preview->service];
@@ -31,8 +36,9 @@ static json_t *text_now(const struct facts *facts, const struct move_preview *pr
     }
 }
 
-static json_t *text_then(const struct facts *facts, const struct move_preview *preview,
-                         uint32_t i) {
+/* Describes the target of step `i` as it will be after the step. */
+static json_t *text_after_step(const struct facts *facts, const struct move_preview *preview,
+                               uint32_t i) {
     const struct state *state = facts->state;
     char fence[EID_SIZE];
     enum step_kind kind = preview->plan.steps[i].kind;
@@ -75,16 +81,17 @@ static json_t *plan_steps(const struct facts *facts, const struct move_preview *
                                           plan->steps[i].zone, plan->steps[i].debt, &preview->mongo,
                                           preview->to));
         document_set(row, "now",
-                     kind->now != NULL ? document_text(kind->now) : text_now(facts, preview, i));
-        document_set(row, "then", text_then(facts, preview, i));
+                     kind->now != NULL ? document_text(kind->now)
+                                       : text_before_step(facts, preview, i));
+        document_set(row, "then", text_after_step(facts, preview, i));
         document_set(row, "needs", needs);
         document_append(rows, row);
     }
     return rows;
 }
 
-/* How long the service's last move of this kind took; before the first one, how long its steps
- * usually take. */
+/* Returns how long the service's last successful operation of this kind took; failovers and
+ * switchovers count as one kind. If there is none, returns the sum of the steps' usual times. */
 static uint64_t expected_ms(const struct facts *facts, const struct move_preview *preview) {
     const struct state *state = facts->state;
     uint64_t sum_ms = 0;
@@ -105,7 +112,8 @@ static uint64_t expected_ms(const struct facts *facts, const struct move_preview
     return sum_ms;
 }
 
-/* What an outage takes before the steps, if the group decides by itself; else NULL. */
+/* Returns the longest time from the start of an outage to the automatic decision, which comes
+ * before the steps. Returns NULL unless the plan is a move and the mode is `auto`. */
 static json_t *decision_ms(const struct state *state, const struct move_preview *preview) {
     const struct spec_service *spec = &state->spec.services[preview->service];
     if (spec->mode != MODE_AUTO || !execution_kind_moves(preview->kind)) {
@@ -115,6 +123,7 @@ static json_t *decision_ms(const struct state *state, const struct move_preview 
 }
 
 json_t *document_plan(const struct facts *facts, const struct move_preview *preview) {
+    assert(preview->service < SERVICE_MAX);
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[preview->service];
     uint32_t passing = 0;

@@ -1,4 +1,10 @@
+/* The documents of `noctuactl report`: outages, recovery times and lost writes compared with the
+ * spec's objectives, the results of backups and drills, and the post-mortem of one move.
+ * explain/report.h lists the keys. The data come from ring buffers in the state (core/ledger.h), so
+ * each figure must allow for older rows that have been overwritten. */
 #include "explain/report.h"
+
+#include <assert.h>
 
 #include "base/text.h"
 #include "core/schedule.h"
@@ -6,21 +12,22 @@
 #include "explain/document_parts.h"
 
 #define UNKNOWN UINT64_MAX
-#define LEAD_IN_MS 10000 /* of a timeline, before the outage or the decision */
+#define LEAD_IN_MS 10000 /* how much earlier than the outage or move a timeline begins */
 
 static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
-/* 0 where clocks disagree about the order. */
-static uint64_t between(uint64_t from_ms, uint64_t to_ms) {
+/* Returns to_ms - from_ms, or 0 if that would be negative, as when two clocks disagree. */
+static uint64_t elapsed_ms(uint64_t from_ms, uint64_t to_ms) {
     return later_of(from_ms, to_ms) - from_ms;
 }
 
 /* --- outages --- */
 
-/* Counts from 0, the newest first: the open ones, then those of the ring. NULL: there are no more.
- * The record of a service without an open outage has no name. */
+/* Iterates over all outages, with `n` counting from 0: first each service's record of its open
+ * outage, then the ended outages, newest first. The record of a service without an open outage has
+ * an empty name. Returns NULL after the last outage. */
 static const struct outage_record *outage_at(const struct state *state, uint64_t n) {
     if (n < state->spec.service_count) {
         return &state->services[n].outage;
@@ -31,7 +38,8 @@ static const struct outage_record *outage_at(const struct state *state, uint64_t
                : NULL;
 }
 
-static uint64_t end_of(const struct facts *facts, const struct outage_record *outage) {
+/* Returns when the outage ended, or the current time if it still lasts. */
+static uint64_t outage_end_ms(const struct facts *facts, const struct outage_record *outage) {
     return outage->ended_wall_ms != 0 ? outage->ended_wall_ms
                                       : later_of(facts->wall_ms, outage->began_wall_ms);
 }
@@ -45,7 +53,7 @@ static json_t *outage_row(const struct facts *facts, const struct outage_record 
     document_set(row, "began_at", document_time(outage->began_wall_ms));
     document_set(row, "ended_at", document_time(outage->ended_wall_ms));
     document_set(row, "lasted_ms",
-                 document_number(between(outage->began_wall_ms, end_of(facts, outage))));
+                 document_number(elapsed_ms(outage->began_wall_ms, outage_end_ms(facts, outage))));
     document_set(row, "ttl_ms", has_moved ? document_number(outage->ttl_ms) : NULL);
     document_set(row, "ending",
                  document_text(outage->ended_wall_ms == 0 ? "lasts"
@@ -54,26 +62,27 @@ static json_t *outage_row(const struct facts *facts, const struct outage_record 
                                                           : "came back"));
     document_set(row, "to", has_moved ? document_text(outage->active) : NULL);
     document_set(row, "epoch", has_moved ? document_number(outage->epoch) : NULL);
-    document_set(row, "writable_after_ms",
-                 outage->writable_wall_ms == 0
-                     ? NULL
-                     : document_number(between(outage->began_wall_ms, outage->writable_wall_ms)));
+    document_set(
+        row, "writable_after_ms",
+        outage->writable_wall_ms == 0
+            ? NULL
+            : document_number(elapsed_ms(outage->began_wall_ms, outage->writable_wall_ms)));
     return row;
 }
 
 /* --- the figures of one service --- */
 
-/* The worst of some durations. */
+/* The longest of several durations. */
 struct worst {
     uint64_t ms;
     bool has_any;
-    bool has_unknown; /* one may be worse than `ms` */
+    bool has_unknown; /* some duration isn't known, and may be longer than `ms` */
 };
 
 struct figures {
-    uint64_t from_ms; /* wall time */
+    uint64_t from_ms; /* the wall time at which the figures begin */
     uint64_t count, down_ms;
-    uint64_t repair_count, repair_ms; /* of the outages whose end is known */
+    uint64_t repair_count, repair_ms; /* only of the outages whose end is known */
     struct worst rto, database_rto, rpo;
 };
 
@@ -83,9 +92,10 @@ static void note_worst(struct worst *worst, uint64_t ms) {
     worst->ms = ms == UNKNOWN ? worst->ms : later_of(worst->ms, ms);
 }
 
-/* Since when the ledger holds every outage of the service; 0: it holds none. A ring
- * that is full has lost what came before its oldest row. */
-static uint64_t reach_wall_ms(const struct state *state, uint32_t service) {
+/* Returns the time since which the ledger holds every outage of the service, or 0 if the ledger
+ * doesn't cover the service. Once the ring buffer has wrapped, it has lost whatever came before its
+ * oldest row. */
+static uint64_t ledger_start_wall_ms(const struct state *state, uint32_t service) {
     uint64_t ms = state->services[service].watched_wall_ms;
     if (ms != 0 && state->outage_count > OUTAGE_MAX) {
         ms = later_of(ms, state->outages[state->outage_count % OUTAGE_MAX].ended_wall_ms);
@@ -93,13 +103,14 @@ static uint64_t reach_wall_ms(const struct state *state, uint32_t service) {
     return ms;
 }
 
-/* An outage that began before from_ms counts whole, but for the time down. */
+/* Adds an outage to the figures. If it began before figures->from_ms, only the part after that time
+ * counts as downtime, but all other figures count the whole outage. */
 static void add_outage(const struct facts *facts, const struct outage_record *outage,
                        struct figures *figures) {
-    uint64_t end_ms = end_of(facts, outage);
-    uint64_t lasted_ms = between(outage->began_wall_ms, end_ms);
+    uint64_t end_ms = outage_end_ms(facts, outage);
+    uint64_t lasted_ms = elapsed_ms(outage->began_wall_ms, end_ms);
     figures->count++;
-    figures->down_ms += between(later_of(outage->began_wall_ms, figures->from_ms), end_ms);
+    figures->down_ms += elapsed_ms(later_of(outage->began_wall_ms, figures->from_ms), end_ms);
     note_worst(&figures->rto, lasted_ms + outage->ttl_ms);
     if (outage->ended_wall_ms != 0 && !outage->was_released) {
         figures->repair_count++;
@@ -109,7 +120,7 @@ static void add_outage(const struct facts *facts, const struct outage_record *ou
     }
     if (outage->writable_wall_ms != 0) {
         note_worst(&figures->database_rto,
-                   between(outage->began_wall_ms, outage->writable_wall_ms));
+                   elapsed_ms(outage->began_wall_ms, outage->writable_wall_ms));
     }
 }
 
@@ -122,6 +133,7 @@ static void add_losses(const struct state *state, const char *service, struct fi
             note_worst(&figures->rpo, move->lost_ms);
         }
     }
+    /* If moves of this period may have been overwritten, their losses are unknown. */
     if (state->move_count > MOVE_MAX &&
         state->moves[state->move_count % MOVE_MAX].wall_ms > figures->from_ms) {
         note_worst(&figures->rpo, UNKNOWN);
@@ -160,7 +172,7 @@ static void add_tally(struct run_tally *sum, const struct run_tally *tally) {
     sum->missed += tally->missed;
 }
 
-/* The share is rounded down: only a perfect record shows 100 %. */
+/* The percentage is rounded down, so that only a perfect record shows 100 %. */
 static json_t *tally_object(const struct run_tally *tally) {
     uint64_t total = (uint64_t)tally->good + tally->bad + tally->missed;
     json_t *object = json_object();
@@ -177,7 +189,7 @@ static void fill_runs(const struct state *state, uint32_t service, uint64_t want
     const struct service *s = &state->services[service];
     struct run_tally backups = {0}, drills = {0};
     uint64_t first_day = wanted_ms / DAY_MS;
-    if (state->run_day_count > RUN_DAY_MAX) { /* the oldest day may have lost rows */
+    if (state->run_day_count > RUN_DAY_MAX) { /* the oldest day may have lost some of its rows */
         first_day =
             later_of(first_day, state->run_days[state->run_day_count % RUN_DAY_MAX].day + 1);
     }
@@ -198,31 +210,33 @@ static void fill_runs(const struct state *state, uint32_t service, uint64_t want
 
 /* --- the report --- */
 
-static json_t *mean(uint64_t sum_ms, uint64_t count) {
+static json_t *mean_ms(uint64_t sum_ms, uint64_t count) {
     return count == 0 ? NULL : document_number(sum_ms / count);
 }
 
 static json_t *figures_row(const struct facts *facts, uint32_t service, uint64_t wanted_ms) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
-    uint64_t reach_ms = reach_wall_ms(state, service);
-    struct figures figures = {.from_ms = reach_ms == 0 ? UNKNOWN : later_of(reach_ms, wanted_ms)};
+    uint64_t ledger_start_ms = ledger_start_wall_ms(state, service);
+    struct figures figures = {
+        .from_ms = ledger_start_ms == 0 ? UNKNOWN : later_of(ledger_start_ms, wanted_ms)};
     const struct outage_record *outage;
     for (uint64_t n = 0; (outage = outage_at(state, n)) != NULL; n++) {
-        if (text_equal(outage->service, spec->name) && end_of(facts, outage) >= figures.from_ms) {
+        if (text_equal(outage->service, spec->name) &&
+            outage_end_ms(facts, outage) >= figures.from_ms) {
             add_outage(facts, outage, &figures);
         }
     }
     add_losses(state, spec->name, &figures);
-    uint64_t up_ms = between(figures.down_ms, between(figures.from_ms, facts->wall_ms));
+    uint64_t up_ms = elapsed_ms(figures.down_ms, elapsed_ms(figures.from_ms, facts->wall_ms));
     json_t *row = json_object();
     document_set(row, "service", document_text(spec->name));
-    document_set(row, "from_at", reach_ms == 0 ? NULL : document_time(figures.from_ms));
+    document_set(row, "from_at", ledger_start_ms == 0 ? NULL : document_time(figures.from_ms));
     document_set(row, "is_cut", document_bool(wanted_ms != 0 && figures.from_ms > wanted_ms));
-    document_set(row, "outages", reach_ms == 0 ? NULL : document_number(figures.count));
-    document_set(row, "down_ms", reach_ms == 0 ? NULL : document_number(figures.down_ms));
-    document_set(row, "mttr_ms", mean(figures.repair_ms, figures.repair_count));
-    document_set(row, "mtbf_ms", mean(up_ms, figures.count));
+    document_set(row, "outages", ledger_start_ms == 0 ? NULL : document_number(figures.count));
+    document_set(row, "down_ms", ledger_start_ms == 0 ? NULL : document_number(figures.down_ms));
+    document_set(row, "mttr_ms", mean_ms(figures.repair_ms, figures.repair_count));
+    document_set(row, "mtbf_ms", mean_ms(up_ms, figures.count));
     document_set(row, "objectives", objective_rows(spec, &figures));
     fill_runs(state, service, wanted_ms, row);
     return row;
@@ -234,7 +248,7 @@ static bool is_asked_for(const char *wanted, const char *service) {
 
 json_t *document_report_since(const struct facts *facts, const char *service, uint64_t since_ms) {
     const struct state *state = facts->state;
-    uint64_t wanted_ms = since_ms == 0 ? 0 : later_of(1, between(since_ms, facts->wall_ms));
+    uint64_t wanted_ms = since_ms == 0 ? 0 : later_of(1, elapsed_ms(since_ms, facts->wall_ms));
     json_t *services = json_array();
     json_t *outages = json_array();
     json_t *backups = json_array();
@@ -246,7 +260,7 @@ json_t *document_report_since(const struct facts *facts, const char *service, ui
     }
     const struct outage_record *outage;
     for (uint64_t n = 0; (outage = outage_at(state, n)) != NULL; n++) {
-        if (is_asked_for(service, outage->service) && end_of(facts, outage) >= wanted_ms) {
+        if (is_asked_for(service, outage->service) && outage_end_ms(facts, outage) >= wanted_ms) {
             document_append(outages, outage_row(facts, outage));
         }
     }
@@ -271,13 +285,14 @@ const struct move *document_find_move(const struct state *state, const char *ser
     return NULL;
 }
 
-/* The outage that the move ended, or else the newest one that the move overlaps; NULL: none. */
+/* Returns the outage that the move ended, or else the newest outage that overlaps the move in time.
+ * Returns NULL if there is neither. */
 static const struct outage_record *find_outage(const struct facts *facts, const struct move *move) {
     const struct outage_record *found = NULL;
     const struct outage_record *outage;
     for (uint64_t n = 0; (outage = outage_at(facts->state, n)) != NULL; n++) {
         bool overlaps = outage->began_wall_ms <= move->wall_ms + move->took_ms &&
-                        end_of(facts, outage) >= move->wall_ms;
+                        outage_end_ms(facts, outage) >= move->wall_ms;
         if (text_equal(outage->service, move->service) &&
             (outage->epoch == move->epoch || (found == NULL && overlaps))) {
             found = outage;
@@ -286,8 +301,9 @@ static const struct outage_record *find_outage(const struct facts *facts, const 
     return found;
 }
 
-/* The events of the service, and those of the whole group, between two times. Every event of the
- * move itself is among them, whatever the clocks said. */
+/* Sets the timeline to the events of the service and of the whole group between the two times. The
+ * move's own events are included even if a wrong clock dates them outside of that period. Only the
+ * newest HISTORY_EVENT_MAX events are kept. */
 static void fill_timeline(const struct state *state, const struct move *move, uint64_t from_ms,
                           uint64_t to_ms, json_t *document) {
     uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;
@@ -311,6 +327,7 @@ static void fill_timeline(const struct state *state, const struct move *move, ui
 }
 
 json_t *document_post_mortem(const struct facts *facts, uint32_t service, const struct move *move) {
+    assert(move != NULL);
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct outage_record *outage = find_outage(facts, move);
     const struct history_query query = {.service = move->service, .epoch = move->epoch, .limit = 1};
@@ -318,7 +335,7 @@ json_t *document_post_mortem(const struct facts *facts, uint32_t service, const 
     uint64_t to_ms = move->wall_ms + move->took_ms;
     if (outage != NULL) {
         from_ms = outage->began_wall_ms < from_ms ? outage->began_wall_ms : from_ms;
-        to_ms = later_of(to_ms, end_of(facts, outage));
+        to_ms = later_of(to_ms, outage_end_ms(facts, outage));
     }
     json_t *history = document_history(facts, &query);
     json_t *document = json_object();
@@ -329,6 +346,6 @@ json_t *document_post_mortem(const struct facts *facts, uint32_t service, const 
     document_set(document, "rto_ms", spec->rto_ms == 0 ? NULL : document_number(spec->rto_ms));
     document_set(document, "rpo_ms",
                  spec->database_rpo_ms == 0 ? NULL : document_number(spec->database_rpo_ms));
-    fill_timeline(facts->state, move, between(LEAD_IN_MS, from_ms), to_ms, document);
+    fill_timeline(facts->state, move, elapsed_ms(LEAD_IN_MS, from_ms), to_ms, document);
     return document;
 }

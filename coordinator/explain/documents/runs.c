@@ -1,4 +1,7 @@
-/* Runs of runbooks, and runbooks before they are run. */
+/* The documents about runbooks: their runs (`noctuactl runs`), the preview of a run that hasn't
+ * been started, and each runbook's schedule and results for `noctuactl report`. explain/documents.h
+ * lists the keys. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -10,8 +13,9 @@
 #include "core/schedule.h"
 #include "explain/document_parts.h"
 
-/* What the step took in the last run that is kept; UINT64_MAX: it never ended well. */
-static uint64_t usual_ms(const struct state *state, const struct run *run, uint32_t step) {
+/* Returns how long the same step took in the newest other run of this runbook in which it
+ * succeeded, or UINT64_MAX if no such run is kept. */
+static uint64_t usual_step_ms(const struct state *state, const struct run *run, uint32_t step) {
     const struct run *last = NULL;
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *other = &state->runs[i];
@@ -34,7 +38,8 @@ static uint64_t usual_ms(const struct state *state, const struct run *run, uint3
                : 0;
 }
 
-/* UINT64_MAX: it hasn't begun. */
+/* Returns how long a run or step took, or has taken so far. Returns UINT64_MAX if it hasn't
+ * begun. */
 static uint64_t took_ms(const struct facts *facts, uint64_t begun_ms, uint64_t ended_ms) {
     uint64_t end_ms = ended_ms == 0 ? facts->wall_ms : ended_ms;
     return begun_ms == 0 ? UINT64_MAX : end_ms > begun_ms ? end_ms - begun_ms : 0;
@@ -59,7 +64,8 @@ static json_t *step_text(const struct run *run, uint32_t index) {
     }
 }
 
-static json_t *step_row(const struct facts *facts, const struct run *run, uint32_t index) {
+static json_t *run_step_row(const struct facts *facts, const struct run *run, uint32_t index) {
+    assert(index < run->step_count);
     const struct run_step *step = &run->steps[index];
     bool is_current = run_is_open(run) && index == run->step;
     json_t *row = json_object();
@@ -75,7 +81,7 @@ static json_t *step_row(const struct facts *facts, const struct run *run, uint32
                      : NULL);
     document_set(row, "took_ms",
                  document_known(took_ms(facts, step->started_wall_ms, step->ended_wall_ms)));
-    document_set(row, "usual_ms", document_known(usual_ms(facts->state, run, index)));
+    document_set(row, "usual_ms", document_known(usual_step_ms(facts->state, run, index)));
     const struct node *node = run_step_node(facts->state, step);
     document_set(row, "on", document_text(step->what.on));
     document_set(row, "node", node == NULL ? NULL : document_text(node->name));
@@ -84,7 +90,8 @@ static json_t *step_row(const struct facts *facts, const struct run *run, uint32
     return row;
 }
 
-static json_t *choices(const struct facts *facts, const struct run *run) {
+/* Returns the commands with which a person can continue or abort a run that waits. */
+static json_t *run_choices(const struct facts *facts, const struct run *run) {
     const struct node *unsure = run_is_open(run) && facts->state->feature_level >= 3
                                     ? document_unsure_node(facts, run)
                                     : NULL;
@@ -115,7 +122,7 @@ static json_t *run_row(const struct facts *facts, const struct run *run) {
         document_set(inputs, run->inputs[i].name, document_text(run->inputs[i].value));
     }
     for (uint32_t i = 0; i < run->step_count; i++) {
-        document_append(steps, step_row(facts, run, i));
+        document_append(steps, run_step_row(facts, run, i));
     }
     document_set(row, "number", run->number == 0 ? NULL : document_number(run->number));
     document_set(row, "service", document_text(run->service));
@@ -134,11 +141,11 @@ static json_t *run_row(const struct facts *facts, const struct run *run) {
     document_set(row, "epoch", run_is_before_switch(run) ? document_number(run->epoch) : NULL);
     document_set(row, "steps", steps);
     document_set(row, "inputs", inputs);
-    document_set(row, "choices", choices(facts, run));
+    document_set(row, "choices", run_choices(facts, run));
     return row;
 }
 
-/* The open ones first, then the newest. */
+/* The order of the list: open runs first, and otherwise newer runs first. */
 static bool comes_before(const struct run *a, const struct run *b) {
     return run_is_open(a) != run_is_open(b) ? run_is_open(a) : a->number > b->number;
 }
@@ -150,13 +157,13 @@ json_t *document_runs(const struct facts *facts, const char *service, uint64_t n
         const struct run *run = &facts->state->runs[i];
         bool fits = run->number != 0 && (number == 0 || run->number == number) &&
                     (service[0] == '\0' || text_equal(run->service, service));
-        uint32_t at = count;
-        while (fits && at > 0 && comes_before(run, found[at - 1])) {
-            found[at] = found[at - 1];
-            at--;
+        uint32_t slot = count;
+        while (fits && slot > 0 && comes_before(run, found[slot - 1])) {
+            found[slot] = found[slot - 1];
+            slot--;
         }
         if (fits) {
-            found[at] = run;
+            found[slot] = run;
             count++;
         }
     }
@@ -169,8 +176,8 @@ json_t *document_runs(const struct facts *facts, const char *service, uint64_t n
     return document;
 }
 
-/* "approve, scale, restart" */
-static json_t *outline(const struct spec_runbook *runbook) {
+/* Lists the kinds of the runbook's steps: "approve, scale, restart". */
+static json_t *runbook_outline(const struct spec_runbook *runbook) {
     struct buffer text;
     buffer_init(&text, 0);
     for (uint32_t i = 0; i < runbook->step_count; i++) {
@@ -182,7 +189,7 @@ static json_t *outline(const struct spec_runbook *runbook) {
     return line;
 }
 
-static json_t *report_row(const struct facts *facts, uint32_t service, uint32_t runbook) {
+static json_t *runbook_row(const struct facts *facts, uint32_t service, uint32_t runbook) {
     static const char *const purposes[RUN_PURPOSE_COUNT] = {"run", "backup", "drill"};
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct spec_runbook *wanted = &spec->runbooks[runbook];
@@ -191,7 +198,7 @@ static json_t *report_row(const struct facts *facts, uint32_t service, uint32_t 
     json_t *row = json_object();
     document_set(row, "service", document_text(spec->name));
     document_set(row, "runbook", document_text(wanted->name));
-    document_set(row, "outline", outline(wanted));
+    document_set(row, "outline", runbook_outline(wanted));
     document_set(row, "counts_as", document_text(purposes[wanted->counts_as]));
     document_set(row, "schedule", document_text(schedule_format(&wanted->schedule, schedule)));
     document_set(row, "starts", document_text(schedule_format_starts(wanted, schedule)));
@@ -212,7 +219,7 @@ json_t *document_runbooks(const struct facts *facts, const char *service) {
     for (uint32_t s = 0; s < spec->service_count; s++) {
         bool fits = service[0] == '\0' || text_equal(service, spec->services[s].name);
         for (uint32_t i = 0; fits && i < spec->services[s].runbook_count; i++) {
-            document_append(rows, report_row(facts, s, i));
+            document_append(rows, runbook_row(facts, s, i));
         }
     }
     json_t *document = json_object();

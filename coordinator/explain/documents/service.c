@@ -1,4 +1,7 @@
-/* `service`: what is known of one service, region by region and node by node; and its execution. */
+/* The document of `noctuactl status SERVICE`: what is known of one service, region by region and
+ * node by node. Also the document of the service's open or last execution, which `explain`, the web
+ * page and the answers to commands include. explain/documents.h lists the keys. */
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -44,7 +47,7 @@ static json_t *votes_object(const struct votes *votes) {
     return object;
 }
 
-static bool serves(const struct spec_service *spec, uint32_t region) {
+static bool may_serve_in(const struct spec_service *spec, uint32_t region) {
     bool found = spec->home == region;
     for (uint32_t i = 0; i < spec->target_count; i++) {
         found = found || spec->targets[i] == region;
@@ -53,6 +56,7 @@ static bool serves(const struct spec_service *spec, uint32_t region) {
 }
 
 static const char *standing_word(enum standing standing) {
+    assert(standing <= STANDING_DEAD);
     static const char *const words[] = {"well", "sick", "returned", "failing", "dead"};
     return words[standing];
 }
@@ -83,14 +87,16 @@ static json_t *regions_of(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     json_t *rows = json_array();
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        if (serves(&state->spec.services[service], r) || state->services[service].active == r) {
+        if (may_serve_in(&state->spec.services[service], r) ||
+            state->services[service].active == r) {
             document_append(rows, region_row(facts, service, r));
         }
     }
     return rows;
 }
 
-/* By this node's wall clock; 0: not known, or not by itself. */
+/* Returns when the service will move, by this node's wall clock. Returns 0 if that isn't known, or
+ * if the service won't move by itself. */
 static uint64_t moves_at_ms(const struct facts *facts, uint32_t service,
                             const struct move_preview *preview, uint64_t window_ms) {
     uint64_t in_ms = document_moves_in_ms(facts, service, preview, window_ms);
@@ -125,7 +131,7 @@ static json_t *suspect_object(const struct facts *facts, uint32_t service,
     return object;
 }
 
-static const char *first_failing(uint32_t failing) {
+static const char *first_failing_gate(uint32_t failing) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         if ((failing & GATE_BIT(gate)) != 0) {
             return gate_word((enum gate)gate);
@@ -170,7 +176,7 @@ static json_t *window_sentence(const struct facts *facts, uint32_t service,
                                whole);
     }
     uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
-    const char *gate = first_failing(preview->failing & ~evidence);
+    const char *gate = first_failing_gate(preview->failing & ~evidence);
     return document_format("Confirming %s of %s. Stays: gate %s fails.", known, whole,
                            gate == NULL ? "a gate" : gate);
 }
@@ -181,7 +187,7 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
     bool leased = state->spec.services[service].policy.lease_ms > 0;
     const char *lease = leased && s->promoted_away ? " No region has the lease until then." : "";
     const char *to = document_region_name(state, execution->to);
-    if (execution->to == execution->from) { /* a readmission or repair came after that move */
+    if (execution->to == execution->from) { /* a readmission or repair has followed the move */
         return document_format(
             "Half-moved by an earlier epoch: continue with --to %s, or with another region.%s", to,
             lease);
@@ -231,26 +237,26 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service,
     return json_null();
 }
 
-static json_t *override_row(const struct override *held) {
+static json_t *override_row(const struct override *override) {
     json_t *row = json_object();
-    document_set(row, "kind", document_text(override_kind_text(held->kind)));
-    document_set(row, "service", document_text(held->service));
-    document_set(row, "region", document_text(held->region));
-    document_set(row, "until_at", document_time(held->until_ms));
-    document_set(row, "since_at", document_time(held->wall_ms));
-    document_set(row, "actor", document_text(held->actor));
-    document_set(row, "reason", document_text(held->reason));
-    document_set(row, "index", document_number(held->index));
+    document_set(row, "kind", document_text(override_kind_text(override->kind)));
+    document_set(row, "service", document_text(override->service));
+    document_set(row, "region", document_text(override->region));
+    document_set(row, "until_at", document_time(override->until_ms));
+    document_set(row, "since_at", document_time(override->wall_ms));
+    document_set(row, "actor", document_text(override->actor));
+    document_set(row, "reason", document_text(override->reason));
+    document_set(row, "index", document_number(override->index));
     return row;
 }
 
 static json_t *overrides_of(const struct state *state, const char *service) {
     json_t *rows = json_array();
     for (uint32_t i = 0; i < state->override_count; i++) {
-        const struct override *held = &state->overrides[i];
-        bool over = held->until_ms != 0 && state->time_ms >= held->until_ms;
-        if (!over && (held->service[0] == '\0' || text_equal(held->service, service))) {
-            document_append(rows, override_row(held));
+        const struct override *override = &state->overrides[i];
+        bool over = override->until_ms != 0 && state->time_ms >= override->until_ms;
+        if (!over && (override->service[0] == '\0' || text_equal(override->service, service))) {
+            document_append(rows, override_row(override));
         }
     }
     return rows;
@@ -278,13 +284,13 @@ static json_t *step_names(const struct execution *execution, uint64_t bits) {
     return names;
 }
 
-static json_t *took(uint64_t start_ms, uint64_t end_ms) {
+static json_t *duration_between(uint64_t start_ms, uint64_t end_ms) {
     return start_ms == 0 || end_ms < start_ms ? json_null() : document_number(end_ms - start_ms);
 }
 
-/* The last trouble that this leader's executor had with the step, while the step is open; else
- * "". */
-static const char *trouble_of(const struct facts *facts, uint32_t service, uint32_t i) {
+/* Returns the last problem that this leader's executor had with step `i`. Returns "" if there was
+ * none, the step has ended, or this node doesn't lead. */
+static const char *step_trouble(const struct facts *facts, uint32_t service, uint32_t i) {
     const struct service *s = &facts->state->services[service];
     if (facts->trouble == NULL || !execution_is_open(&s->execution) ||
         step_is_ended(s->execution.steps[i].phase)) {
@@ -312,10 +318,10 @@ static json_t *step_row(const struct facts *facts, uint32_t service, uint32_t i)
     document_set(row, "eid", document_text(eid));
     document_set(row, "change_id", document_text(step->change_id));
     document_set(row, "detail", document_text(step->detail));
-    document_set(row, "trouble", document_text(trouble_of(facts, service, i)));
+    document_set(row, "trouble", document_text(step_trouble(facts, service, i)));
     document_set(row, "started_at", document_time(step->started_wall_ms));
     document_set(row, "ended_at", document_time(step->ended_wall_ms));
-    document_set(row, "took_ms", took(step->started_wall_ms, step->ended_wall_ms));
+    document_set(row, "took_ms", duration_between(step->started_wall_ms, step->ended_wall_ms));
     return row;
 }
 
@@ -362,7 +368,8 @@ json_t *document_execution(const struct facts *facts, uint32_t service) {
     document_set(object, "decide_index", document_number(execution->decide_index));
     document_set(object, "began_at", document_time(execution->start_wall_ms));
     document_set(object, "ended_at", document_time(execution->end_wall_ms));
-    document_set(object, "took_ms", took(execution->start_wall_ms, execution->end_wall_ms));
+    document_set(object, "took_ms",
+                 duration_between(execution->start_wall_ms, execution->end_wall_ms));
     document_set(object, "skipped", document_gate_words(execution->skipped_gates));
     document_set(object, "declared_dead", declared_dead(&execution->mongo));
     document_set(object, "steps", steps);
@@ -380,8 +387,10 @@ static json_t *node_names(const struct state *state) {
     return rows;
 }
 
-/* What can't wait until somebody asks why. */
-static json_t *choices_of(const struct facts *facts, const struct move_preview *preview) {
+/* Returns the choices that are too urgent to wait until a person runs `explain`: those about a
+ * replica set that has lost its majority, or whose forced config has an unknown result. Returns
+ * JSON null if there are none. */
+static json_t *urgent_choices(const struct facts *facts, const struct move_preview *preview) {
     const struct service *s = &facts->state->services[preview->service];
     json_t *choices = json_array();
     if (service_is_managed(s) && !document_is_moving(s) &&
@@ -396,6 +405,7 @@ static json_t *choices_of(const struct facts *facts, const struct move_preview *
 }
 
 json_t *document_service(const struct facts *facts, uint32_t service) {
+    assert(service < SERVICE_MAX);
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
@@ -428,7 +438,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "execution", document_execution(facts, service));
     document_set(object, "overrides", overrides_of(state, s->name));
     document_set(object, "debts", debts_of(s));
-    document_set(object, "choices", choices_of(facts, &preview));
+    document_set(object, "choices", urgent_choices(facts, &preview));
     document_set(object, "sentence", service_sentence(facts, service, &preview));
     json_t *concerns = document_summarize_service(facts, service, object);
     document_append_unmade(facts, service, true, concerns);

@@ -1,4 +1,6 @@
-/* `status`: one screen that says whether anything is wrong. */
+/* The document of `noctuactl status` and of the endpoint /status: one screen that says whether
+ * anything is wrong. It has a row for each service, with its state and what would happen if its
+ * active region died. summary.c adds the concerns. explain/documents.h lists the keys. */
 #include <limits.h>
 #include <string.h>
 
@@ -35,7 +37,8 @@ static const char *suspect_state(const struct facts *facts, uint32_t service) {
     return has_votes ? "confirming" : "suspect";
 }
 
-/* Lowering a standby's copies moves nothing, and gives way to any failover. */
+/* Lowering a standby's copies doesn't count as moving: it moves nothing, and gives way to any
+ * failover. */
 static bool is_moving(const struct service *service) {
     return document_is_moving(service) && service->execution.kind != EXECUTION_STANDBY;
 }
@@ -81,7 +84,8 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
     return document_lacks_quorum(facts) ? "unknown" : "ok";
 }
 
-/* If the region is already suspected: what the open window will lead to. */
+/* For a service whose active region is already suspected, says what the open confirm window will
+ * lead to. Returns NULL if a gate holds the move, or the time isn't known. */
 static json_t *if_window_ends(const struct facts *facts, uint32_t service) {
     struct move_preview preview;
     preview_automatic(facts, service, &preview);
@@ -96,13 +100,15 @@ static json_t *if_window_ends(const struct facts *facts, uint32_t service) {
 }
 
 static bool has_critical_check(const struct spec_service *spec) {
-    bool has = false;
+    bool found = false;
     for (uint32_t i = 0; i < spec->check_count; i++) {
-        has = has || spec->checks[i].critical;
+        found = found || spec->checks[i].critical;
     }
-    return has;
+    return found;
 }
 
+/* Says what would happen if the active region died now. `to` is the likely destination, or
+ * NONE_INDEX. */
 static json_t *if_active_died(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct service *s = &facts->state->services[service];
@@ -146,13 +152,14 @@ static json_t *if_active_died(const struct facts *facts, uint32_t service, uint3
         (unsigned long long)pace_promise_ms(spec, steady_confirm_ms(facts->state, service)) / 1000);
 }
 
-static uint32_t choose_target(const struct facts *facts, uint32_t service) {
+static uint32_t likely_destination(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     return is_moving(s) ? s->execution.to : preview_choose_target(facts, service);
 }
 
-/* What it is at. Capacity is raised beside other steps: that counts while nothing else is open, or
- * may begin. */
+/* Returns the name of the step that the execution is working on. Capacity is raised beside the
+ * other steps, so a step of capacity is only named while the move is preparing, or when no other
+ * step is left. */
 static const char *current_step(const struct execution *execution) {
     bool preparing = execution_is_preparing(execution);
     const char *first = "";
@@ -169,7 +176,7 @@ static const char *current_step(const struct execution *execution) {
     return first;
 }
 
-/* The open execution, or the last one, in short. */
+/* Returns a summary of the open execution, or else of the last one. */
 static json_t *move_of_service(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
@@ -203,7 +210,7 @@ static json_t *move_of_service(const struct facts *facts, uint32_t service) {
     return move;
 }
 
-/* How the group votes on the region where the service is active. */
+/* Returns the group's verdict on the region in which the service is active. */
 static json_t *verdict_of_active(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     struct votes votes;
@@ -214,7 +221,8 @@ static json_t *verdict_of_active(const struct state *state, uint32_t service) {
     return document_text(opinion_text(votes_verdict(&votes)));
 }
 
-/* The records may lag behind the active region during a move, and after a move that stopped. */
+/* Returns the region to which users are sent. The records may lag behind the active region during a
+ * move, and after a move that stopped halfway. */
 static json_t *users_region(const struct state *state, const struct service *s) {
     bool may_lag = is_moving(s) || s->half_moved;
     return s->adopted ? document_region(state, may_lag ? course_users_region(s) : s->active) : NULL;
@@ -224,7 +232,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
-    uint32_t to = choose_target(facts, service);
+    uint32_t to = likely_destination(facts, service);
     json_t *row = json_object();
     document_set(row, "name", document_text(spec->name));
     document_set(row, "owner", document_text(spec->owner));
@@ -276,10 +284,10 @@ static const char *automation_word(const struct facts *facts) {
         return "off";
     }
     for (uint32_t i = 0; i < state->override_count; i++) {
-        const struct override *held = &state->overrides[i];
-        bool over = held->until_ms != 0 && state->time_ms >= held->until_ms;
-        bool holds = held->kind == OVERRIDE_PAUSE || held->kind == OVERRIDE_VETO;
-        if (holds && !over && held->service[0] == '\0') {
+        const struct override *override = &state->overrides[i];
+        bool over = override->until_ms != 0 && state->time_ms >= override->until_ms;
+        bool holds = override->kind == OVERRIDE_PAUSE || override->kind == OVERRIDE_VETO;
+        if (holds && !over && override->service[0] == '\0') {
             return "off";
         }
     }

@@ -1,4 +1,5 @@
-/* One sentence for whoever has just woken up, and below it the list of concerns. */
+/* Turns the concerns (explain/concerns.h) into the top of `status`: one sentence on what matters
+ * most, for a person who has just been woken up, and the list of all concerns. See summary.h. */
 #include "summary.h"
 
 #include <inttypes.h>
@@ -9,27 +10,28 @@
 #include "concerns/rows.h"
 #include "explain/outage.h"
 
-#define NAMED_MAX 3 /* other services in the sentence */
+#define NAMED_MAX 3 /* the sentence names at most this many services */
 
 struct summary {
     const struct facts *facts;
     json_t *rows;
     bool has_first;
-    struct concern first;        /* the one that the sentence tells */
-    bool is_urgent[SERVICE_MAX]; /* by place: a concern of level NOW */
+    struct concern first;        /* the most important concern so far */
+    bool is_urgent[SERVICE_MAX]; /* by service: it has a concern of level NOW */
 };
 
-/* An outage comes before its cause, and a move before what can wait. Else the table's order holds.
- */
-static int rank_of(const struct concern *concern) {
+/* The concern with the highest rank gives the summary its sentence. An outage ranks above other
+ * urgent concerns, which may be its cause, and a move ranks above concerns that can wait. Among
+ * equal ranks, the earlier row of the table in concerns.c wins. */
+static int concern_rank(const struct concern *concern) {
     if (concern->level == CONCERN_NOW) {
         return concern->region != NONE_INDEX && concern->alarm != ALARM_MOVE_TURNED ? 4 : 3;
     }
     return concern->alarm == ALARM_MOVING ? 2 : (int)concern->level;
 }
 
-static void weigh(struct summary *summary, const struct concern *concern) {
-    if (!summary->has_first || rank_of(concern) > rank_of(&summary->first)) {
+static void note_concern(struct summary *summary, const struct concern *concern) {
+    if (!summary->has_first || concern_rank(concern) > concern_rank(&summary->first)) {
         summary->first = *concern;
         summary->has_first = true;
     }
@@ -38,13 +40,13 @@ static void weigh(struct summary *summary, const struct concern *concern) {
     }
 }
 
-static void add_row(void *context, const struct concern *concern) {
+static void add_concern_row(void *context, const struct concern *concern) {
     struct summary *summary = context;
     const struct state *state = summary->facts->state;
     if (concern->hidden) {
         return;
     }
-    weigh(summary, concern);
+    note_concern(summary, concern);
     json_t *row = json_object();
     document_set(row, "word", document_text(concern->word));
     document_set(row, "service",
@@ -61,13 +63,14 @@ static void add_row(void *context, const struct concern *concern) {
     document_append(summary->rows, row);
 }
 
-static void add_line(void *context, const struct concern *concern) {
+static void add_concern_line(void *context, const struct concern *concern) {
     struct summary *summary = context;
     if (concern->hidden) {
         return;
     }
-    weigh(summary, concern);
-    /* The sentence of an outage says all that its line would. */
+    note_concern(summary, concern);
+    /* An outage gets no line, because the summary's sentence already says all that the line
+     * would. */
     if (concern->region == NONE_INDEX || concern->alarm == ALARM_MOVE_STOPPED ||
         concern->alarm == ALARM_MOVE_TURNED) {
         document_append(summary->rows,
@@ -77,8 +80,9 @@ static void add_line(void *context, const struct concern *concern) {
     }
 }
 
-/* "shop, search, mail and 1 more need attention. " This comes first, since the sentence may end
- * with a command to copy. */
+/* Appends "shop, search, mail and 1 more need attention. " if a service other than the one in the
+ * sentence has an urgent concern. This goes before the sentence, because the sentence may end with
+ * a command to copy. */
 static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT_SIZE]) {
     const struct state *state = summary->facts->state;
     char names[CONCERN_TEXT_SIZE] = "";
@@ -98,6 +102,7 @@ static void say_all_urgent(const struct summary *summary, char text[CONCERN_TEXT
     }
 }
 
+/* Returns the summary for a group without any concern. */
 static json_t *calm_sentence(const struct state *state) {
     uint32_t managed = 0;
     uint32_t last = 0;
@@ -123,13 +128,13 @@ static json_t *calm_sentence(const struct state *state) {
     return document_format("All is well with all %" PRIu32 " services.", managed);
 }
 
-static json_t *sentence_of(const struct summary *summary) {
+static json_t *summary_sentence(const struct summary *summary) {
     char before[CONCERN_TEXT_SIZE] = "";
     say_all_urgent(summary, before);
     return document_format("%s%s", before, summary->first.sentence);
 }
 
-static json_t *level_of(const struct summary *summary) {
+static json_t *summary_level(const struct summary *summary) {
     return summary->has_first ? document_text(concern_level_text(summary->first.level)) : NULL;
 }
 
@@ -151,17 +156,17 @@ json_t *document_outlook(const struct facts *facts) {
 
 void document_summarize(const struct facts *facts, json_t *status) {
     struct summary summary = {.facts = facts, .rows = json_array()};
-    concerns_each(facts, add_row, &summary);
+    concerns_each(facts, add_concern_row, &summary);
     document_set(status, "summary",
-                 summary.has_first ? sentence_of(&summary) : calm_sentence(facts->state));
-    document_set(status, "level", level_of(&summary));
+                 summary.has_first ? summary_sentence(&summary) : calm_sentence(facts->state));
+    document_set(status, "level", summary_level(&summary));
     document_set(status, "concerns", summary.rows);
 }
 
 json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object) {
     struct summary summary = {.facts = facts, .rows = json_array()};
-    concerns_of_service(facts, service, add_line, &summary);
-    document_set(object, "summary", summary.has_first ? sentence_of(&summary) : NULL);
-    document_set(object, "level", level_of(&summary));
+    concerns_of_service(facts, service, add_concern_line, &summary);
+    document_set(object, "summary", summary.has_first ? summary_sentence(&summary) : NULL);
+    document_set(object, "level", summary_level(&summary));
     return summary.rows;
 }

@@ -1,5 +1,7 @@
-/* The HTTP port asks for no certificate, and a program may print a password. So the port shows how
- * a program ended, and never what it printed. */
+/* Removes possible secrets from the documents that the HTTP port serves. That port asks for no
+ * certificate, and a runbook's program may print a password. So the port shows how a program ended,
+ * but never its output or arguments, and shows only the host of a step's URL. The functions are
+ * declared in withheld.h and explain/page.h. */
 #include "withheld.h"
 
 #include <stdio.h>
@@ -8,7 +10,8 @@
 #include "base/text.h"
 #include "explain/page.h"
 
-/* A program's detail is "ended with status 3: LAST LINE OF OUTPUT". */
+/* Returns the length of the part of a program's detail that may be shown. The detail has the form
+ * "ended with status 3: LAST LINE OF OUTPUT". */
 static int length_before_output(const char *detail) {
     const char *output = strstr(detail, ": ");
     return (int)(output == NULL ? strlen(detail) : (size_t)(output - detail));
@@ -25,7 +28,9 @@ json_t *document_status_for_http(const struct facts *facts) {
     return document_status(&shown);
 }
 
-/* An event doesn't name its step. Its detail is safe if a step that is no program has that text. */
+/* Whether the event's detail may contain a program's output. An event about a run doesn't name its
+ * step, so the detail only counts as safe if it equals the text or detail of a step that runs no
+ * program. */
 static bool may_quote_output(const struct state *state, const struct event *event) {
     if (event->kind != EVENT_RUN_ASKS && event->kind != EVENT_RUN_ENDED) {
         return false;
@@ -69,7 +74,7 @@ static const char *text_of(const json_t *object, const char *key) {
     return text == NULL ? "" : text;
 }
 
-/* A URL's user, path and query may hold a token. */
+/* Returns only the host of a URL, because its user, path and query may hold a token. */
 static json_t *host_of(const char *url) {
     const char *scheme_end = strstr(url, "://");
     const char *host = scheme_end == NULL ? url : scheme_end + strlen("://");

@@ -1,14 +1,15 @@
-/* What the web page takes from other documents. */
+/* Helpers with which page.c takes from other documents only what the web page may show. The HTTP
+ * port asks for no certificate, so anybody who reaches it can read the result. */
 #ifndef EXPLAIN_DOCUMENTS_WITHHELD_H
 #define EXPLAIN_DOCUMENTS_WITHHELD_H
 
 #include "explain/document_parts.h"
 
-/* A new object with these keys of `from`. `keys` has a blank between two keys. */
+/* Returns a new object with only these keys of `from`. The keys are separated by single spaces. */
 json_t *document_pick(const json_t *from, const char *keys);
 
-/* The runs of a service ("": of all), without programs' output and arguments, and with only the
- * host of a URL. */
+/* Returns the runs of a service, or of all services if `service` is "". The programs' output and
+ * arguments are left out, and each URL is reduced to its host. */
 json_t *document_runs_for_http(const struct facts *facts, const char *service);
 
 #endif

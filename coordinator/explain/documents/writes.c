@@ -1,10 +1,13 @@
-/* How the application's writes fare with the members that are left. */
+/* Warnings about the application's writes after a move, when fewer members of the replica set are
+ * left: the default write concern can't be met, only w:1 writes succeed, or a member's priority
+ * would take the primary back. `plan` and `ready` show them; see explain/document_mongo.h. */
 #include <inttypes.h>
 
 #include "core/mongo_steer.h"
 #include "explain/document_mongo.h"
 
-/* The command itself waits for the default concern, unless it names another one. */
+/* The command that people are advised to run. It names its own writeConcern, because it would
+ * otherwise wait for the very default concern that can't be met. */
 #define SET_MAJORITY                                                                               \
     "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: \"majority\"}, "            \
     "writeConcern: {w: 1}})"
@@ -28,8 +31,9 @@ bool document_append_unmet_concern(const struct mongo_facts *facts, const struct
     return true;
 }
 
-static void warn_of_concern(const struct mongo_view *view, const struct mongo_verdict *verdict,
-                            const struct mongo_count *count, json_t *warnings) {
+static void warn_of_write_concern(const struct mongo_view *view,
+                                  const struct mongo_verdict *verdict,
+                                  const struct mongo_count *count, json_t *warnings) {
     struct buffer text;
     buffer_init(&text, 0);
     buffer_append_text(&text, "After the move ");
@@ -79,7 +83,7 @@ json_t *document_write_warnings(const struct facts *facts, const struct move_pre
                             count.data_need, count.data_alive,
                             promotes ? view->facts.members[verdict.member].host : "the primary"));
     }
-    warn_of_concern(view, &verdict, &count, warnings);
+    warn_of_write_concern(view, &verdict, &count, warnings);
     json_t *priority =
         document_priority_warning(facts->state, preview->service, &view->facts, preview->to);
     if (priority != NULL) {
