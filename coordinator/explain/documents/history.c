@@ -221,7 +221,7 @@ static json_t *move_row(const struct state *state, const struct move *move) {
     document_set(row, "to", document_text(move->to));
     document_set(row, "kind", document_text(kind));
     document_set(row, "by", document_text(move->actor));
-    document_set(row, "took_ms", move->would_have ? NULL : document_number(move->event_took_ms));
+    document_set(row, "took_ms", move->would_have ? NULL : document_number(move->took_ms));
     document_fill_lost(move, row);
     document_set(row, "result", document_text(result));
     document_set(row, "ending", document_text(ending_word(ending.kind)));
@@ -260,8 +260,8 @@ static void append_done_but_raising(const struct state *state, const struct hist
                         .result = RESULT_DONE};
     for (uint32_t i = 0; i < execution->step_count; i++) {
         uint64_t ended_ms = execution->steps[i].ended_wall_ms;
-        if (ended_ms > move.wall_ms + move.event_took_ms) {
-            move.event_took_ms = ended_ms - move.wall_ms;
+        if (ended_ms > move.wall_ms + move.took_ms) {
+            move.took_ms = ended_ms - move.wall_ms;
         }
     }
     (void)TEXT_COPY(move.service, query->service);
