@@ -245,7 +245,7 @@ static void on_response(void *context, const struct http_response *response) {
     if (reply.outcome == AWS_REFUSED && reply.refusal.class == AWS_ERROR_CREDENTIALS &&
         !call->is_repeated) {
         aws_drop_keys(call->client, call->role, call->external_id);
-        if (!call->request.effect) {
+        if (!call->request.effect || call->request.is_safe_to_repeat) {
             call->is_repeated = true;
             aws_get_keys(call->client, call->role, call->external_id, send_with_keys, call);
             return;

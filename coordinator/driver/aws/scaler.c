@@ -259,6 +259,8 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     request->effect = is_changing(op);
+    /* These changes have no fence, and AWS has not applied a request whose keys it refused. */
+    request->is_safe_to_repeat = true;
     request->deadline_boottime_ms = op->deadline_ms;
     return ERROR_OK;
 }

@@ -197,7 +197,7 @@ static enum aws_outcome send_effect(void) {
     return test.outcome;
 }
 
-TEST(test_an_effect_is_never_repeated_but_its_keys_are_dropped, set_up, tear_down) {
+TEST(test_an_effect_is_not_repeated_but_its_keys_are_dropped, set_up, tear_down) {
     test.refusals = 1;
     assert_int_equal(send_effect(), AWS_REFUSED);
     assert_int_equal(test.requests, 1);

@@ -409,13 +409,14 @@ TEST(old_keys_are_renewed, begin, end) {
     assert_string_equal(scene.log, ASK_SERVICE ASK_SERVICE);
 }
 
-TEST(a_change_is_not_repeated_with_new_keys, begin, end) {
+/* A move stops waiting for copies after a refused raise, so expired keys must not be the reason. */
+TEST(a_change_is_repeated_once_with_new_keys, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     play("UpdateService", "{\"__type\":\"ExpiredTokenException\",\"message\":\"old\"}", 400);
     act(DRIVER_RAISED);
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_REFUSED);
     assert_false(scene.sent.for_good);
-    assert_int_equal(scene.server.requests, 3); /* two questions and one change */
+    assert_int_equal(scene.server.requests, 4); /* two questions, and the change twice */
 }
 
 TEST(nothing_leaves_without_a_place_or_in_time, begin, end) {

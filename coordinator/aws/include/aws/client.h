@@ -5,8 +5,9 @@
  * that calls AWS has a client of that session. A client has its own connections and its own limit
  * of requests, so a service that hangs can't hold up a change in another service.
  *
- * If AWS refuses the keys, the client drops them. It repeats a read once, with new keys. It never
- * repeats an effect: see docs/internals/protocol.md, "Exactly once at a target". */
+ * If AWS refuses the keys, the client drops them and repeats the request once with new keys. It
+ * repeats an effect only if the caller says that this is safe, which a fenced write never does: see
+ * docs/internals/protocol.md, "Exactly once at a target". */
 #ifndef AWS_CLIENT_H
 #define AWS_CLIENT_H
 
@@ -53,7 +54,8 @@ struct aws_call_request {
     struct buffer body;
     const char *headers[AWS_CALL_HEADER_MAX];
     uint32_t timeout_ms, connect_timeout_ms;
-    bool effect;                   /* it changes something, and is sent at most once */
+    bool effect;                   /* it changes something, and is sent at most once, unless: */
+    bool is_safe_to_repeat;        /* it may be sent again after AWS has refused the keys */
     uint64_t deadline_boottime_ms; /* no byte leaves after this time; 0: no deadline */
 };
 
