@@ -1,4 +1,6 @@
-/* How another node's reach compares with the leader's own, by their reports. Pure. */
+/* Compares what another node can reach with what the leader can reach, by their reports. heir.c
+ * uses the result to decide on a hand-over of leadership. The functions are pure, and may be called
+ * only on the leader. */
 #ifndef EXPLAIN_HEIR_REACH_H
 #define EXPLAIN_HEIR_REACH_H
 
@@ -6,18 +8,22 @@
 
 struct reach_advantage {
     uint32_t gains; /* how many things only the other node reaches */
-    /* For how long the leader has failed on a route that the other node has proved since; 0: the
-     * gains are links or members, which have no such proof. */
+    /* How long the leader has been failing to reach a target that the other node has reached in
+     * that time. 0 if the gains are links or members, for which there is no such proof. */
     uint64_t proved_for_ms;
     char reason[REASON_SIZE]; /* "n2 reaches zone Z1, and n1 doesn't" */
 };
 
-/* Whether the leader (`self`) lacks anything. Cheap; if not, no node has an advantage. */
+/* Returns whether the leader (`self`) may be failing to reach anything. If not, no node has an
+ * advantage, so this cheap test saves the comparison. */
 bool heir_reach_is_short(const struct facts *facts, uint32_t self);
 
-/* Whether the other node reaches strictly more. What no move can do without ranks first: voters,
- * zones, enough of a replica set. Between equals in that, latches, capacity and single members
- * decide. What lies in a lost region doesn't count. This is an order, so it has no circle. */
+/* Returns whether the other node reaches strictly more than the leader, and if so fills in *ret.
+ *
+ * What every move needs ranks first: voters, zones, and enough members of a replica set. If the
+ * nodes are equal in these, then latches, capacity and single members decide. Targets and members
+ * in a lost region don't count. The relation is an order, so leadership can't go round in a
+ * circle. */
 bool heir_reaches_more(const struct facts *facts, uint32_t self, uint32_t other,
                        struct reach_advantage *ret);
 

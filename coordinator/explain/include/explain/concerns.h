@@ -1,8 +1,10 @@
-/* The one judgement of how things stand. A concern is one thing that a person should know. Screens,
- * `status --check`, metrics and pages are all made from this list; no other place decides whether
- * something is wrong. Each kind of concern is a row of the table in concerns.c.
+/* A concern is one thing that a person should know, such as an outage or a veto. The output of
+ * `status`, its exit code with `--check`, metrics and alarms are all made from the list of
+ * concerns; no other code decides whether something is wrong. Each kind of concern is a row of the
+ * table in concerns/concerns.c.
  *
- * Pure: the same facts give the same concerns. Whoever pages keeps the stopwatches. */
+ * The functions are pure: the same facts give the same concerns. The code that raises alarms
+ * measures how long a concern has lasted. */
 #ifndef EXPLAIN_CONCERNS_H
 #define EXPLAIN_CONCERNS_H
 
@@ -18,7 +20,7 @@
 
 enum concern_level {
     CONCERN_KNOW, /* nobody has to act */
-    CONCERN_SOON, /* a person must act if it lasts; it becomes NOW once it has been paged */
+    CONCERN_SOON, /* a person must act if it lasts; becomes CONCERN_NOW once it has paged */
     CONCERN_NOW   /* a person must look: `status --check` fails */
 };
 
@@ -32,48 +34,56 @@ struct concern_kind {
     const char *remedy; /* what to do; NULL if there is an alarm, whose remedy is in alarms.def */
 };
 
-/* NULL after the last kind. */
+/* Returns the kind in this row of the table, or NULL after the last row. */
 const struct concern_kind *concern_kind_at(uint32_t kind);
 
 struct concern {
-    uint32_t kind;    /* its row, below CONCERN_KIND_MAX; differs between versions */
+    uint32_t kind;    /* the row in the table, below CONCERN_KIND_MAX; differs between versions */
     const char *word; /* "BLOCKED", "vetoed" */
     enum concern_level level;
-    uint32_t service;       /* place in the spec; NONE_INDEX: the group, or all services */
-    uint32_t region;        /* that is down, or that a move leaves; else NONE_INDEX */
-    uint64_t since_wall_ms; /* 0: not known */
+    /* Index in the spec; NONE_INDEX if the concern is about the group or all services. */
+    uint32_t service;
+    uint32_t region;        /* the region that is down or that a move leaves, or NONE_INDEX */
+    uint64_t since_wall_ms; /* 0 if unknown */
 
-    enum alarm alarm;       /* ALARM_NONE: this node doesn't page it */
-    uint32_t page_after_ms; /* for so long (kind, service) must hold without a break */
-    uint64_t news; /* higher than that of the last page of its incident: it pages again; 0: never */
-    bool told_once; /* a person has decided about this outage: page only if nobody was */
-    bool hidden;    /* keeps its alarm open; screens leave it out */
+    enum alarm alarm;       /* ALARM_NONE if this node raises no alarm for the concern */
+    uint32_t page_after_ms; /* how long the concern must last without a break before it pages */
+    /* An open incident pages again when this number exceeds the number at its last page. 0 never
+     * pages again. */
+    uint64_t news;
+    /* A person has already decided about this outage, so page only if nobody was paged for it. */
+    bool told_once;
+    bool hidden; /* the concern keeps its alarm open, but isn't shown to people */
 
-    char sentence[CONCERN_TEXT_SIZE]; /* by itself, for anybody: "shop is between two regions." */
-    char text[CONCERN_TEXT_SIZE];     /* the details, behind the service's name; no full stop */
-    char command[CONCERN_TEXT_SIZE];  /* what helps, tried on the facts; "": no command does */
+    /* A sentence that anybody can understand on its own: "shop is between two regions." */
+    char sentence[CONCERN_TEXT_SIZE];
+    /* The details, to be shown after the service's name. They have no full stop. */
+    char text[CONCERN_TEXT_SIZE];
+    /* A command that helps, checked against the facts; "" if there is none. */
+    char command[CONCERN_TEXT_SIZE];
 };
 
-/* The concern lives as long as the call. */
+/* Receives each concern that is found. The concern is valid only during the call. */
 typedef void (*concern_visit)(void *context, const struct concern *concern);
 
-/* Every concern, loudest first. Several may have the same alarm and service, also the same kind. */
+/* Visits every concern, the most urgent first. Several concerns may have the same alarm and
+ * service, and even the same kind. */
 void concerns_each(const struct facts *facts, concern_visit visit, void *context);
-/* Only those that have one of these alarms (ALARM_BIT). ALARM_NOT_READY costs a rehearsal for each
- * service; the others cost little while all is well. */
+/* Visits only the concerns that have one of these alarms (a mask of ALARM_BIT). ALARM_NOT_READY
+ * costs a rehearsal for each service; the other alarms cost little while all is well. */
 void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visit visit,
                         void *context);
-/* Only those of one service, and of the group. */
+/* Visits only the concerns of one service, and those of the group. */
 void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
                          void *context);
 
-/* Whether this node would find the alarm's concerns about the service (NONE_INDEX: the group) if
- * there were any. False: their absence says nothing. Only the leader hears all clocks and reads
- * targets, and a node that replays its log knows only the past. */
+/* Returns whether this node would find this alarm's concerns about the service (or the group, with
+ * NONE_INDEX) if there were any. If not, their absence proves nothing. Only the leader hears all
+ * clocks and reads the targets, and a node that is replaying its log knows only the past. */
 bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t service);
 
-/* For a page: "shop: us-east-1 is down; noctuactl approve shop". Where the room is too small, the
- * text is cut and the command stays whole. */
+/* Writes the line for an alarm: "shop: us-east-1 is down; noctuactl approve shop". If `size` is too
+ * small, the text is cut and the command stays whole. */
 void concern_line(const struct facts *facts, const struct concern *concern, char *line,
                   size_t size);
 

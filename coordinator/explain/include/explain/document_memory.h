@@ -1,5 +1,6 @@
-/* Whether a document is complete. Documents are built without checking every allocation: without
- * memory, a part is left out. So each document is checked before anybody reads it. */
+/* Detects documents that are incomplete for lack of memory. The builders don't check every
+ * allocation, and leave a part out when one fails. A flag for each thread records the failure, and
+ * the flag is checked before a document is sent to its reader. */
 #ifndef EXPLAIN_DOCUMENT_MEMORY_H
 #define EXPLAIN_DOCUMENT_MEMORY_H
 
@@ -7,15 +8,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Once, before the first document; again has no effect. */
+/* Makes jansson's failed allocations set the flag. Call this before the first document is built;
+ * further calls have no effect. */
 void document_memory_watch(void);
-/* Something was left out for want of memory: of jansson this is known by itself. */
+/* Sets the flag. Call this when an allocation outside jansson has failed. */
 void document_memory_lack(void);
-/* Whether anything was, on this thread, since this was last asked. */
+/* Returns this thread's flag, and clears it. */
 bool document_memory_lacked(void);
 
-/* The text of a whole document, the caller's to free; NULL: there is none, or not enough memory for
- * all of it, which this asks and so forgets. Takes the document over. */
+/* Returns the document as text, which the caller must free. Returns NULL if `document` is NULL, or
+ * if memory ran out while it was built or rendered. Releases the document, and clears the flag. */
 char *document_render(json_t *document, size_t flags);
 
 #endif

@@ -1,4 +1,6 @@
-/* Small pieces that the documents share. */
+/* Helpers that the builders of documents share: constructors of JSON values, formats for times and
+ * durations, and common questions about nodes, the confirm window and gates. They are implemented
+ * in explain/documents/. */
 #ifndef EXPLAIN_DOCUMENT_PARTS_H
 #define EXPLAIN_DOCUMENT_PARTS_H
 
@@ -8,92 +10,99 @@
 #include "base/buffer.h"
 #include "base/clock.h"
 
-/* Takes the value over; NULL becomes null. */
+/* These two functions take over the reference to `value`. NULL is stored as JSON null. */
 void document_set(json_t *object, const char *key, json_t *value);
 void document_append(json_t *array, json_t *value);
-/* A string; null for NULL and "". Bytes that aren't UTF-8 (cut in a letter, say) become '?'. */
+/* Returns a JSON string, or null for NULL and "". Bytes that aren't valid UTF-8, such as a
+ * character that was cut in half, become '?'. */
 json_t *document_text(const char *text);
-/* A line that was put together; null when there was no memory for all of it. */
+/* Returns the buffer's text as a JSON string, or NULL if the buffer ran out of memory. */
 json_t *document_line(const struct buffer *line);
 json_t *document_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 json_t *document_number(uint64_t value);
-/* UINT64_MAX: null. */
+/* Like document_number, but UINT64_MAX means "unknown" and becomes null. */
 json_t *document_known(uint64_t value);
 json_t *document_bool(bool value);
-/* ISO 8601; 0: null. */
+/* Returns the time as ISO 8601 text, or null for 0. */
 json_t *document_time(uint64_t wall_ms);
-/* The region's name; null for NONE_INDEX. */
+/* Returns the region's name, or null for NONE_INDEX. */
 json_t *document_region(const struct state *state, uint32_t region);
-const char *document_region_name(const struct state *state, uint32_t region); /* "": none */
+/* Returns the region's name, or "" for NONE_INDEX. */
+const char *document_region_name(const struct state *state, uint32_t region);
 
-/* A duration for people, rounded down: "420ms", "1.8s", "44s", "3m20s", "2h5m", "3d". */
+/* Formats a duration for people, rounded down: "420ms", "1.8s", "44s", "3m20s", "2h5m", "3d". */
 #define DURATION_TEXT_SIZE 32
 char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
 
-/* "03:07:41Z" */
+/* Formats the time of day in UTC: "03:07:41Z". */
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
-/* The same of a moment ahead, with its date when that is more than a day away. */
+/* Like document_clock for a future time, but includes the date if that is a day or more away. */
 char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]);
 
-/* The input for reading gates: the leader's reports of all nodes; elsewhere only this node's own
- * report. */
+/* Returns the input for reading gates. On the leader that is facts->policy, with the reports of all
+ * nodes. Another node fills in and returns `nothing`, which has only its own report. */
 const struct policy_input *document_policy(const struct facts *facts, struct policy_input *nothing);
 
-/* The leader has a report of this node that is not too old; on another node: the link is up. */
+/* Returns whether this node hears from `node`. The leader goes by a recent report, and other nodes
+ * go by their link. */
 bool document_node_is_seen(const struct facts *facts, uint32_t node);
-#define NODE_LEAST 3 /* with a vote, in a group: fewer can't lose one */
-/* Nodes with a vote: how many there are, are seen, and are needed. */
+#define NODE_LEAST 3 /* a group with fewer voters can't survive the loss of one */
+/* How many voting nodes there are, how many of them are seen, and how many a quorum needs. */
 struct quorum {
     uint32_t total, seen, need;
 };
-/* ... once a node (place; NONE_INDEX: none) is gone. */
+/* Counts the voters as if the node `without` had been removed. Pass NONE_INDEX to count all. */
 struct quorum document_quorum(const struct facts *facts, uint32_t without);
-/* As far as this node knows, nothing can be decided now: what it shows is old, or soon will be. */
+/* Returns whether, as far as this node knows, the group can't decide anything now. What this node
+ * shows is then out of date, or soon will be. */
 bool document_lacks_quorum(const struct facts *facts);
-/* The node's last usable report as this node has it, or NULL. */
+/* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *document_report(const struct facts *facts, uint32_t node);
 
-/* The silent node on which the program of the run's current step may still run; NULL: there is
- * none, or the step's timeout has ended the program. */
+/* Returns the silent node that may still be running the program of the run's current step. Returns
+ * NULL if there is no such node, or if the step's timeout has ended the program. */
 const struct node *document_unsure_node(const struct facts *facts, const struct run *run);
-/* A sentence for each step of the run whose program finds no node, or a node that lacks it. */
+/* Appends a warning for each program of the run that no node could run, or that some node lacks. */
 void document_append_program_warnings(const struct facts *facts, const struct run *run,
                                       json_t *warnings);
-/* A sentence for each step `restart` of the run that would be refused in the region, by the
- * leader's last reading. False: there is no such step. */
+/* Appends a warning for each `restart` step of the run that would be refused in the region, judging
+ * by the leader's last reading. Returns whether it appended any. */
 bool document_append_restart_warnings(const struct facts *facts, const struct run *run,
                                       uint32_t region, json_t *warnings);
 
-/* An open execution comes before everything else, unless it gives way to the failover that an open
- * suspicion leads to. */
+/* Returns whether the service should be shown as moving. An open execution takes precedence over
+ * every other state, unless a suspicion is open and the execution would give way to its
+ * failover. */
 bool document_is_moving(const struct service *service);
 
-/* When the open window ends in a move by itself, if the window lasts window_ms: from now.
- * UINT64_MAX: not known, or not at all. */
+/* Returns the time from now until the open confirm window ends in an automatic move, if the window
+ * lasts `window_ms`. Returns UINT64_MAX if that is unknown, or no move will follow. */
 uint64_t document_moves_in_ms(const struct facts *facts, uint32_t service,
                               const struct move_preview *preview, uint64_t window_ms);
 
-/* Mode advise: the window was confirmed, and only a person's approval is missing. `preview` is what
- * policy would do. */
+/* Returns whether, in mode advise, the outage is confirmed and only a person's approval is missing.
+ * `preview` is the move that the policy would make. */
 bool document_waits_for_approval(const struct facts *facts, uint32_t service,
                                  const struct move_preview *preview);
 
-/* How long the open window is confirmed by a majority (leader) or this node's own stopwatch;
- * UINT64_MAX: not known. */
+/* Returns how long the confirm window has been open: on the leader by a majority of the nodes, and
+ * elsewhere by this node's own stopwatch. Returns UINT64_MAX if that is unknown. */
 uint64_t document_confirming_ms(const struct facts *facts, uint32_t service);
 
-/* [{gate, value, limit, result, doc}], with the number of gates that pass and of those that
- * apply. */
+/* Returns the array [{gate, value, limit, result, doc}]. Also counts the gates that pass, and the
+ * gates that apply. */
 json_t *document_gates(const struct gate_reading gates[GATE_COUNT], uint32_t *ret_passing,
                        uint32_t *ret_total);
-/* Those that may be skipped by name, as ADVICE takes them: "vetoed cooldown". Returns text. */
+/* Writes the names of the skippable gates among `bits`, in the form that ADVICE takes: "vetoed
+ * cooldown". Returns `text`. */
 char *document_gate_list(uint32_t bits, char *text, size_t size);
-/* The words of gates given as bits. */
+/* Returns an array of the names of the gates in `bits`. */
 json_t *document_gate_words(uint32_t bits);
 
-/* Where a step works: "nocturnal.com", "nocturnal.com and 2 more", the fence, the service; "rs0",
- * and for a promotion in region `to` the member, by the view. */
+/* Names what a step acts on: records ("nocturnal.com", "nocturnal.com and 2 more"), a fence, the
+ * service, or the replica set ("rs0"). For a promotion it also names the member of region `to` that
+ * would be promoted according to `view`. */
 json_t *document_step_target(const struct state *state, uint32_t service, enum step_kind kind,
                              uint32_t zone, uint32_t debt, const struct mongo_view *view,
                              uint32_t to);

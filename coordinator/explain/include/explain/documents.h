@@ -1,8 +1,10 @@
-/* What people and tools read, as JSON: one builder a document, used by /status and the client API;
- * the CLI renders its tables from these. Pure: facts in, a new reference to a JSON value out (the
- * caller's; NULL: no memory). Keys are stable: new ones may come, none changes its meaning.
- * Times are ISO 8601 UTC text where people read them (`*_at`), durations are milliseconds (`*_ms`).
- * A field without a value is null, never absent. */
+/* The JSON documents that people and tools read. The HTTP port and the operators' API serve them,
+ * and noctuactl draws its tables from them. Each builder is a pure function of the facts. It
+ * returns a new reference that the caller owns, or NULL if memory ran out.
+ *
+ * Keys are stable: new keys may be added, but no key changes its meaning. Times (`*_at`) are ISO
+ * 8601 text in UTC, and durations (`*_ms`) are milliseconds. A field without a value is null, never
+ * absent. The next comment lists the keys of each document. */
 /* clang-format off
  *
  * status    {cluster, leader, node, term, applied_index, wall_at, stale, age_ms,
@@ -13,20 +15,21 @@
  *           regions [{name, maintenance}],
  *           summary, level, outlook,
  *           concerns [{word, service, sentence, text, command, level, alarm, since_at}]}
- *           summary: what matters most, as a sentence. level: of that concern: now, soon or know
+ *           summary: the most urgent concern, as a sentence. level: its level (now, soon or know)
  *           outlook: what spare_observers means, as a sentence
- *           verdict: the group's votes on the active region. move: the open execution, else the
- *           last one; phase is also "preparing": a switchover that waits for capacity, and "raising":
- *           nothing else is left. maintenance: for every service
- *           state, the first that holds of: moving not-adopted released half-moved
+ *           verdict: the group's votes on the active region. move: the open execution, or else the
+ *           last one. Its phase may also be "preparing" (a switchover waits for capacity) or
+ *           "raising" (only raises of capacity are left).
+ *           maintenance: the region is in maintenance for every service
+ *           state is the first of these that applies: moving not-adopted released half-moved
  *           records-elsewhere vetoed paused blocked confirming suspect looks-down errors
  *           maintenance ok;
- *           without a quorum unknown instead of ok
- *           spare_observers: node regions that can be lost before no verdict is possible any more;
- *           -1: none is possible now
+ *           without a quorum, "unknown" replaces "ok"
+ *           spare_observers: how many regions with nodes can be lost while a verdict remains
+ *           possible; -1 if no verdict is possible now
  * service   {name, owner, active, epoch, mode, home, targets [], state, half_moved,
  *           nodes [{name, region}], regions [{name, role, active, verdict,
- *           votes {down, up, degraded, unknown, need}, opinions [text by place in nodes; "silent"],
+ *           votes {down, up, degraded, unknown, need}, opinions [text or "silent" for each node],
  *           worst {check, code, http_status, failing_ms}}],
  *           suspect {region, since_at, confirming_ms, confirm_ms, moves_to, moves_at, note,
  *           rejected, approved_by}, execution, overrides [], debts [], sentence, summary, level,
@@ -37,11 +40,13 @@
  *           members [{id, host, region, state, writable, lag_ms, lag_age_ms, age_ms, priority,
  *           votes, hidden, arbiter, delay_s, sync_source, version, trouble, kept_out,
  *           rollback_age_ms, silent_in_rollback}],
- *           left_out [host], imposing [host]}, null without a set; choices [command or words]}
- *           read false: nobody has read its config, members are the seeds. kept_out: without a vote
- *           since a forced reconfiguration; left_out: out of the set since one; imposing: of
- *           these, whose config would win. choices: while the
- *           set has lost its majority
+ *           left_out [host], imposing [host]}, null without a replica set;
+ *           choices [command or words]}
+ *           read: false if no node has read the set's config; members then lists the seeds.
+ *           kept_out: the member has had no vote since a forced reconfiguration.
+ *           left_out: the hosts that a forced reconfiguration removed from the set.
+ *           imposing: those hosts of left_out whose old config would win if they came back.
+ *           choices: what a person can do while the set has lost its majority
  * execution {epoch, kind, phase, result, from, to, actor, reason, automatic, began_at, ended_at,
  *           took_ms, skipped [], declared_dead [host], steps [{index, name, kind, target, phase,
  *           attempts, needs [], eid, detail, trouble, started_at, ended_at, took_ms}]}
@@ -54,23 +59,24 @@
  *           steps [{name, target, now, then, needs []}], gates [..], passing, total, failing [],
  *           skipped [], choices [], forced {asked, left_out [{host, region}], lag_ms,
  *           primary_age_ms, sentences [text]}, loss}
- *           expected_ms: of the steps. decision_ms: the longest time from an outage to an automatic
- *           decision, as in status; null unless the plan is a move and the mode is `auto`.
+ *           expected_ms: how long the steps should take.
+ *           decision_ms: the longest time from an outage to an automatic decision, as in status;
+ *           null unless the plan is a move and the mode is `auto`.
  *           forced: null unless members were declared dead.
- *           may_not: of a dry run, why the user who asks couldn't carry it out; null: he could
- *           loss {case, acked, lag_ms, age_ms, writes, text}: of the set's writes; null: nobody is
- *           promoted. acked: also what a majority acknowledged
+ *           may_not: in a dry run, why the user may not carry the plan out; null if the user may
+ *           loss {case, acked, lag_ms, age_ms, writes, text}: the writes that may be lost; null if
+ *           no member is promoted. acked: even writes that a majority acknowledged may be lost
  * ready     {service, from, to, ready, rows [{what, value, limit, result}]}
  *           result: pass, FAIL, skipped or warning
- * moved     (the answer to a move) what `plan` has, and {index, repeated, execution}
+ * moved     (the answer to a move) the keys of `plan`, and {index, repeated, execution}
  * findings  {file, findings [{severity, line, column, message}], errors, warnings, left_out,
  *           services {added [], removed [], changed []}}
  * history   {moves [{epoch, at, service, from, to, kind, by, took_ms, case, lost, lost_ms,
  *           lost_writes, result, reason, index, gates [..], plan}], events [event]}
- *           case: what the promotion came to: there, handover, election or forced; null: nothing
- *           was promoted, and of the following nothing is said. lost: in words, what a majority had
- *           acknowledged that might be gone, as the decision reckoned it; lost_ms, lost_writes:
- *           the same in figures, null where unknown
+ *           case: the kind of promotion: there, handover, election or forced. If nothing
+ *           was promoted, case is null and the next three keys mean nothing.
+ *           lost: in words, which writes that a majority had acknowledged may be gone, as
+ *           estimated at the decision. lost_ms, lost_writes: the same in figures, or null
  * event     {number, index, at, kind, service, region, to, subject, epoch, value, actor, detail,
  *           text, took_ms}
  * nodes     {nodes [{name, region, role, applied_index, behind_ms, control {reachable, total},
@@ -79,15 +85,19 @@
  * run       {number, service, runbook, phase, step, waits, actor, reason, began_at, ended_at, took_ms,
  *           steps [{index, kind, text, phase, region, detail, trouble, took_ms, usual_ms, on, node,
  *           retries, by_another}], inputs {NAME: value}, choices [command]}
- *           node: that was given the step's program. A dry run also has warnings [text]
- *           phase: running, asks, done, stopped, aborted. step: the current one, from
- *           1 on. waits: a person must do something.
- *           number null: a runbook as it would be run now. usual_ms: what the step took last time
+ *           node: the node that was told to run the step's program.
+ *           A dry run also has warnings [text]
+ *           phase: running, asks, done, stopped, aborted. step: the current step, counted
+ *           from 1. waits: a person must do something.
+ *           number: null for a run that hasn't been started.
+ *           usual_ms: how long the step took last time
  * report    {runbooks [{service, runbook, counts_as "run"|"backup"|"drill", schedule, next_at,
- *           good_at, good, bad}]}: when each last ended well, and how many runs did and didn't
- *           explain/report.h has its other keys
+ *           good_at, good, bad}]}: when each runbook last succeeded, and how many of its runs
+ *           succeeded and failed.
+ *           explain/report.h lists the other keys of `noctuactl report`
  * backup    {service, name, state "ok"|"late"|"small"|"unread"|"unknown", text, every_ms, count, key,
- *           made_at, age_ms, size_bytes, usual_size_bytes, trouble}: in `backups` of service, report
+ *           made_at, age_ms, size_bytes, usual_size_bytes, trouble}:
+ *           a row of `backups` in the documents `service` and `report`
  * version   {version, cluster, node, feature_level, incarnation}
  * spec      {index, at, by, reason, text}
  * revisions {revisions [{index, at, by, reason}]}, newest first
@@ -105,79 +115,87 @@
 
 json_t *document_status(const struct facts *facts);
 json_t *document_service(const struct facts *facts, uint32_t service);
-/* The open or last execution; null when there was none. */
+/* Describes the service's open execution, or else its last one. JSON null if there was none. */
 json_t *document_execution(const struct facts *facts, uint32_t service);
-/* `preview` NULL: about what policy does by itself; else about that move, refused or not. */
+/* Explains the move in `preview`, whether or not the gates refuse it. If `preview` is NULL,
+ * explains what the policy does by itself. */
 json_t *document_explain(const struct facts *facts, uint32_t service,
                          const struct move_preview *preview);
-/* The move that readiness is about: to that region, or (NONE_INDEX) to the one that the survivors
- * would choose, or else to the first that it might. Codes as preview_move. */
+/* Previews the failover that `ready` examines. If `to` is NONE_INDEX, the destination is the region
+ * that the surviving nodes would choose, or else the first region that they might choose. Returns
+ * the same errors as preview_move. */
 enum core_error document_ready_move(const struct facts *facts, uint32_t service, uint32_t to,
                                     struct move_preview *ret);
-/* Whether that could be carried out if the active region died now; *ret_ready: nothing is FAIL. */
+/* Examines whether the previewed failover could be carried out if the active region died now. Sets
+ * *ret_ready to true if no row is FAIL. */
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready);
-/* Whether the service may move by itself, has no outage or move, and no person holds it. */
+/* Returns whether the service is expected to be ready for a failover: it is managed, not in mode
+ * observe, neither suspected nor moving, and no pause or person's veto holds it. */
 bool document_should_be_ready(const struct facts *facts, uint32_t service);
-/* Whether `ready` passes, apart from a veto. Only the leader can tell. `why` gets the names of the
- * rows that fail. */
+/* Returns whether `ready` passes, ignoring a veto. Only the leader has the facts for this. Writes
+ * the names of the failing rows to `why`. */
 bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]);
 json_t *document_plan(const struct facts *facts, const struct move_preview *preview);
 
-#define HISTORY_EVENT_MAX 1024 /* rows of events a document */
+#define HISTORY_EVENT_MAX 1024 /* the most events in one document */
 
 struct history_query {
-    const char *service; /* NULL: all */
-    uint64_t epoch;      /* 0: all */
+    const char *service; /* NULL for all services */
+    uint64_t epoch;      /* 0 for all epochs */
     bool with_events;
-    uint32_t limit; /* moves; 0: all that are kept */
+    uint32_t limit; /* the most moves to list; 0 for all that the state keeps */
 };
 
 json_t *document_history(const struct facts *facts, const struct history_query *query);
-/* number 0: all that are kept. */
+/* Lists the run with this number, or all kept runs if `number` is 0. An empty `service` stands for
+ * all services. */
 json_t *document_runs(const struct facts *facts, const char *service, uint64_t number);
-/* What became of each runbook; service "": of all. */
+/* Sums up the past runs of each runbook. An empty `service` stands for all services. */
 json_t *document_runbooks(const struct facts *facts, const char *service);
-/* A run that hasn't been started. */
+/* Describes a run that hasn't been started, with warnings, for a dry run. */
 json_t *document_runbook(const struct facts *facts, const struct run *run);
 json_t *document_nodes(const struct facts *facts);
 json_t *document_version(const struct facts *facts);
 json_t *document_spec(const struct spec_revision *revision);
 json_t *document_revisions(const struct facts *facts);
 
-/* `number` counts events from 1, ever: the newest is state->event_count. */
+/* Describes an event. Events are numbered from 1 over the group's whole life, so the newest has the
+ * number state->event_count. */
 json_t *document_event(const struct event *event, uint64_t number);
-/* The same of a kept event, with what it took: a step since it was intended, a move since it began.
- */
+/* Like document_event for an event that the state still keeps, but adds a duration: for a step the
+ * time since its intent, and for a move the time since it began. */
 json_t *document_timed_event(const struct state *state, uint64_t number);
-/* The kept event of that number, or NULL. */
+/* Returns the event with this number, or NULL if the state doesn't keep it. */
 const struct event *document_find_event(const struct state *state, uint64_t number);
 
-/* One line for a page: the service's replica set has lost its majority, and what to type if the
- * silent members are dead. False: it has not, or none is known. */
+/* Writes one line for an alarm: that the service's replica set has lost its majority, and what to
+ * type if the silent members are dead. Returns false if no loss of the majority is known. */
 bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size);
 
-/* Lines about a service, with what to type. False: there is nothing to say. */
-/* A region that took over, and doesn't run as much as the move wanted; the leader knows: */
+/* Writes a line, with a command to type, if the region that took over runs fewer replicas than the
+ * move wanted, or was a cold standby and doesn't pass its checks. Only the leader reads the numbers
+ * of replicas. Returns false if there is nothing to say. */
 bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
                                 size_t size);
-/* What is wrong with a zone or a set that isn't as it should be: */
 #define TARGET_LINE_SIZE 512
+/* Writes what is wrong with a zone, latch or replica set, and the command that helps. */
 void document_target_line(const struct facts *facts, uint32_t service,
                           const struct target_facts *target, char *text, size_t size);
 
-/* What a person must know of the nodes' clocks, as the leader hears them: "n2's clock is 1h ahead
- * of the others': mend its NTP". "" where all is well, or this node doesn't lead. */
 enum clock_trouble {
     CLOCKS_FINE,
-    CLOCKS_WRONG, /* a majority agrees, some don't */
-    CLOCKS_DIFFER /* no majority agrees: nothing moves by itself */
+    CLOCKS_WRONG, /* a majority of the clocks agrees, but some clocks differ from it */
+    CLOCKS_DIFFER /* no majority agrees, so nothing moves automatically */
 };
+/* Writes what a person must know about the nodes' clocks, such as "n2's clock is 1h ahead of the
+ * others': mend its NTP". Writes "" if the clocks are fine or this node doesn't lead. */
 enum clock_trouble document_clock_line(const struct facts *facts, char *text, size_t size);
 
-/* The word of a service's state, as in `status`. */
+/* Returns the word for the service's state that `status` shows. */
 const char *document_service_state(const struct facts *facts, uint32_t service);
-/* Value and limit of a gate as people read them: "down, votes 2", "44s", "94s (51s old)". */
+/* The next two functions write a gate's value and its limit for people, such as "down, votes 2",
+ * "44s" or "94s (51s old)". */
 #define GATE_TEXT_SIZE 64
 void document_gate_value(enum gate gate, const struct gate_reading *reading,
                          char text[GATE_TEXT_SIZE]);

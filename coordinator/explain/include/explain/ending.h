@@ -1,4 +1,6 @@
-/* The words for a move that Noctua gave up, or that gave way to another operation. */
+/* Describes a move that Noctua ended, undid or redirected, or that gave way to another operation.
+ * The history, `status`, the concerns and the messages use these words. The facts come from the
+ * state's history of moves. */
 #ifndef EXPLAIN_ENDING_H
 #define EXPLAIN_ENDING_H
 
@@ -7,27 +9,29 @@
 struct ending {
     enum move_ending kind;
     const struct move *move;
-    const char *next_to; /* the destination of the operation that took its place; else "" */
+    const char *next_to; /* the destination of the operation that replaced the move, or "" */
 };
 
-/* move: a row of the state's history, or NULL. */
+/* Returns how a move ended. `move` is a row of the state's history, or NULL. */
 struct ending ending_of(const struct state *state, const struct move *move);
-/* The same for the service's move of that epoch. */
+/* Like ending_of, for the service's move with this epoch. */
 struct ending ending_of_epoch(const struct state *state, const char *service, uint64_t epoch);
 
-/* "undone"; NULL for ENDING_NONE. */
+/* Returns the word that documents use, such as "undone", or NULL for ENDING_NONE. */
 const char *ending_word(enum move_ending kind);
-/* Appends "us-west-2 was down, so Noctua undid the failover: epoch 9 goes back to us-east-1". */
+/* Appends a sentence such as "us-west-2 was down, so Noctua began epoch 9 to undo the failover,
+ * back to us-east-1". Appends nothing for ENDING_NONE. */
 void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]);
 
-/* Messages are numbered by move, but for their readers a failover and the moves that take its place
- * are one incident. Returns whether the receiver was told of such an earlier failover. Shortens
- * *delay_ms, the receiver's `delay`, by the time that the incident had lasted before this move. */
+/* Each move numbers its own messages, but to their readers a failover and the moves that replace it
+ * are one incident. Returns whether the receiver was told of an earlier failover that the current
+ * move replaces. Shortens *delay_ms, the receiver's `delay`, by the time that the incident had
+ * lasted before this move. */
 bool ending_continues_thread(const struct state *state, uint32_t service, const char *receiver,
                              uint64_t *delay_ms);
 
-/* Whether the service is between two regions, and the open move isn't the one that took the place
- * of the move that left it there. */
+/* Returns whether the service was left half-moved. That isn't so while a move is open that replaced
+ * the unfinished move, such as an undo. */
 bool ending_left_half_moved(const struct state *state, uint32_t service);
 
 #endif

@@ -1,6 +1,9 @@
-/* What the daemon knows at one moment, as the API shows it: committed state, and beside it what
- * only this process knows. The daemon fills one in on its main loop; nothing here is owned, and
- * nothing is kept beyond the call that it was given to. */
+/* The input of everything in `explain`: what the daemon knows at one moment. That is the committed
+ * state, and the things that only this process knows, such as its links and its last readings of
+ * targets.
+ *
+ * main/facts.c fills a `struct facts` in on the main loop. The structure owns nothing that it
+ * points to, and a function that receives the facts must not keep them after it returns. */
 #ifndef EXPLAIN_FACTS_H
 #define EXPLAIN_FACTS_H
 
@@ -14,191 +17,206 @@
 #include "core/restart_strategy.h"
 #include "core/state.h"
 
-/* A quorum seen longer ago is not "recently" any more: /readyz says 503. */
+/* If the last contact with a quorum is older than this, /readyz answers 503. */
 #define QUORUM_RECENT_MS 10000
 
-/* This process's link to one node, by that node's place in state->nodes. */
+/* This process's link to another node. */
 struct link_facts {
-    bool up;              /* true for the node itself */
-    bool joining;         /* it gets the log, and has no vote yet */
-    uint64_t match_index; /* Raft's log index; known only on a leader; 0: not known */
+    bool up;      /* always true for this node itself */
+    bool joining; /* the node receives the log, but has no vote yet */
+    /* The last entry of the Raft log that the node has. Only the leader knows it; 0 if unknown. */
+    uint64_t match_index;
 };
 
 /* One check of one region, as this node sees it. */
 struct probe_facts {
-    uint32_t service, region; /* places in the spec */
+    uint32_t service, region; /* indexes in the spec */
     const char *check;
-    enum opinion_value state; /* UP, DOWN or UNKNOWN: after rise and fall */
-    const char *code;         /* of probe's table of results; "" before the first result */
-    uint32_t http_status;     /* 0: none */
-    uint32_t duration_ms;     /* of the last one */
-    uint64_t failing_ms;      /* 0: doesn't */
-    uint32_t errors_percent, errors_day_percent; /* failed probes: now, and at worst in 24 hours */
+    enum opinion_value state; /* UP, DOWN or UNKNOWN, after `rise` and `fall` were applied */
+    /* A code from the probe module's table of results, or "" before the first result. */
+    const char *code;
+    uint32_t http_status; /* 0 if there was no HTTP response */
+    uint32_t duration_ms; /* of the last probe */
+    uint64_t failing_ms;  /* how long the check has been failing; 0 if it passes */
+    /* The share of failed probes now, and its highest value in the last 24 hours. */
+    uint32_t errors_percent, errors_day_percent;
 };
 
-/* A node in this one's configuration that isn't among state->nodes. */
+/* A peer that this node's configuration names, but that isn't in state->nodes. */
 struct stranger_facts {
     char name[NAME_SIZE];
-    bool up, joining; /* joining: it gets the log, and has no vote yet */
+    bool up, joining; /* as in struct link_facts */
     uint64_t match_index;
 };
 
-/* A lease that this node holds for its pollers. */
+/* A lease that this node holds for the applications that poll its HTTP port. */
 struct lease_facts {
-    char service[NAME_SIZE]; /* "": none */
+    char service[NAME_SIZE]; /* "" if this slot holds no lease */
     char region[NAME_SIZE];
     uint64_t epoch, until_ms; /* CLOCK_BOOTTIME */
 };
 
 /* Where a service's replica set takes writes, as this node observed it. */
 struct primary_facts {
-    bool is_watched;   /* the service has a set */
-    uint32_t region;   /* place in the spec; NONE_INDEX: none is known */
-    uint64_t until_ms; /* CLOCK_BOOTTIME: as long as that is fresh */
+    bool is_watched;   /* the service has a replica set */
+    uint32_t region;   /* index in the spec; NONE_INDEX if no primary is known */
+    uint64_t until_ms; /* CLOCK_BOOTTIME at which this observation becomes stale */
 };
 
-/* What the leader last read of a service's zone, or of its replica set's fence. */
+/* The leader's last reading of one of a service's targets: a zone, the latch, or the fence of its
+ * replica set. */
 struct target_facts {
     enum {
         TARGET_NOT_READ,
         TARGET_RIGHT,
         TARGET_FOREIGN,
         TARGET_UNREADABLE,
-        TARGET_IMMOVABLE /* as it should be, and a move would be refused */
+        TARGET_IMMOVABLE /* the target is correct now, but a move would be refused */
     } result;
     uint64_t read_ms;  /* CLOCK_BOOTTIME */
-    const char *words; /* what is wrong; "" when nothing is */
-    bool is_newer; /* the fence is of an epoch that the group doesn't know: the records are right */
-    bool is_fenced;   /* of records that point elsewhere: their fence is right */
-    bool of_old_side; /* a replica set's config is from before the last forced one */
-    enum mongo_concern write_concern; /* of a replica set */
-    const char *remedy;               /* as in struct inspection; NULL, "": none */
-    const char *points_to; /* the region, besides the active one, to which records point; NULL, "":
-                              none */
-    const char *ttl;       /* one in the zone that isn't the spec's; NULL, "": none is known */
-    const char *sets;      /* likewise what of weighted or failover sets a move leaves wrong */
+    const char *words; /* what is wrong; "" if nothing is */
+    /* The fence names an epoch that the group doesn't know. The records themselves are right. */
+    bool is_newer;
+    bool is_fenced;   /* the records point elsewhere, but their fence is right */
+    bool of_old_side; /* the replica set's config is older than the last forced config */
+    enum mongo_concern write_concern; /* only for a replica set */
+    /* Each of the next four texts is NULL or "" if there is nothing to say. */
+    const char *remedy;    /* what mends the target, as in struct inspection */
+    const char *points_to; /* a region other than the active one to which records point */
+    const char *ttl;       /* describes a TTL in the zone that differs from the spec's */
+    const char *sets;      /* what a move would leave wrong in weighted or failover record sets */
 };
 
 static inline bool target_points_elsewhere(const struct target_facts *target) {
     return target->points_to != NULL && target->points_to[0] != '\0';
 }
 
-/* A step of an open execution that doesn't get on. */
+/* How long a service's open execution has been waiting, by this node's stopwatch. */
 struct waiting_facts {
-    uint32_t step;
-    uint64_t for_ms;     /* by this node's stopwatch; 0: none waits */
-    uint64_t stalled_ms; /* likewise: the whole move has made no progress (course_progress) */
+    uint32_t step;       /* the step that waits, although it should be quick */
+    uint64_t for_ms;     /* how long that step has waited; 0 if no step waits */
+    uint64_t stalled_ms; /* how long the whole move has made no progress (course_progress) */
 };
 
-/* What runs of a capacity in a region, as the leader read it last. */
+/* The leader's last reading of one capacity in one region: how many replicas run there. */
 struct copies_facts {
-    uint64_t read_ms;    /* CLOCK_BOOTTIME */
-    uint64_t epoch;      /* `asked` was read after this epoch's raise had ended; 0: during one */
-    const char *words;   /* why it isn't known, or what is in the way; "": nothing */
-    const char *caution; /* what a person should check before a raise; NULL: nothing */
-    const char *manager; /* who set the number last; NULL: not known */
+    uint64_t read_ms; /* CLOCK_BOOTTIME */
+    /* `asked` was read after this epoch's raise of the capacity had ended. 0 if it was read during
+     * a raise. */
+    uint64_t epoch;
+    /* Why the numbers aren't known, or what would hinder a raise; "" if there is no problem. */
+    const char *words;
+    const char *caution; /* what a person should check before a raise, or NULL */
+    const char *manager; /* who last set the number of replicas; NULL if unknown */
     struct restart_strategy restart;
     uint32_t asked, ready;
-    uint32_t scales_to; /* an autoscaler sets the number, up to this maximum; 0: none does */
-    bool known;
-    bool lacks_ready; /* only `asked` is known */
+    uint32_t scales_to; /* the maximum of the autoscaler that sets the number; 0 without one */
+    bool known;         /* the last reading succeeded */
+    bool lacks_ready;   /* only `asked` is known */
 };
 
-/* What the leader knows of a service's latch, beside its target_facts (zone LATCH_NAME). */
+/* What the leader knows of a service's latch. The reading of the object itself is a struct
+ * target_facts, under the zone name LATCH_NAME. */
 struct latch_facts {
-    bool are_pairs, is_armed; /* the records, as they were read last */
-    uint64_t write_ms;        /* CLOCK_BOOTTIME of the last answer; 0: none yet */
-    const char *write;        /* why this node can't write the object; "": it can */
-    uint64_t checks_ms;       /* as above */
-    const char *checks;       /* what is wrong with the health checks; "": nothing */
-    const char *silence;      /* why they couldn't be asked for since; "": they could */
+    /* By the last reading of the zones: whether the records are the pairs that a latch needs, and
+     * whether the latch decides where their traffic goes. */
+    bool are_pairs, is_armed;
+    uint64_t write_ms;   /* CLOCK_BOOTTIME of the last test of the right to write; 0 if none */
+    const char *write;   /* why this node can't write the object; "" if it can */
+    uint64_t checks_ms;  /* CLOCK_BOOTTIME of the last reading of the health checks; 0 if none */
+    const char *checks;  /* what is wrong with the health checks; "" if nothing is */
+    const char *silence; /* why the last attempt to read them failed; "" if it succeeded */
 };
 
-/* What the leader's last whole listing showed of one of a service's `backups`. */
+/* What the leader's last complete listing of the bucket showed for one of a service's `backups`. */
 struct backup_facts {
-    uint64_t read_ms; /* CLOCK_BOOTTIME of that listing; 0: none yet */
-    uint64_t count;   /* of objects; 0: the next five say nothing */
+    uint64_t read_ms; /* CLOCK_BOOTTIME of that listing; 0 if there was none yet */
+    uint64_t count;   /* number of objects; if 0, the next five members mean nothing */
     uint64_t made_wall_ms;
     uint64_t age_ms; /* of the newest object at read_ms, by S3's clock */
     uint64_t size_bytes;
-    uint64_t usual_size_bytes; /* 0: there is no earlier object */
+    uint64_t usual_size_bytes; /* 0 if there is no earlier object to compare with */
     const char *key;
-    const char *trouble; /* why the last listing failed; "": it didn't */
+    const char *trouble; /* why the last listing failed; "" if it succeeded */
 };
 
-/* A receiver of messages (`notify`) that didn't take the last one. */
+/* A receiver of messages (`notify`) to which the last message couldn't be delivered, and why. */
 struct receiver_trouble {
     char receiver[NAME_SIZE], words[REASON_SIZE];
 };
 
-struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): by subject */
+struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     const struct state *state;
-    const struct policy_input *policy;    /* NULL: this node doesn't lead */
-    const struct report *own_report;      /* this node's last; NULL: none yet */
-    const char *node;                     /* own name */
+    const struct policy_input *policy;    /* NULL if this node doesn't lead */
+    const struct report *own_report;      /* this node's last report; NULL before the first */
+    const char *node;                     /* this node's name */
     const char *version;                  /* of the software */
-    const struct config_address *control; /* this node's targets */
+    const struct config_address *control; /* this node's `control` hosts */
     uint32_t control_count;
     uint64_t now_ms;  /* CLOCK_BOOTTIME */
     uint64_t wall_ms; /* CLOCK_REALTIME */
 
-    bool leads;                 /* own-term barrier and LEADER are applied */
-    uint64_t leader_id;         /* 0: not known */
-    uint64_t term;              /* Raft's */
-    bool caught_up;             /* everything known to be committed is applied */
-    bool was_caught_up;         /* caught_up held once since this process began; until then the
-                                   endpoints about services say 503: a replayed log tells the past */
-    uint64_t quorum_contact_ms; /* CLOCK_BOOTTIME of the last contact with a majority (leader) or
-                                   with the leader; 0: never since the start */
-    bool is_from_disk;          /* not caught up yet: `state` is what the whole log leads to */
-    uint64_t disk_age_ms;       /* how old that is; UINT64_MAX: not known */
-    bool repeats_routes;        /* not caught up yet: the endpoints repeat the stored answers */
-    bool for_http;              /* the reader has no certificate: see page.h */
-    struct link_facts links[NODE_MAX];
+    bool leads; /* this node leads, and has applied its term's barrier and its LEADER entry */
+    uint64_t leader_id; /* 0 if no leader is known */
+    uint64_t term;      /* the Raft term */
+    bool caught_up;     /* every entry that is known to be committed has been applied */
+    /* `caught_up` has been true at least once since this process started. Until then the endpoints
+     * about services answer 503, because a log that is being replayed shows the past. */
+    bool was_caught_up;
+    /* CLOCK_BOOTTIME of the leader's last contact with a majority, or of a follower's last contact
+     * with the leader. 0 if there was none since the start. */
+    uint64_t quorum_contact_ms;
+    /* The node hasn't caught up yet, and `state` was built from the whole log on its disk. */
+    bool is_from_disk;
+    uint64_t disk_age_ms; /* the age of that state; UINT64_MAX if unknown */
+    /* The node hasn't caught up yet, and the endpoints repeat the stored routing answers. */
+    bool repeats_routes;
+    bool for_http; /* the reader has no certificate, so some text is withheld (page.h) */
+    struct link_facts links[NODE_MAX]; /* indexed like state->nodes */
     struct stranger_facts strangers[NODE_MAX];
     uint32_t stranger_count;
-    uint64_t last_log_index;     /* Raft's */
-    uint64_t dropped_line_count; /* of the process's log on standard error */
-    /* Why an open step of a service doesn't get on, in words; "" when nothing is known. NULL: this
-     * node carries nothing out. */
+    uint64_t last_log_index;     /* of the Raft log */
+    uint64_t dropped_line_count; /* lines that the process's log on standard error has dropped */
+    /* The next seven callbacks give what only the leader knows, and are NULL on other nodes.
+     * Numbers of services, capacities, regions and backups are indexes in the spec.
+     *
+     * `trouble` returns why an open step makes no progress, or "" if no reason is known. */
     const char *(*trouble)(const void *context, const char *service, uint32_t step);
-    /* zone NULL: the replica set. The call NULL: this node reads nothing. */
+    /* Gives the last reading of a zone, or of the replica set if `zone` is NULL. */
     void (*target)(const void *context, const char *service, const char *zone,
                    struct target_facts *ret);
-    /* Places of the spec. False: not known, see words. The call NULL: this node reads nothing. */
+    /* Gives the last reading of a capacity. Returns false if there is none; ret->words says why. */
     bool (*copies)(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
                    struct copies_facts *ret);
-    /* Why the current step of a run isn't done yet; "": nothing is known. NULL: as above. */
+    /* Returns why the current step of a run isn't done yet, or "" if no reason is known. */
     const char *(*run_trouble)(const void *context, uint64_t number);
-    /* By the spec's place. The call NULL: this node reads nothing. */
     void (*latch)(const void *context, uint32_t service, struct latch_facts *ret);
-    /* Likewise. */
     void (*dns)(const void *context, uint32_t service, struct dns_facts *ret);
-    /* Likewise. */
     void (*backup)(const void *context, uint32_t service, uint32_t backup,
                    struct backup_facts *ret);
-    const void *trouble_context; /* of all these calls */
-    /* The alarms that hold on this node, as bits: of the group, and of each service by its place.
-     * For what a view shows; elsewhere none. */
+    const void *trouble_context; /* the `context` of these seven callbacks */
+    /* The alarms that are open on this node, as bits: those of the group, and those of each
+     * service. They are filled in only for the endpoints' views (main/publishing.c). */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];
-    bool alarms_told; /* every receiver knows everything */
-    /* How long these conditions last before they page, by this node's configuration. */
+    bool alarms_told; /* every receiver of alarms is up to date */
+    /* How long these conditions must last before they page, by this node's configuration. */
     struct {
         uint32_t no_quorum_ms, not_ready_ms, pause_forgotten_ms, primary_elsewhere_ms;
     } page_after;
-    /* Whether the alarm's incident about a service ("": the group) is open. NULL: not known. */
+    /* Returns whether this alarm has an open incident for the service, or for the group if
+     * `service` is "". The callback is NULL if that isn't known. */
     bool (*is_paged)(const void *context, enum alarm alarm, const char *service);
     const void *paged_context;
-    const struct lease_facts *leases;            /* SERVICE_MAX of them, in no order; NULL: none */
-    struct primary_facts primaries[SERVICE_MAX]; /* by place */
-    struct waiting_facts waiting[SERVICE_MAX];   /* by place */
-    const struct probe_facts *probes;            /* for what a view shows; elsewhere none */
+    const struct lease_facts *leases;            /* SERVICE_MAX slots in no order, or NULL */
+    struct primary_facts primaries[SERVICE_MAX]; /* indexed by service */
+    struct waiting_facts waiting[SERVICE_MAX];   /* indexed by service */
+    const struct probe_facts *probes;            /* filled in only for the endpoints' views */
     uint32_t probe_count;
     uint32_t trouble_count;
     const struct receiver_trouble *troubles; /* known to the leader only */
 };
 
-/* Milliseconds since the last contact with a quorum; UINT64_MAX: none is known. */
+/* Returns the time since the last contact with a quorum, or UINT64_MAX if none is known. */
 static inline uint64_t facts_age_ms(const struct facts *facts) {
     if (facts->is_from_disk) {
         return facts->disk_age_ms;
@@ -209,7 +227,7 @@ static inline uint64_t facts_age_ms(const struct facts *facts) {
     return facts->now_ms > facts->quorum_contact_ms ? facts->now_ms - facts->quorum_contact_ms : 0;
 }
 
-/* Whether the endpoints say which region is active. Else they answer 503. */
+/* Returns whether the endpoints say which region is active. Otherwise they answer 503. */
 static inline bool facts_give_routes(const struct facts *facts) {
     return facts->was_caught_up || facts->repeats_routes;
 }

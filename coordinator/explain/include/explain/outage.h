@@ -1,5 +1,6 @@
-/* Whether a service's active region is down, why the service stays there, and what a person can
- * type. The rows of concerns, a service's state and `explain` all ask here. */
+/* Decides whether to tell people that a service's active region is down, why the service stays
+ * there, and which command would move it. The concerns, the service's state in `status`, and
+ * `noctuactl explain` all call these functions, so that they agree. */
 #ifndef EXPLAIN_OUTAGE_H
 #define EXPLAIN_OUTAGE_H
 
@@ -7,60 +8,67 @@
 #include "explain/preview.h"
 
 enum outage_stage {
-    OUTAGE_NONE,       /* the region serves, or the service is moving, or isn't managed */
-    OUTAGE_UNDECIDED,  /* nodes see the region down, and no confirm window runs */
-    OUTAGE_CONFIRMING, /* the window runs */
-    OUTAGE_ASKS,       /* confirmed; only an approval is missing */
-    OUTAGE_BLOCKED     /* confirmed; a gate holds the move */
+    OUTAGE_NONE,       /* the region works, or the service is moving or isn't managed */
+    OUTAGE_UNDECIDED,  /* some nodes see the region down, but the votes don't confirm it */
+    OUTAGE_CONFIRMING, /* the confirm window is running */
+    OUTAGE_ASKS,       /* the outage is confirmed, and only an approval is missing */
+    OUTAGE_BLOCKED     /* the outage is confirmed, but a gate holds the move */
 };
 
 struct outage {
     enum outage_stage stage;
     uint32_t service, region;
     struct votes votes;
-    uint32_t down_nodes, up_nodes; /* bits of places: who sees the region so */
-    bool is_alone;                 /* without a quorum: only this node's own probes count */
+    uint32_t down_nodes, up_nodes; /* the nodes that see the region down or up, as bits */
+    bool is_alone;                 /* this node has no quorum, so only its own probes count */
     bool of_errors;                /* the region answers, but too many probes fail */
-    uint64_t since_index;          /* of the log; UINT64_MAX: nothing of the outage is committed */
-    uint64_t since_wall_ms;        /* 0: not known */
+    /* The index in the log at which the outage began; UINT64_MAX if nothing about the outage is
+     * committed. */
+    uint64_t since_index;
+    uint64_t since_wall_ms; /* 0 if unknown */
 };
 
-/* False: OUTAGE_NONE. */
+/* Describes the service's outage in *ret. Returns false if there is none (OUTAGE_NONE). */
 bool outage_judge(const struct facts *facts, uint32_t service, struct outage *ret);
 
-/* The same question of a region that the service could move to. */
+/* Returns whether a region looks down for the service: a majority votes it down, or some node sees
+ * it down and no majority contradicts that node. The region may be a standby. */
 bool outage_looks_down(const struct facts *facts, uint32_t service, uint32_t region);
 
-/* Every other region where the service may run looks down, too. */
+/* Returns true if the service may run in other regions, and all of them look down too. */
 bool outage_is_everywhere(const struct facts *facts, const struct outage *outage);
 
-/* A person has rejected the move, or has vetoed it since the outage began. */
+/* Returns true if a person has rejected the move, or has vetoed moves since the outage began. */
 bool outage_is_declined(const struct facts *facts, const struct outage *outage);
 
-/* These three append to the text. "us-east-1 is down", or "looks down" while votes are missing: */
+/* Appends "us-east-1 is down" to the text, or "looks down" while votes are missing. For a region
+ * with too many errors, it describes the errors instead. */
 void outage_say_down(const struct facts *facts, const struct outage *outage,
                      char text[CONCERN_TEXT_SIZE]);
-/* " (check api: status 503)"; nothing where this node knows no failing check: */
+/* Appends the failing check, as in " (check api: status 503)", if this node knows of one. */
 void outage_say_evidence(const struct facts *facts, const struct outage *outage,
                          char text[CONCERN_TEXT_SIZE]);
-/* "a veto by alice holds it; cooldown lasts until 03:37:20Z". False: nothing holds the move. */
+/* Appends why the service doesn't move, such as "alice vetoed moves 5m ago; cooldown holds the move
+ * until 03:37:20Z". Returns false if nothing holds the move. */
 bool outage_say_why(const struct facts *facts, const struct outage *outage,
                     char text[CONCERN_TEXT_SIZE]);
 
-/* The failover that a person could run now without risking data or a dead target. False: there is
- * none, and `explain` must show the choices. */
+/* Writes the command for a failover that a person could run now, without risking data or a dead
+ * destination. Returns false if there is none; `noctuactl explain` must then show the choices. */
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]);
 
-/* The same towards a given region, whatever the votes say. */
+/* Like outage_find_way_out, but for a given destination, and whatever the votes on the active
+ * region say. */
 bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]);
 
-/* How many regions' nodes can still fall silent before the service's active region can't be voted
- * down any more; -1: it can't now. A node that is making its first probes counts. */
+/* Returns how many regions' nodes may fall silent while the service's active region can still be
+ * voted down. Returns -1 if it can't be voted down even now. A node that is making its first probes
+ * counts as an observer. */
 int outage_spare_observers(const struct facts *facts, uint32_t service);
-/* The least of all managed services; with `automatic_only`, without those in mode observe.
- * INT_MAX: there is no such service. */
+/* Returns the minimum of outage_spare_observers over all managed services, or INT_MAX if there is
+ * none. `automatic_only` leaves out the services in mode observe. */
 int outage_least_spare_observers(const struct facts *facts, bool automatic_only);
 
 #endif

@@ -1,7 +1,7 @@
-/* The documents of the web page (docs/topics/http.md#the-web-page), and what the HTTP port
- * withholds. Everybody who reaches that port reads them without a certificate, so they name each
- * key that they take from other documents. endpoints/page/documents.d.ts describes them key by key.
- */
+/* The documents of the web page (docs/topics/http.md#the-web-page), and the versions of other
+ * documents that the HTTP port serves. Anyone who reaches that port can read them without a
+ * certificate, so they copy only explicitly named keys from other documents, and withhold the
+ * output of programs. endpoints/page/documents.d.ts describes every key. */
 #ifndef EXPLAIN_PAGE_H
 #define EXPLAIN_PAGE_H
 
@@ -9,19 +9,21 @@
 
 #include "explain/facts.h"
 
-#define PAGE_EVENT_MAX 40 /* of a timeline: the newest */
-#define PAGE_MOVE_MAX 10  /* of a service's history: the newest */
+#define PAGE_EVENT_MAX 40 /* a timeline shows this many of the newest events */
+#define PAGE_MOVE_MAX 10  /* a service's history shows this many of the newest moves */
 
-/* The page's document about a service, or with "" about the whole group. `shown_by`: the node that
- * serves it. NULL: there is no such service, or no memory. */
+/* Builds the web page's document about a service, or about the whole group if `service` is "".
+ * `shown_by` names the node that serves the web page. Returns NULL if there is no such service, or
+ * if memory ran out. */
 json_t *document_page(const struct facts *facts, const char *service, const char *shown_by);
 
-/* `status`, without the output of programs. */
+/* Like document_status, but without the output of programs. */
 json_t *document_status_for_http(const struct facts *facts);
-/* document_timed_event, likewise. */
+/* Like document_timed_event, but without the output of programs. */
 json_t *document_event_for_http(const struct state *state, uint64_t number);
 
-/* How many bytes of the step's detail these facts may show: for "%.*s". */
+/* Returns how many bytes of the step's detail the reader may see, as a precision for "%.*s". With
+ * facts->for_http, that excludes a program's output. */
 int document_shown_length(const struct facts *facts, const struct run_step *step);
 
 #endif

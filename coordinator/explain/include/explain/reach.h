@@ -1,45 +1,53 @@
-/* What the nodes' reports say of their reach (core/reach.h), as the leader has them. Only what a
- * report states counts: nothing is missing on a silent node, on a node that has not tried yet, or
- * below feature level 3. Nodes are places in state->nodes. Pure. */
+/* Answers which links, targets and members of replica sets each node can reach, from the nodes'
+ * reports (core/reach.h). `ready`, the rehearsal and the choice of the next leader use this.
+ *
+ * Only a failure that a report states counts. So nothing is missing on a silent node, on a node
+ * that hasn't tried yet, or below feature level 3. A `node` is an index in state->nodes. The
+ * functions are pure. */
 #ifndef EXPLAIN_REACH_H
 #define EXPLAIN_REACH_H
 
 #include "explain/facts.h"
 
-/* A node that starts has dialled every other node by then (PEERS_BACKOFF_MAX_MS, and a handshake).
- */
+/* A link counts as cut when it has been down for this long. That gives a starting node time to dial
+ * every other node (PEERS_BACKOFF_MAX_MS, plus a handshake). */
 #define REACH_CUT_MS 4000
 
-/* The node's report, if it is recent, about the current spec, and tells of reach; else NULL. */
+/* Returns the node's report if it is recent, refers to the current spec, and includes the node's
+ * reach. Otherwise returns NULL. */
 const struct report *reach_report(const struct facts *facts, uint32_t node);
 
-/* The report's entry for that link or route, or NULL. */
+/* These two functions return the report's entry for a link or an outside system, or NULL. */
 const struct lost_link *reach_find_lost_link(const struct report *report, uint64_t node_id);
 const struct report_route *reach_find_route(const struct report *report, enum route_kind kind,
                                             uint64_t id);
 
-/* Both nodes report to the leader, and each has lacked its link to the other for REACH_CUT_MS. */
+/* Returns true if both nodes report to the leader, and each has lacked its link to the other for
+ * REACH_CUT_MS. */
 bool reach_link_is_cut(const struct facts *facts, uint32_t a, uint32_t b);
 
-/* Whether the route fails, and a move of the service to region `to` would use it. */
+/* Returns true if this entry of a report is a failure to reach something that a move of the service
+ * to region `to` would use. */
 bool reach_route_hinders(const struct report_route *route, uint32_t service, uint32_t to);
 
-/* Why the node gets no answer from a member that answers other nodes ("timeout"); NULL: the member
- * answers this node too, or answers nobody. member: of policy_view_set. */
+/* Returns why the node gets no answer from a member that answers other nodes, such as "timeout".
+ * Returns NULL if the member answers this node too, or answers no node. `member` must come from
+ * policy_view_set. */
 const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint32_t service,
                                  const struct mongo_member *member);
 
-/* Whether the node lacks members that other nodes reach, and without which it can't promote a
- * member in region `to` without region `lost` (NONE_INDEX: none is). view: of policy_view_set. */
+/* Returns true if the node couldn't promote a member in region `to`, because it misses members that
+ * other nodes reach. Members in region `lost`, which may be NONE_INDEX, don't count. `view` must
+ * come from policy_view_set. */
 bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service, uint32_t lost,
                      uint32_t to, const struct mongo_view *view);
 
-/* The nodes (bits) under whose lead a failover of the service to region `to` could not end: they
- * lack one of its zones, or its replica set. */
+/* Returns the nodes, as bits, that couldn't finish a failover of the service to region `to` if they
+ * led. Such a node can't reach a zone, the replica set, or the capacity of a cold standby. */
 uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_t to);
 
-/* Whether users can't be served in `to` without this route: a zone, or a cold standby's capacity.
- */
+/* Returns whether users can't be served in region `to` unless the leader reaches this entry's
+ * target. That is so for a zone, and for the capacity of a cold standby. */
 bool reach_route_is_needed(const struct state *state, const struct report_route *route,
                            uint32_t service, uint32_t to);
 

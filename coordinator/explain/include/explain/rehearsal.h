@@ -1,7 +1,9 @@
-/* A rehearsal of the disaster: the active region is taken out of the facts, with its nodes, their
- * votes and links, and its members of the replica set. The gates and the plan of an automatic
- * failover then run on the rest. `ready`, `status` and the alarm `not_ready` show the result
- * (invariant 31). Pure. */
+/* Predicts what would happen if a service's active region died now. The rehearsal removes that
+ * region from the facts: its nodes, their votes and links, and its members of the replica set. It
+ * then reads the gates of an automatic failover, and makes its plan, with what is left.
+ *
+ * `ready`, `status` and the alarm `not_ready` show the result, on which Invariant 31
+ * (docs/internals/protocol.md) rests. The functions are pure. */
 #ifndef EXPLAIN_REHEARSAL_H
 #define EXPLAIN_REHEARSAL_H
 
@@ -11,34 +13,39 @@
 #include "explain/facts.h"
 #include "core/command.h"
 
-/* Sets of nodes are bits of their places in state->nodes. */
+/* A set of nodes is a bit mask, in which bit n stands for state->nodes[n]. */
 struct rehearsal {
-    uint32_t lost;      /* the active region */
-    uint32_t survivors; /* voters that are heard now, and stand outside that region */
+    uint32_t lost;      /* the active region, whose death is assumed */
+    uint32_t survivors; /* voters outside that region that are heard from now */
     uint32_t leaders;   /* survivors with links to a quorum: any of them may be elected */
-    uint32_t quorum;    /* how many voters elect a leader */
+    uint32_t quorum;    /* how many voters it takes to elect a leader */
 
-    /* The rest is as the survivor sees it that is best placed to lead. */
-    uint32_t heard;   /* the survivors that it has links to, itself included */
-    uint32_t to;      /* NONE_INDEX: no target is fit */
-    bool lacks_reach; /* it could decide the move, and not carry it out (explain/reach.h) */
-    /* `verdict` and `confirmed` don't apply: the region's death is the premise. */
+    /* The remaining members are the view of the survivor that would make the best leader. */
+    uint32_t heard;   /* the survivors to which that node has links, and the node itself */
+    uint32_t to;      /* the destination; NONE_INDEX if no region is fit */
+    bool lacks_reach; /* The node could decide the move, but not carry it out (explain/reach.h). */
+    /* The gates `verdict` and `confirmed` don't apply, because the region's death is assumed. */
     struct gate_reading gates[GATE_COUNT];
-    uint32_t failing; /* bits of gates */
-    /* Those of `failing` that would fail with every member well: the replica set is laid out so
-     * that a person must approve the loss of this region. */
+    uint32_t failing; /* the failing gates, as bits */
+    /* The gates of `failing` that would fail even if every surviving member were well. The replica
+     * set is laid out in such a way that a person must approve any move out of this region. */
     uint32_t by_layout;
-    uint64_t cooldown_end_ms, flapping_end_ms; /* committed time; 0: neither holds the move up */
+    /* The committed times at which the gates `cooldown` and `flapping` open. They may lie in the
+     * past, and are 0 if nothing has closed the gate. */
+    uint64_t cooldown_end_ms, flapping_end_ms;
     struct mongo_view mongo;
-    uint32_t cut_off_members; /* bits of places in `mongo`: alive, but out of the target's reach */
-    struct plan plan;         /* without steps where a gate rules every plan out */
+    /* Members that are alive, but that the member to promote can't reach. Bit n stands for member n
+     * of `mongo`. */
+    uint32_t cut_off_members;
+    struct plan plan; /* has no steps if a gate rules out every plan */
 };
 
-/* The service must be adopted. `to` NONE_INDEX: the target that the survivors would choose. */
+/* Rehearses a failover to region `to`, or with NONE_INDEX to the region that the survivors would
+ * choose. The service must be adopted. */
 void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret);
 
-/* The first thing that would stop the move, in one word: "quorum", a gate other than `mode`, or
- * "reach". NULL: nothing would. */
+/* Returns one word for the first thing that would stop the move: "quorum", the name of a gate other
+ * than `mode`, or "reach". Returns NULL if nothing would stop it. */
 const char *rehearsal_obstacle(const struct rehearsal *rehearsal);
 
 #endif
