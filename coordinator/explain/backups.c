@@ -1,5 +1,8 @@
+/* Judges and describes a service's watched backups (see explain/backups.h). The listings come from
+ * the leader, through facts->backup. */
 #include "explain/backups.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -8,9 +11,12 @@
 
 #define SIZE_TEXT_SIZE 32
 
-/* Late is judged by the age at the listing: a newer backup may have come since. */
+/* Lateness is judged by the backup's age at the time of the listing, not by its age now, because a
+ * newer backup may have arrived since. */
 void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret) {
+    assert(service < facts->state->spec.service_count);
+    assert(backup < facts->state->spec.services[service].backup_count);
     const struct spec_backup *spec = &facts->state->spec.services[service].backups[backup];
     struct backup_facts *found = &ret->found;
     *ret = (struct backup_verdict){.spec = spec, .found = {.key = "", .trouble = ""}};
@@ -40,7 +46,7 @@ bool backups_are_pending(const struct facts *facts, uint32_t service, enum alarm
     return is_pending && !facts->state->services[service].released;
 }
 
-/* "512 B", "1.5 GiB" */
+/* Formats a size for people: "512 B", "1.5 GiB". */
 static const char *size_text(uint64_t bytes, char text[SIZE_TEXT_SIZE]) {
     static const char *const units[] = {"KiB", "MiB", "GiB", "TiB"};
     uint64_t tenths = bytes * 10 / 1024;
@@ -57,7 +63,7 @@ static const char *size_text(uint64_t bytes, char text[SIZE_TEXT_SIZE]) {
     return text;
 }
 
-static enum alarm worst_of(const struct backup_verdict *verdict) {
+static enum alarm worst_backup_alarm(const struct backup_verdict *verdict) {
     return verdict->is_late     ? ALARM_BACKUP_LATE
            : verdict->is_small  ? ALARM_BACKUP_SMALL
            : verdict->is_unread ? ALARM_BACKUP_UNREAD
@@ -71,7 +77,7 @@ char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
     char age[DURATION_TEXT_SIZE], every[TEXT_DURATION_SIZE];
     char size[SIZE_TEXT_SIZE], usual[SIZE_TEXT_SIZE];
     char more[64] = "";
-    alarm = alarm == ALARM_NONE ? worst_of(verdict) : alarm;
+    alarm = alarm == ALARM_NONE ? worst_backup_alarm(verdict) : alarm;
     if (alarm == ALARM_BACKUP_LATE) {
         (void)snprintf(more, sizeof more, "; one is due every %s",
                        text_from_duration_ms(spec->every_ms, every));
@@ -96,7 +102,7 @@ char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
     return text_clean(text);
 }
 
-static const char *state_word(const struct backup_verdict *verdict) {
+static const char *backup_state_word(const struct backup_verdict *verdict) {
     return verdict->is_late     ? "late"
            : verdict->is_small  ? "small"
            : verdict->is_unread ? "unread"
@@ -106,19 +112,19 @@ static const char *state_word(const struct backup_verdict *verdict) {
 
 static json_t *backup_row(const struct backup_verdict *verdict, const char *service) {
     const struct backup_facts *found = &verdict->found;
-    bool has_one = found->count > 0;
+    bool has_object = found->count > 0;
     char text[BACKUP_TEXT_SIZE];
     json_t *row = json_object();
     document_set(row, "service", document_text(service));
     document_set(row, "name", document_text(verdict->spec->name));
-    document_set(row, "state", document_text(state_word(verdict)));
+    document_set(row, "state", document_text(backup_state_word(verdict)));
     document_set(row, "text", document_text(backup_describe(verdict, ALARM_NONE, text)));
     document_set(row, "every_ms", document_number(verdict->spec->every_ms));
     document_set(row, "count", verdict->is_listed ? document_number(found->count) : NULL);
     document_set(row, "key", document_text(found->key));
     document_set(row, "made_at", document_time(found->made_wall_ms));
-    document_set(row, "age_ms", has_one ? document_number(found->age_ms) : NULL);
-    document_set(row, "size_bytes", has_one ? document_number(found->size_bytes) : NULL);
+    document_set(row, "age_ms", has_object ? document_number(found->age_ms) : NULL);
+    document_set(row, "size_bytes", has_object ? document_number(found->size_bytes) : NULL);
     document_set(row, "usual_size_bytes",
                  found->count > 1 ? document_number(found->usual_size_bytes) : NULL);
     document_set(row, "trouble", document_text(found->trouble));

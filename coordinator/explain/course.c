@@ -1,5 +1,9 @@
+/* Puts the course of an open move into words (see explain/course.h). It decides nothing: it asks
+ * core/move.h and its neighbours what apply and the executor will do, and must be kept in step with
+ * their rules. */
 #include "explain/course.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -32,8 +36,8 @@ static bool has_lease_policy(const struct state *state, uint32_t service) {
     return state->spec.services[service].policy.lease_ms > 0;
 }
 
-/* A switchover that prepares gives way to a failover, so an outage of its origin has the usual
- * alarms. */
+/* Returns whether the move is still preparing, and costs the users nothing. A switchover that
+ * prepares gives way to a failover, so an outage of its origin raises the usual alarms. */
 static bool only_prepares(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -45,9 +49,10 @@ static bool only_prepares(const struct state *state, uint32_t service) {
             !move_has_cut_over(execution) && !move_has_promoted(execution));
 }
 
-/* Only a step of the move that ends is progress. Another attempt is none, and neither is a step of
- * `before_switch`: users wait for the whole runbook. */
+/* Only the end of one of the move's steps counts as progress. Another attempt doesn't count, and
+ * neither does a step within `before_switch`, because users wait for the whole runbook. */
 uint64_t course_progress(const struct state *state, uint32_t service) {
+    assert(service < state->spec.service_count);
     const struct execution *execution = &state->services[service].execution;
     if (!is_open_move(execution) || only_prepares(state, service)) {
         return 0;
@@ -100,7 +105,8 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
     } else if (has_lease_policy(state, service)) {
         concern_say(text, "; no region has the lease");
     }
-    if (is_open_move(execution) && execution->to == users) { /* a way back */
+    /* The move leads back to the region where the users are. */
+    if (is_open_move(execution) && execution->to == users) {
         if (is_step_open(execution, STEP_PROMOTE)) {
             concern_say(text, "; the primary may still be in %s",
                         document_region_name(state, execution->from));
@@ -119,105 +125,116 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
 
 /* --- why the move waits, and what happens next --- */
 
-struct telling {
+/* What the functions below need to describe one move. They write their result to `course`. */
+struct course_context {
     const struct facts *facts;
     const struct state *state;
     uint32_t service;
     const struct service *s;
     const struct execution *execution;
-    const char *from, *to;
-    char confirm[DURATION_TEXT_SIZE];
+    const char *from, *to;            /* the names of the origin and the destination */
+    char confirm[DURATION_TEXT_SIZE]; /* the service's `confirm`, as text */
     struct course *course;
 };
 
-static void advise(struct course *course, const char *purpose, const char *command) {
+static void advise_command(struct course *course, const char *purpose, const char *command) {
     course->purpose = purpose;
     (void)TEXT_COPY(course->command, command);
 }
 
-static void say_destination_down(const struct telling *t) {
-    bool is_cold = t->execution->to == capacity_warming_region(t->state, t->service);
-    concern_say(t->course->why, "%s %s", t->to, is_cold ? "doesn't pass its checks" : "is down");
+static void say_destination_down(const struct course_context *context) {
+    bool is_cold =
+        context->execution->to == capacity_warming_region(context->state, context->service);
+    concern_say(context->course->why, "%s %s", context->to,
+                is_cold ? "doesn't pass its checks" : "is down");
 }
 
-/* Appends the reason, and advises the command that ends the override. */
-static void say_override(const struct telling *t, const struct override *held) {
+/* Appends who set the override to course->why, and advises the command that ends the override. */
+static void say_override(const struct course_context *context, const struct override *held) {
     bool of_all = held->service[0] == '\0';
     if (held->kind == OVERRIDE_MAINTENANCE) {
-        concern_say(t->course->why, "%.64s put %s into maintenance", held->actor, held->region);
-        advise(t->course, "To allow it", ADVICE(unmaintenance, held->region, held->service));
+        concern_say(context->course->why, "%.64s put %s into maintenance", held->actor,
+                    held->region);
+        advise_command(context->course, "To allow it",
+                       ADVICE(unmaintenance, held->region, held->service));
     } else if (held->kind == OVERRIDE_VETO) {
-        concern_say(t->course->why, "%.64s vetoed moves", held->actor);
-        advise(t->course, "To allow it", of_all ? ADVICE(unveto_all) : ADVICE(unveto, t->s->name));
+        concern_say(context->course->why, "%.64s vetoed moves", held->actor);
+        advise_command(context->course, "To allow it",
+                       of_all ? ADVICE(unveto_all) : ADVICE(unveto, context->s->name));
     } else {
-        concern_say(t->course->why, "%.64s paused moves", held->actor);
-        advise(t->course, "To go on", of_all ? ADVICE(resume_all) : ADVICE(resume, t->s->name));
+        concern_say(context->course->why, "%.64s paused moves", held->actor);
+        advise_command(context->course, "To go on",
+                       of_all ? ADVICE(resume_all) : ADVICE(resume, context->s->name));
     }
 }
 
-/* NULL: the gate isn't a person's order. */
-static const struct override *find_override(const struct telling *t, enum gate gate) {
-    const char *name = t->s->name;
+/* Returns the pause, veto or maintenance that closes the gate, or NULL if no override does. */
+static const struct override *find_override(const struct course_context *context, enum gate gate) {
+    const char *name = context->s->name;
     if (gate == GATE_PAUSED || gate == GATE_VETOED) {
-        return state_override(t->state, gate == GATE_PAUSED ? OVERRIDE_PAUSE : OVERRIDE_VETO, name,
-                              NULL);
+        return state_override(context->state, gate == GATE_PAUSED ? OVERRIDE_PAUSE : OVERRIDE_VETO,
+                              name, NULL);
     }
-    const uint32_t regions[] = {t->course->turn_to, t->s->active};
+    const uint32_t regions[] = {context->course->turn_to, context->s->active};
     const struct override *held = NULL;
     for (size_t i = 0; gate == GATE_TARGET_MAINTENANCE && held == NULL && i < 2; i++) {
-        held = state_override(t->state, OVERRIDE_MAINTENANCE, name,
-                              document_region_name(t->state, regions[i]));
+        held = state_override(context->state, OVERRIDE_MAINTENANCE, name,
+                              document_region_name(context->state, regions[i]));
     }
     return held;
 }
 
-/* Only the leader has the reports that the gates of a replica set need. */
-static void find_turn(const struct telling *t) {
-    struct course *course = t->course;
+/* Sets course->turn_to and course->turn_gate. Only the leader checks the gates of the replica set,
+ * because only it has the reports that they need. */
+static void find_turn(const struct course_context *context) {
+    struct course *course = context->course;
     struct gate_reading gates[GATE_COUNT];
-    course->turn_to = move_turn_target(t->state, t->service);
+    course->turn_to = move_turn_target(context->state, context->service);
     course->turn_gate = GATE_COUNT;
     if (course->turn_to != NONE_INDEX) {
-        course->turn_gate = t->facts->policy != NULL
-                                ? policy_choose_turn(t->state, t->facts->policy, t->service,
-                                                     &course->turn_to, gates)
-                                : move_turn_gate(t->state, t->service, course->turn_to);
+        course->turn_gate = context->facts->policy != NULL
+                                ? policy_choose_turn(context->state, context->facts->policy,
+                                                     context->service, &course->turn_to, gates)
+                                : move_turn_gate(context->state, context->service, course->turn_to);
     }
 }
 
-static void tell_turn(const struct telling *t) {
-    struct course *course = t->course;
-    const char *target = document_region_name(t->state, course->turn_to);
-    const struct override *held = find_override(t, course->turn_gate);
-    bool knows_all_gates =
-        t->facts->policy != NULL || !t->state->spec.services[t->service].mongo.used;
+/* Describes an undo or a redirection that is due, and what holds it. */
+static void describe_turn(const struct course_context *context) {
+    struct course *course = context->course;
+    const char *turn_region = document_region_name(context->state, course->turn_to);
+    const struct override *held = find_override(context, course->turn_gate);
+    bool knows_all_gates = context->facts->policy != NULL ||
+                           !context->state->spec.services[context->service].mongo.used;
     const char *when = knows_all_gates ? " now" : " unless a gate of the replica set holds that";
-    say_destination_down(t);
+    say_destination_down(context);
     course->wait = COURSE_DOWN;
     if (course->turn_gate == GATE_MODE) {
         course->wait = COURSE_APPROVAL;
         when = " when you approve";
-        advise(course, "To approve", ADVICE(approve, t->s->name, target));
+        advise_command(course, "To approve", ADVICE(approve, context->s->name, turn_region));
     } else if (course->turn_gate != GATE_COUNT) {
         course->wait = COURSE_GATE;
         when = " when nothing holds that any more";
         concern_say(course->why, ", and ");
         if (held != NULL) {
-            say_override(t, held);
+            say_override(context, held);
         } else {
-            concern_say(course->why, "gate %s fails for %s", gate_word(course->turn_gate), target);
+            concern_say(course->why, "gate %s fails for %s", gate_word(course->turn_gate),
+                        turn_region);
         }
     }
     concern_say(course->next,
-                course->turn_to == t->s->active ? "Noctua undoes the move, back to %s,%s"
-                                                : "Noctua redirects the move to %s%s",
-                target, when);
+                course->turn_to == context->s->active ? "Noctua undoes the move, back to %s,%s"
+                                                      : "Noctua redirects the move to %s%s",
+                turn_region, when);
 }
 
-/* A step that needs a promotion or the runbook isn't held before these have ended: they may be what
- * makes the destination pass its checks. */
-static enum move_hold find_hold(const struct telling *t) {
-    const struct execution *execution = t->execution;
+/* Returns why the standings hold one of the move's next steps, or HOLD_NONE. A step that must wait
+ * for a promotion or the runbook doesn't count as held until these have ended, because they may be
+ * what makes the destination pass its checks. */
+static enum move_hold find_hold(const struct course_context *context) {
+    const struct execution *execution = context->execution;
     bool is_at_work = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
@@ -225,8 +242,9 @@ static enum move_hold find_hold(const struct telling *t) {
             step->kind == STEP_DNS ? step->phase < STEP_ACCEPTED : step->phase == STEP_WAITING;
         bool is_next = step_can_start(execution, i) ||
                        (step->kind != STEP_DNS && (!is_at_work || !execution->has_stages));
-        enum move_hold hold =
-            is_asked && is_next ? move_hold_of(t->state, t->service, step->kind) : HOLD_NONE;
+        enum move_hold hold = is_asked && is_next
+                                  ? move_hold_of(context->state, context->service, step->kind)
+                                  : HOLD_NONE;
         if (hold != HOLD_NONE) {
             return hold;
         }
@@ -236,126 +254,140 @@ static enum move_hold find_hold(const struct telling *t) {
     return HOLD_NONE;
 }
 
-static bool has_third_region(const struct telling *t) {
-    bool has = false;
-    for (uint32_t r = 0; r < t->state->spec.region_count; r++) {
-        has = has || (r != t->execution->to && r != t->s->active &&
-                      spec_may_serve(&t->state->spec, t->service, r));
+/* Returns whether the service may run in a region other than the active one and the destination. */
+static bool has_third_region(const struct course_context *context) {
+    bool found = false;
+    for (uint32_t r = 0; r < context->state->spec.region_count; r++) {
+        found = found || (r != context->execution->to && r != context->s->active &&
+                          spec_may_serve(&context->state->spec, context->service, r));
     }
-    return has;
+    return found;
 }
 
-/* What move_way_out_of will answer if the destination stays down. */
-static void say_way_out(const struct telling *t) {
-    const struct execution *execution = t->execution;
-    char *next = t->course->next;
-    bool has_traces = t->s->half_moved || move_has_promoted(execution);
-    const char *verb = has_traces ? "undoes" : "ends";
+/* Appends what Noctua will do if the destination stays down. This predicts the answer of
+ * move_way_out_of. */
+static void say_way_out(const struct course_context *context) {
+    const struct execution *execution = context->execution;
+    char *next = context->course->next;
+    bool needs_undo = context->s->half_moved || move_has_promoted(execution);
+    const char *verb = needs_undo ? "undoes" : "ends";
     if (execution->kind == EXECUTION_FAILOVER && !execution->automatic) {
         concern_say(next, ". Noctua never gives up a person's failover");
-    } else if (execution->to == t->s->active) {
+    } else if (execution->to == context->s->active) {
         concern_say(next, ". If it stays down, the next failover takes this move's place");
-    } else if (!move_may_be_given_up(t->s) &&
+    } else if (!move_may_be_given_up(context->s) &&
                !(execution->automatic && execution->begun_index == 0)) {
         concern_say(next, ". Noctua doesn't give this move up by itself");
-        advise(t->course, "To end it", ADVICE(cancel, t->s->name));
-    } else if (standing_is_settled(standing_of(t->state, t->service, execution->from)) ||
-               (!execution->automatic && !has_traces)) {
+        advise_command(context->course, "To end it", ADVICE(cancel, context->s->name));
+    } else if (standing_is_settled(
+                   standing_of(context->state, context->service, execution->from)) ||
+               (!execution->automatic && !needs_undo)) {
         concern_say(next, ". If it stays down, Noctua %s the move", verb);
     } else {
-        concern_say(next, ". If %s is up for %s first, Noctua %s the move", t->from, t->confirm,
-                    verb);
-        if (execution->automatic && has_third_region(t)) {
+        concern_say(next, ". If %s is up for %s first, Noctua %s the move", context->from,
+                    context->confirm, verb);
+        if (execution->automatic && has_third_region(context)) {
             concern_say(next, ". If both stay down, it goes to another region that is well");
         }
     }
 }
 
-/* NULL: no pause holds the move. */
-static const struct override *find_pause(const struct telling *t) {
-    bool is_skipped = (t->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) != 0;
-    return is_skipped ? NULL : state_override(t->state, OVERRIDE_PAUSE, t->s->name, NULL);
+/* Returns the pause that holds the move, or NULL if there is none or the move skips that gate. */
+static const struct override *find_pause(const struct course_context *context) {
+    bool is_skipped = (context->execution->skipped_gates & GATE_BIT(GATE_PAUSED)) != 0;
+    return is_skipped ? NULL
+                      : state_override(context->state, OVERRIDE_PAUSE, context->s->name, NULL);
 }
 
-static void tell_hold(const struct telling *t, enum move_hold hold) {
-    struct course *course = t->course;
-    bool may_end =
-        !move_has_promoted(t->execution) && (!t->execution->has_stages || !t->s->half_moved);
-    const struct override *pause = find_pause(t);
+/* Describes a move that waits because its destination has errors, is down, or has only just come
+ * back. */
+static void describe_hold(const struct course_context *context, enum move_hold hold) {
+    struct course *course = context->course;
+    bool may_end = !move_has_promoted(context->execution) &&
+                   (!context->execution->has_stages || !context->s->half_moved);
+    const struct override *pause = find_pause(context);
     concern_say(course->next, "%s %s when %s ", pause != NULL ? "After the pause, the" : "The",
-                course->has_switched ? "records follow" : "move goes on", t->to);
+                course->has_switched ? "records follow" : "move goes on", context->to);
     if (hold == HOLD_SICK) {
         course->wait = COURSE_SICK;
-        document_say_errors(t->facts, t->service, t->execution->to, course->why);
-        concern_say(course->next, "is clearly better than %s", t->from);
+        document_say_errors(context->facts, context->service, context->execution->to, course->why);
+        concern_say(course->next, "is clearly better than %s", context->from);
     } else if (hold == HOLD_RETURNED) {
         course->wait = COURSE_RETURNED;
-        concern_say(course->why, "%s was down a moment ago", t->to);
-        concern_say(course->next, "has been up for %s", t->confirm);
+        concern_say(course->why, "%s was down a moment ago", context->to);
+        concern_say(course->next, "has been up for %s", context->confirm);
     } else {
         course->wait = COURSE_DOWN;
-        say_destination_down(t);
-        bool must_stay = t->execution->automatic && !course->has_switched &&
-                         !capacity_is_cold(t->state, t->service, t->execution->to);
+        say_destination_down(context);
+        bool must_stay =
+            context->execution->automatic && !course->has_switched &&
+            !capacity_is_cold(context->state, context->service, context->execution->to);
         concern_say(course->next, "%s%s", must_stay ? "has been up for " : "is up",
-                    must_stay ? t->confirm : "");
+                    must_stay ? context->confirm : "");
     }
     if (pause != NULL) {
         concern_say(course->why, ", and ");
-        say_override(t, pause);
+        say_override(context, pause);
     }
-    if (hold == HOLD_DOWN && t->execution->has_stages) {
-        say_way_out(t);
+    if (hold == HOLD_DOWN && context->execution->has_stages) {
+        say_way_out(context);
     } else if (may_end) {
-        concern_say(course->next, ". If %s is up for %s first, Noctua ends the move", t->from,
-                    t->confirm);
+        concern_say(course->next, ". If %s is up for %s first, Noctua ends the move", context->from,
+                    context->confirm);
     }
 }
 
-static bool tell_pause(const struct telling *t, const struct run *run) {
-    const struct override *pause = find_pause(t);
+/* If a pause keeps a step of the move or of its runbook from starting, describes that and returns
+ * true. `run` is the run of `before_switch`, or NULL. */
+static bool describe_pause(const struct course_context *context, const struct run *run) {
+    const struct override *pause = find_pause(context);
     if (pause == NULL) {
         return false;
     }
-    if (run != NULL && before_switch_is_paused(t->state, run)) {
-        concern_say(t->course->next,
+    if (run != NULL && before_switch_is_paused(context->state, run)) {
+        concern_say(context->course->next,
                     "After the pause, runbook %s goes on with step %" PRIu32 " of %" PRIu32,
                     run->runbook, run->step + 1, run->step_count);
     }
-    for (uint32_t i = 0; i < t->execution->step_count && t->course->next[0] == '\0'; i++) {
-        const struct step *step = &t->execution->steps[i];
-        if (step->phase == STEP_WAITING && step_can_start(t->execution, i)) {
-            concern_say(t->course->next, "After the pause, the move goes on with step %s",
+    for (uint32_t i = 0; i < context->execution->step_count && context->course->next[0] == '\0';
+         i++) {
+        const struct step *step = &context->execution->steps[i];
+        if (step->phase == STEP_WAITING && step_can_start(context->execution, i)) {
+            concern_say(context->course->next, "After the pause, the move goes on with step %s",
                         step->name);
         }
     }
-    if (t->course->next[0] == '\0') {
+    if (context->course->next[0] == '\0') {
         return false;
     }
-    t->course->wait = COURSE_PAUSE;
-    say_override(t, pause);
+    context->course->wait = COURSE_PAUSE;
+    say_override(context, pause);
     return true;
 }
 
-/* The node of a stopped program that the run waits for; NONE_INDEX: it waits for none. */
-static uint32_t find_awaited_node(const struct telling *t, const struct run *run) {
-    const struct started_program *program = before_switch_stopped_program(t->state, t->service);
-    uint32_t node = program == NULL ? NONE_INDEX : state_find_node(t->state, program->node_id);
-    bool awaits = node != NONE_INDEX && run->steps[run->step].phase == RUN_STEP_WAITING &&
-                  before_switch_awaits_program(t->state, run, document_report(t->facts, node));
+/* Returns the node on which a stopped program may still run, if the run waits for that program.
+ * Otherwise returns NONE_INDEX. */
+static uint32_t find_awaited_node(const struct course_context *context, const struct run *run) {
+    const struct started_program *program =
+        before_switch_stopped_program(context->state, context->service);
+    uint32_t node =
+        program == NULL ? NONE_INDEX : state_find_node(context->state, program->node_id);
+    bool awaits =
+        node != NONE_INDEX && run->steps[run->step].phase == RUN_STEP_WAITING &&
+        before_switch_awaits_program(context->state, run, document_report(context->facts, node));
     return awaits ? node : NONE_INDEX;
 }
 
-static void tell_runbook(const struct telling *t, const struct run *run) {
-    struct course *course = t->course;
+static void describe_runbook(const struct course_context *context, const struct run *run) {
+    struct course *course = context->course;
     char number[24];
     char end[CLOCK_TEXT_SIZE];
-    uint32_t node = find_awaited_node(t, run);
+    uint32_t node = find_awaited_node(context, run);
     (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
-    advise(course, "The run", ADVICE(runs, number));
+    advise_command(course, "The run", ADVICE(runs, number));
     course->wait = node == NONE_INDEX ? COURSE_RUNBOOK : COURSE_PROGRAM;
     if (node != NONE_INDEX) {
-        const char *name = t->state->nodes[node].name;
+        const char *name = context->state->nodes[node].name;
         concern_say(course->why, "a stopped program of runbook %s may still run on %s",
                     run->runbook, name);
         concern_say(course->next, "The runbook goes on when that program ends, or %s falls silent",
@@ -370,42 +402,45 @@ static void tell_runbook(const struct telling *t, const struct run *run) {
         return;
     }
     concern_say(course->next, "If the runbook hasn't ended by %s, %s",
-                document_clock_or_date(t->facts, run->timed_wall_ms + run->timeout_ms, end),
+                document_clock_or_date(context->facts, run->timed_wall_ms + run->timeout_ms, end),
                 run->of_failover && !run->of_undo ? "the move goes on without it"
                                                   : "it asks a person");
 }
 
-static void tell_copies(const struct telling *t) {
-    struct course *course = t->course;
-    bool is_cold = capacity_awaits_checks(t->state, t->service);
+static void describe_capacity_wait(const struct course_context *context) {
+    struct course *course = context->course;
+    bool is_cold = capacity_awaits_checks(context->state, context->service);
     course->wait = COURSE_COPIES;
-    concern_say(course->why, "%s %s", t->to,
+    concern_say(course->why, "%s %s", context->to,
                 is_cold ? "is a cold standby, and doesn't pass its checks yet"
                         : "has too few copies ready");
     concern_say(course->next, "The %s when %s is ready",
-                course->only_prepares ? "cut-over begins" : "move goes on", t->to);
-    if (t->execution->kind == EXECUTION_SWITCHOVER) {
+                course->only_prepares ? "cut-over begins" : "move goes on", context->to);
+    if (context->execution->kind == EXECUTION_SWITCHOVER) {
         concern_say(course->next, ". If ready_within is over first, the move stops");
-    } else if (is_cold && standing_of(t->state, t->service, t->execution->from) == STANDING_DEAD) {
-        concern_say(
-            course->next, ". After ready_within, the move switches although the checks fail%s",
-            t->execution->automatic && has_third_region(t) ? ", unless it can go to another region"
-                                                           : "");
+    } else if (is_cold && standing_of(context->state, context->service, context->execution->from) ==
+                              STANDING_DEAD) {
+        concern_say(course->next,
+                    ". After ready_within, the move switches although the checks fail%s",
+                    context->execution->automatic && has_third_region(context)
+                        ? ", unless it can go to another region"
+                        : "");
     } else if (is_cold) {
         concern_say(course->next, ". After ready_within, Noctua counts it as down");
     } else {
         concern_say(course->next, ", or when ready_within is over");
     }
-    advise(course, "The copies", ADVICE(capacity, t->s->name));
+    advise_command(course, "The copies", ADVICE(capacity, context->s->name));
 }
 
-/* The first step at work; NULL: all wait for the copies. */
-static const struct step *find_working_step(const struct telling *t) {
-    for (uint32_t i = 0; i < t->execution->step_count; i++) {
-        const struct step *step = &t->execution->steps[i];
+/* Returns the first step that is under way or may start, leaving out the steps of capacity. Returns
+ * NULL if there is none, as when all other steps wait for the replicas. */
+static const struct step *find_working_step(const struct course_context *context) {
+    for (uint32_t i = 0; i < context->execution->step_count; i++) {
+        const struct step *step = &context->execution->steps[i];
         bool works = step->phase != STEP_WAITING ||
-                     (step_can_start(t->execution, i) &&
-                      move_hold_of(t->state, t->service, step->kind) == HOLD_NONE);
+                     (step_can_start(context->execution, i) &&
+                      move_hold_of(context->state, context->service, step->kind) == HOLD_NONE);
         if (works && !step_is_ended(step->phase) &&
             step_kinds[step->kind].stage != STAGE_CAPACITY) {
             return step;
@@ -414,55 +449,58 @@ static const struct step *find_working_step(const struct telling *t) {
     return NULL;
 }
 
-static void tell_step(const struct telling *t, const struct step *step) {
-    struct course *course = t->course;
+static void describe_step(const struct course_context *context, const struct step *step) {
+    struct course *course = context->course;
     if (step == NULL) {
         concern_say(course->why, "a step has not ended");
     } else if (step->kind == STEP_LEASE) {
         course->wait = COURSE_LEASE;
-        concern_say(course->why, "the last lease of %s has not run out", t->from);
+        concern_say(course->why, "the last lease of %s has not run out", context->from);
     } else if (step->kind == STEP_DNS && step->phase == STEP_ACCEPTED) {
         concern_say(course->why, "step %s is accepted, but not yet in force everywhere",
                     step->name);
     } else {
         concern_say(course->why, "step %s has not ended", step->name);
     }
-    if (!standing_is_alive(standing_of(t->state, t->service, t->execution->to)) &&
-        !standing_is_starting(t->state, t->service, t->execution->to)) {
+    if (!standing_is_alive(standing_of(context->state, context->service, context->execution->to)) &&
+        !standing_is_starting(context->state, context->service, context->execution->to)) {
         concern_say(course->why, ", and ");
-        say_destination_down(t);
+        say_destination_down(context);
     }
     concern_say(course->next, "The move %s after that",
-                t->execution->phase == EXECUTION_CANCELLING ? "is cancelled" : "goes on");
-    if (t->execution->has_stages && is_step_open(t->execution, STEP_SWITCH) &&
-        move_hold_of(t->state, t->service, STEP_SWITCH) == HOLD_DOWN) {
-        concern_say(course->next, " if %s is up", t->to);
-        say_way_out(t);
+                context->execution->phase == EXECUTION_CANCELLING ? "is cancelled" : "goes on");
+    if (context->execution->has_stages && is_step_open(context->execution, STEP_SWITCH) &&
+        move_hold_of(context->state, context->service, STEP_SWITCH) == HOLD_DOWN) {
+        concern_say(course->next, " if %s is up", context->to);
+        say_way_out(context);
     }
 }
 
-static void tell(const struct telling *t) {
-    const struct run *run = state_find_before_switch(t->state, t->service);
-    const struct step *step = find_working_step(t);
-    enum move_hold hold = find_hold(t);
-    bool is_starting = standing_is_starting(t->state, t->service, t->execution->to) &&
-                       capacity_awaits_checks(t->state, t->service);
-    if (t->course->turn_to != NONE_INDEX) {
-        tell_turn(t);
+/* Describes the most important reason for which the move waits. */
+static void describe_wait(const struct course_context *context) {
+    const struct run *run = state_find_before_switch(context->state, context->service);
+    const struct step *step = find_working_step(context);
+    enum move_hold hold = find_hold(context);
+    bool is_starting =
+        standing_is_starting(context->state, context->service, context->execution->to) &&
+        capacity_awaits_checks(context->state, context->service);
+    if (context->course->turn_to != NONE_INDEX) {
+        describe_turn(context);
     } else if (hold != HOLD_NONE && hold != HOLD_PREPARING && !is_starting) {
-        tell_hold(t, hold);
-    } else if (tell_pause(t, run)) {
+        describe_hold(context, hold);
+    } else if (describe_pause(context, run)) {
         return;
     } else if (run != NULL) {
-        tell_runbook(t, run);
-    } else if (step == NULL && is_step_open(t->execution, STEP_CAPACITY)) {
-        tell_copies(t);
+        describe_runbook(context, run);
+    } else if (step == NULL && is_step_open(context->execution, STEP_CAPACITY)) {
+        describe_capacity_wait(context);
     } else {
-        tell_step(t, step);
+        describe_step(context, step);
     }
 }
 
 bool course_judge(const struct facts *facts, uint32_t service, struct course *ret) {
+    assert(service < facts->state->spec.service_count);
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     if (!is_open_move(&s->execution)) {
@@ -471,19 +509,19 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
     *ret = (struct course){.only_prepares = only_prepares(state, service),
                            .has_switched = !is_step_open(&s->execution, STEP_SWITCH) &&
                                            s->execution.to == s->active};
-    struct telling t = {.facts = facts,
-                        .state = state,
-                        .service = service,
-                        .s = s,
-                        .execution = &s->execution,
-                        .from = document_region_name(state, s->execution.from),
-                        .to = document_region_name(state, s->execution.to),
-                        .course = ret};
-    (void)document_duration(state->spec.services[service].policy.confirm_ms, t.confirm);
-    advise(ret, "The choices", ADVICE(explain, s->name));
+    struct course_context context = {.facts = facts,
+                                     .state = state,
+                                     .service = service,
+                                     .s = s,
+                                     .execution = &s->execution,
+                                     .from = document_region_name(state, s->execution.from),
+                                     .to = document_region_name(state, s->execution.to),
+                                     .course = ret};
+    (void)document_duration(state->spec.services[service].policy.confirm_ms, context.confirm);
+    advise_command(ret, "The choices", ADVICE(explain, s->name));
     course_say_users(state, service, ret->users);
-    find_turn(&t);
-    tell(&t);
+    find_turn(&context);
+    describe_wait(&context);
     return true;
 }
 
@@ -492,6 +530,7 @@ void course_say(const struct course *course, char text[CONCERN_TEXT_SIZE]) {
 }
 
 const char *course_turn_word(enum execution_turn turn) {
+    assert(turn < EXECUTION_TURN_COUNT);
     static const char *const words[EXECUTION_TURN_COUNT] = {"", "undo", "redirect", "takeover"};
     return words[turn];
 }

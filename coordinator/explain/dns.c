@@ -1,4 +1,8 @@
+/* Tells whether DNS would follow a move, and describes the name servers' answers (see dns.h). All
+ * readings come from the leader's callbacks in struct facts. */
 #include "dns.h"
+
+#include <assert.h>
 
 #include "base/text.h"
 #include "core/capacity.h"
@@ -57,8 +61,10 @@ json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
     return object;
 }
 
-/* A move overwrites a foreign value. It can't write without an answer, a fence or the record. */
-static bool zone_takes_no_change(const struct facts *facts, const struct spec_service *spec,
+/* Returns whether a move couldn't change the zone's records now, and gives the zone's reading in
+ * *ret if there is one. A foreign value is no obstacle, because a move overwrites it. But a move
+ * can't write if the zone doesn't answer, or if the fence or a record is missing. */
+static bool zone_is_unchangeable(const struct facts *facts, const struct spec_service *spec,
                                  uint32_t zone, struct target_facts *ret) {
     if (facts->target == NULL) {
         return false;
@@ -69,6 +75,8 @@ static bool zone_takes_no_change(const struct facts *facts, const struct spec_se
     return needs_person || ret->result == TARGET_UNREADABLE || ret->result == TARGET_IMMOVABLE;
 }
 
+/* Returns whether the latch could send the users to region `to` without a change of the records. A
+ * latch only chooses between the home region and its own region. */
 static bool latch_moves_users(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct latch_facts latch;
@@ -84,10 +92,11 @@ static bool latch_moves_users(const struct facts *facts, uint32_t service, uint3
 }
 
 bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
+    assert(service < facts->state->spec.service_count);
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct target_facts target;
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        if (zone_takes_no_change(facts, spec, z, &target)) {
+        if (zone_is_unchangeable(facts, spec, z, &target)) {
             return latch_moves_users(facts, service, to);
         }
     }
@@ -110,7 +119,7 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
                                         check->words));
     }
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        if (zone_takes_no_change(facts, spec, z, &target)) {
+        if (zone_is_unchangeable(facts, spec, z, &target)) {
             document_append(
                 warnings,
                 document_format("The records in zone %s can't be changed now (%s). %s",

@@ -1,5 +1,8 @@
+/* Describes moves that were given up or gave way, and links a move to those that it replaced (see
+ * explain/ending.h). An operation that replaces a move always has the next epoch. */
 #include "explain/ending.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -8,7 +11,8 @@
 #include "explain/document_parts.h"
 #include "explain/report.h"
 
-/* The destination of the operation that took the move's place; "": the history has lost it. */
+/* Returns the destination of the operation that replaced the move, or "" if the history no longer
+ * has that operation. */
 static const char *find_next_destination(const struct state *state, const struct move *move) {
     const struct move *next = document_find_move(state, move->service, move->epoch + 1);
     if (next != NULL) {
@@ -31,6 +35,7 @@ struct ending ending_of_epoch(const struct state *state, const char *service, ui
 }
 
 const char *ending_word(enum move_ending kind) {
+    assert(kind < MOVE_ENDING_COUNT);
     static const char *const words[] = {NULL, "gave-way", "ended", "undone", "redirected"};
     return words[kind];
 }
@@ -58,13 +63,15 @@ void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]) {
     }
 }
 
-static const struct move *find_replaced(const struct state *state, const char *service,
-                                        uint64_t epoch) {
+/* Returns the move that the operation with this epoch replaced, or NULL if it replaced none. */
+static const struct move *find_replaced_move(const struct state *state, const char *service,
+                                             uint64_t epoch) {
     struct ending before = ending_of_epoch(state, service, epoch - 1);
     return before.kind == ENDING_NONE || before.kind == ENDING_ENDED ? NULL : before.move;
 }
 
-/* The epoch of an earlier move whose end the receiver has not been told; 0: there is none. */
+/* Returns the epoch of an earlier move about which the receiver got a message, but not yet the last
+ * one. Returns 0 if there is no such move. */
 static uint64_t find_open_thread(const struct service *s, const char *receiver) {
     for (uint32_t i = 0; i < s->told_count; i++) {
         const struct told *told = &s->told[i];
@@ -84,9 +91,9 @@ bool ending_continues_thread(const struct state *state, uint32_t service, const 
     }
     uint64_t thread = find_open_thread(s, receiver);
     bool continues = false;
-    for (const struct move *move = find_replaced(state, s->name, s->execution.epoch);
+    for (const struct move *move = find_replaced_move(state, s->name, s->execution.epoch);
          move != NULL && move->kind == EXECUTION_FAILOVER;
-         move = find_replaced(state, s->name, move->epoch)) {
+         move = find_replaced_move(state, s->name, move->epoch)) {
         *delay_ms -= move->took_ms < *delay_ms ? move->took_ms : *delay_ms;
         continues = continues || move->epoch == thread;
     }
@@ -98,5 +105,5 @@ bool ending_left_half_moved(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     return s->half_moved && !(execution->has_stages && execution_is_open(execution) &&
-                              find_replaced(state, s->name, execution->epoch) != NULL);
+                              find_replaced_move(state, s->name, execution->epoch) != NULL);
 }

@@ -1,5 +1,9 @@
+/* Decides whether a service has an outage, and puts it into words (see explain/outage.h). It
+ * combines the committed votes with this node's own probes, so that a node without a quorum can
+ * still tell of an outage. */
 #include "explain/outage.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <limits.h>
 
@@ -14,16 +18,20 @@
 #include "documents/errors.h"
 #include "explain/document_parts.h"
 
-#define UNHEARD_MS 15000 /* a leader commits a node's opinion within a second or two */
+/* If this node's opinion is still uncommitted after this long, the log is out of date. A working
+ * leader commits an opinion within a second or two. */
+#define UNHEARD_MS 15000
 
-/* --- who sees what --- */
+/* --- which nodes see the region down --- */
 
-/* An election is no loss of the quorum: incidents must not end and begin again with each leader. */
-static bool is_alone(const struct facts *facts) {
+/* Returns whether this node has no quorum. A short gap, such as an election, doesn't count, because
+ * incidents must not end and begin again with each new leader. */
+static bool node_is_alone(const struct facts *facts) {
     return !facts->was_caught_up || facts_age_ms(facts) > QUORUM_RECENT_MS;
 }
 
-/* NULL: that is another node, or this node has no current report. */
+/* If `node` is this node, returns its opinion from its own last report. Returns NULL for another
+ * node, or if this node has no report under the current spec. */
 static const struct report_opinion *own_opinion(const struct facts *facts, uint32_t node,
                                                 uint32_t service, uint32_t region) {
     const struct report *own = facts->own_report;
@@ -32,9 +40,11 @@ static const struct report_opinion *own_opinion(const struct facts *facts, uint3
     return is_own ? &own->opinions[service][region] : NULL;
 }
 
-/* This node has long seen the region down, and the log still says otherwise. Leaders that change
- * every few seconds keep in touch with a node, and commit nothing: the verdict is old news. */
-static bool is_unheard(const struct facts *facts, uint32_t service, uint32_t region) {
+/* Returns true if this node has seen the region down for UNHEARD_MS, and the log still doesn't say
+ * so. This happens when leaders change every few seconds: they keep in touch with the node, but
+ * commit nothing, so the committed verdict is out of date. */
+static bool own_opinion_is_uncommitted(const struct facts *facts, uint32_t service,
+                                       uint32_t region) {
     uint32_t node = state_find_node_name(facts->state, facts->node);
     const struct report_opinion *own =
         node == NONE_INDEX ? NULL : own_opinion(facts, node, service, region);
@@ -42,15 +52,16 @@ static bool is_unheard(const struct facts *facts, uint32_t service, uint32_t reg
            facts->state->services[service].opinions[region][node].value != OPINION_DOWN;
 }
 
-/* This node's own probes are newer than its committed opinion. Without a quorum nothing else is
- * current. */
-static void gather(const struct facts *facts, uint32_t service, uint32_t region,
-                   struct outage *ret) {
-    *ret = (struct outage){.service = service, .region = region, .is_alone = is_alone(facts)};
+/* Fills in the votes on the region, and which nodes see it down or up. For this node it uses its
+ * own probes, which are newer than its committed opinion. Without a quorum the other nodes'
+ * opinions are out of date, and count as unknown. */
+static void gather_opinions(const struct facts *facts, uint32_t service, uint32_t region,
+                            struct outage *ret) {
+    *ret = (struct outage){.service = service, .region = region, .is_alone = node_is_alone(facts)};
     votes_count(facts->state, service, region, &ret->votes);
     enum opinion_value verdict = votes_verdict(&ret->votes);
     if (verdict == OPINION_UP || verdict == OPINION_DEGRADED) {
-        ret->is_alone = ret->is_alone || is_unheard(facts, service, region);
+        ret->is_alone = ret->is_alone || own_opinion_is_uncommitted(facts, service, region);
     }
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report_opinion *own = own_opinion(facts, n, service, region);
@@ -68,15 +79,17 @@ static bool is_voted_down(const struct outage *outage) {
            (!outage->is_alone && votes_verdict(&outage->votes) == OPINION_DOWN);
 }
 
-/* Some node sees the region down, and no majority contradicts it. */
+/* Returns true if the verdict is "down", or if some node sees the region down and no majority
+ * contradicts that node. */
 static bool looks_down(const struct outage *outage) {
     enum opinion_value verdict = outage->is_alone ? OPINION_UNKNOWN : votes_verdict(&outage->votes);
     return verdict == OPINION_DOWN || (verdict == OPINION_UNKNOWN && outage->down_nodes != 0);
 }
 
 bool outage_looks_down(const struct facts *facts, uint32_t service, uint32_t region) {
+    assert(service < facts->state->spec.service_count);
     struct outage outage;
-    gather(facts, service, region, &outage);
+    gather_opinions(facts, service, region, &outage);
     return looks_down(&outage);
 }
 
@@ -94,8 +107,9 @@ bool outage_is_everywhere(const struct facts *facts, const struct outage *outage
     return others > 0;
 }
 
-/* By what is committed, so that all nodes page alike. */
-static enum outage_stage stage_of(const struct outage *outage, const struct suspect *suspect) {
+/* Derives the stage from the committed suspicion, so that all nodes raise the same alarm. */
+static enum outage_stage outage_stage_of(const struct outage *outage,
+                                         const struct suspect *suspect) {
     if (!suspect->open || outage->is_alone) {
         return looks_down(outage) ? OUTAGE_UNDECIDED : OUTAGE_NONE;
     }
@@ -103,14 +117,16 @@ static enum outage_stage stage_of(const struct outage *outage, const struct susp
         return OUTAGE_BLOCKED;
     }
     if (!is_voted_down(outage) && looks_down(outage)) {
-        return OUTAGE_UNDECIDED; /* the window is open, and has lost votes */
+        return OUTAGE_UNDECIDED; /* the window is open, but too few votes are left */
     }
     return suspect->note == NOTE_ASKED && !suspect->approved ? OUTAGE_ASKS : OUTAGE_CONFIRMING;
 }
 
-/* The last entry at which the region was alive for a node that sees it down now. A window may be
- * younger: a lapsed move or a new spec closes it, and the next one opens. */
-static uint64_t began_at(const struct state *state, const struct service *s) {
+/* Returns the log index at which the outage began: the last entry at which the active region was
+ * alive for a node that sees it down now, or the entry SUSPECT if that is earlier. The window alone
+ * doesn't date the outage, because a lapsed move or a new spec closes it, and a new window opens.
+ * Returns UINT64_MAX if no node sees the region down and no window is open. */
+static uint64_t find_outage_start(const struct state *state, const struct service *s) {
     uint64_t index = UINT64_MAX;
     for (uint32_t n = 0; n < state->node_count; n++) {
         const struct opinion *opinion = &s->opinions[s->active][n];
@@ -122,9 +138,10 @@ static uint64_t began_at(const struct state *state, const struct service *s) {
     return s->suspect.open && s->suspect.index < index ? s->suspect.index : index;
 }
 
-/* An open move takes the service out of its active region, so that region's outage needs no second
- * answer. After the switch, or in a switchover that sticks, the outage is news. */
-static bool is_leaving(const struct facts *facts, uint32_t service) {
+/* Returns whether an open move is taking the service out of its active region. That move already
+ * deals with the region's outage, so people needn't be told of it separately. They must be told
+ * after the switch, or if the move waits for a person, or if a switchover is stuck. */
+static bool move_is_leaving_region(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const struct run *run = state_find_before_switch(facts->state, service);
@@ -134,27 +151,30 @@ static bool is_leaving(const struct facts *facts, uint32_t service) {
 }
 
 bool outage_judge(const struct facts *facts, uint32_t service, struct outage *ret) {
+    assert(service < facts->state->spec.service_count);
     const struct service *s = &facts->state->services[service];
     *ret = (struct outage){.service = service, .region = NONE_INDEX};
     if (!service_is_managed(s) || s->active >= facts->state->spec.region_count) {
         return false;
     }
-    /* Without a quorum an open move stands still. */
-    if (is_leaving(facts, service) && !is_alone(facts)) {
+    /* Without a quorum an open move stands still, so it doesn't deal with the outage. */
+    if (move_is_leaving_region(facts, service) && !node_is_alone(facts)) {
         return false;
     }
-    gather(facts, service, s->active, ret);
+    gather_opinions(facts, service, s->active, ret);
     uint32_t users = move_users_region(s);
     bool records_wait = users != s->active && (execution_is_moving(&s->execution) || s->half_moved);
-    if (is_alone(facts) && records_wait && !looks_down(ret)) {
-        gather(facts, service, users, ret); /* without a quorum, the records stay as they are */
+    if (node_is_alone(facts) && records_wait && !looks_down(ret)) {
+        /* Without a quorum the records can't follow the switch, so judge the region to which they
+         * still send the users. */
+        gather_opinions(facts, service, users, ret);
     }
     ret->of_errors = !ret->is_alone && errors_are_the_reason(facts->state, service);
-    ret->stage = stage_of(ret, &s->suspect);
+    ret->stage = outage_stage_of(ret, &s->suspect);
     if (ret->stage == OUTAGE_NONE) {
         return false;
     }
-    ret->since_index = began_at(facts->state, s);
+    ret->since_index = find_outage_start(facts->state, s);
     const struct report_opinion *worst = document_worst_opinion(facts, service, ret->region);
     if (s->suspect.open) {
         ret->since_wall_ms = s->suspect.since_wall_ms;
@@ -170,7 +190,7 @@ bool outage_is_declined(const struct facts *facts, const struct outage *outage) 
            state_has_persons_veto_after(facts->state, s->name, outage->since_index);
 }
 
-/* --- in words --- */
+/* --- the outage in words --- */
 
 void outage_say_down(const struct facts *facts, const struct outage *outage,
                      char text[CONCERN_TEXT_SIZE]) {
@@ -193,196 +213,203 @@ void outage_say_evidence(const struct facts *facts, const struct outage *outage,
     }
 }
 
-/* A list of reasons, as it grows. */
-struct why {
+/* The list of reasons why the service doesn't move, while it is being written to `text`. */
+struct reasons {
     const struct facts *facts;
     const struct outage *outage;
     const struct service *service;
-    struct move_preview move; /* what policy would do */
+    struct move_preview move; /* the failover that the policy would make */
     char *text;
     uint32_t count;
 };
 
-/* Begins the next reason. */
-static char *next(struct why *why) {
-    concern_say(why->text, "%s", why->count++ == 0 ? "" : "; ");
-    return why->text;
+/* Starts another reason in the list, and returns the text to append it to. */
+static char *next_reason(struct reasons *reasons) {
+    concern_say(reasons->text, "%s", reasons->count++ == 0 ? "" : "; ");
+    return reasons->text;
 }
 
-/* ", n1 and n3 see it up" */
-static void say_nodes(const struct why *why, uint32_t nodes, const char *one, const char *many) {
+/* Appends the nodes' names and a verb, as in ", n1 and n3 see it up". `nodes` is a bit mask. */
+static void say_nodes(const struct reasons *reasons, uint32_t nodes, const char *singular_verb,
+                      const char *plural_verb) {
     uint32_t left = (uint32_t)__builtin_popcount(nodes);
-    const char *verb = left == 1 ? one : many;
+    const char *verb = left == 1 ? singular_verb : plural_verb;
     const char *before = ", ";
-    for (uint32_t n = 0; n < why->facts->state->node_count; n++) {
+    for (uint32_t n = 0; n < reasons->facts->state->node_count; n++) {
         if ((nodes >> n & 1) != 0) {
             left--;
-            concern_say(why->text, "%s%s%s", before, why->facts->state->nodes[n].name,
+            concern_say(reasons->text, "%s%s%s", before, reasons->facts->state->nodes[n].name,
                         left == 0 ? verb : "");
             before = left == 1 ? " and " : ", ";
         }
     }
 }
 
-static void say_votes(struct why *why) {
-    const struct outage *outage = why->outage;
-    uint32_t everybody = (UINT32_C(1) << why->facts->state->node_count) - 1;
+static void say_missing_votes(struct reasons *reasons) {
+    const struct outage *outage = reasons->outage;
+    uint32_t everybody = (UINT32_C(1) << reasons->facts->state->node_count) - 1;
     if (outage->votes.regions < 3) {
-        concern_say(next(why), "automatic moves need nodes in three regions");
+        concern_say(next_reason(reasons), "automatic moves need nodes in three regions");
         return;
     }
-    concern_say(next(why), "a move needs the votes of %" PRIu32 " other regions and has %" PRIu32,
+    concern_say(next_reason(reasons),
+                "a move needs the votes of %" PRIu32 " other regions and has %" PRIu32,
                 outage->votes.need, outage->votes.down);
-    say_nodes(why, outage->up_nodes, " sees it up", " see it up");
-    say_nodes(why, everybody & ~outage->up_nodes & ~outage->down_nodes, " doesn't vote",
+    say_nodes(reasons, outage->up_nodes, " sees it up", " see it up");
+    say_nodes(reasons, everybody & ~outage->up_nodes & ~outage->down_nodes, " doesn't vote",
               " don't vote");
 }
 
-static void say_override(struct why *why, enum override_kind kind, const char *region) {
+static void say_override(struct reasons *reasons, enum override_kind kind, const char *region) {
     const struct override *held =
-        state_override(why->facts->state, kind, why->service->name, region);
+        state_override(reasons->facts->state, kind, reasons->service->name, region);
     char age[DURATION_TEXT_SIZE];
     if (held == NULL) {
         return;
     }
-    uint64_t age_ms = why->facts->wall_ms > held->wall_ms ? why->facts->wall_ms - held->wall_ms : 0;
+    uint64_t age_ms =
+        reasons->facts->wall_ms > held->wall_ms ? reasons->facts->wall_ms - held->wall_ms : 0;
     (void)document_duration(age_ms / 1000 * 1000, age);
     if (kind == OVERRIDE_MAINTENANCE) {
-        concern_say(next(why), "%.64s put %s into maintenance %s ago", held->actor, region, age);
+        concern_say(next_reason(reasons), "%.64s put %s into maintenance %s ago", held->actor,
+                    region, age);
     } else {
-        concern_say(next(why), "%.64s %s moves %s ago", held->actor,
+        concern_say(next_reason(reasons), "%.64s %s moves %s ago", held->actor,
                     kind == OVERRIDE_VETO ? "vetoed" : "paused", age);
     }
 }
 
-static void say_until(struct why *why, enum gate gate, uint64_t end_ms) {
+static void say_gate_closed_until(struct reasons *reasons, enum gate gate, uint64_t end_ms) {
     char at[CLOCK_TEXT_SIZE];
-    concern_say(next(why), "%s holds the move", gate_word(gate));
-    if (end_ms > why->facts->wall_ms && end_ms < TIME_MAX_MS) {
-        concern_say(why->text, " until %s", document_clock_or_date(why->facts, end_ms, at));
+    concern_say(next_reason(reasons), "%s holds the move", gate_word(gate));
+    if (end_ms > reasons->facts->wall_ms && end_ms < TIME_MAX_MS) {
+        concern_say(reasons->text, " until %s", document_clock_or_date(reasons->facts, end_ms, at));
     }
 }
 
-/* Of each region that the service may move to, why policy won't choose it. */
-static void say_no_target(struct why *why) {
-    const struct state *state = why->facts->state;
-    uint32_t service = why->outage->service;
+/* Appends, for each standby, why the policy won't choose it. */
+static void say_no_destination(struct reasons *reasons) {
+    const struct state *state = reasons->facts->state;
+    uint32_t service = reasons->outage->service;
     struct policy_input own;
     enum gate why_not[REGION_MAX];
-    (void)policy_choose_target(state, document_policy(why->facts, &own), service, why_not);
-    uint32_t count = why->count;
+    (void)policy_choose_target(state, document_policy(reasons->facts, &own), service, why_not);
+    uint32_t count = reasons->count;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const char *name = state->spec.regions[r].name;
-        struct outage target;
-        gather(why->facts, service, r, &target);
-        if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&target)) {
-            outage_say_down(why->facts, &target, next(why));
-            concern_say(why->text, ", too");
-            outage_say_evidence(why->facts, &target, why->text);
+        struct outage standby;
+        gather_opinions(reasons->facts, service, r, &standby);
+        if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {
+            outage_say_down(reasons->facts, &standby, next_reason(reasons));
+            concern_say(reasons->text, ", too");
+            outage_say_evidence(reasons->facts, &standby, reasons->text);
         } else if (why_not[r] == GATE_TARGET_HEALTHY && votes_say_alive(state, service, r)) {
-            concern_say(next(why), "%s isn't clearly better", name);
+            concern_say(next_reason(reasons), "%s isn't clearly better", name);
         } else if (why_not[r] == GATE_TARGET_HEALTHY) {
-            concern_say(next(why), "too few regions see %s up", name);
+            concern_say(next_reason(reasons), "too few regions see %s up", name);
         } else if (why_not[r] == GATE_TARGET_MAINTENANCE) {
-            say_override(why, OVERRIDE_MAINTENANCE, name);
+            say_override(reasons, OVERRIDE_MAINTENANCE, name);
         } else if (why_not[r] != GATE_COUNT) {
-            concern_say(next(why), "gate %s fails for %s", gate_word(why_not[r]), name);
+            concern_say(next_reason(reasons), "gate %s fails for %s", gate_word(why_not[r]), name);
         }
     }
-    if (why->count == count) {
-        concern_say(next(why), "the spec names no other region");
+    if (reasons->count == count) {
+        concern_say(next_reason(reasons), "the spec names no other region");
     }
 }
 
-static void say_gate(struct why *why, enum gate gate) {
-    const struct state *state = why->facts->state;
-    uint32_t service = why->outage->service;
+static void say_failing_gate(struct reasons *reasons, enum gate gate) {
+    const struct state *state = reasons->facts->state;
+    uint32_t service = reasons->outage->service;
     char value[GATE_TEXT_SIZE];
     char limit[GATE_TEXT_SIZE];
     switch (gate) {
     case GATE_AUTOMATION:
-        concern_say(next(why), "automation is halted");
+        concern_say(next_reason(reasons), "automation is halted");
         break;
     case GATE_PAUSED:
-        say_override(why, OVERRIDE_PAUSE, NULL);
+        say_override(reasons, OVERRIDE_PAUSE, NULL);
         break;
     case GATE_VETOED:
-        say_override(why, OVERRIDE_VETO, NULL);
-        if (why->service->suspect.open && why->service->suspect.rejected) {
-            concern_say(next(why), "a person rejected the move");
+        say_override(reasons, OVERRIDE_VETO, NULL);
+        if (reasons->service->suspect.open && reasons->service->suspect.rejected) {
+            concern_say(next_reason(reasons), "a person rejected the move");
         }
         break;
     case GATE_IN_PROGRESS:
-        if (execution_is_moving(&why->service->execution)) {
-            concern_say(next(why), "its %s is still open",
-                        execution_kind_text(why->service->execution.kind));
+        if (execution_is_moving(&reasons->service->execution)) {
+            concern_say(next_reason(reasons), "its %s is still open",
+                        execution_kind_text(reasons->service->execution.kind));
         } else {
-            concern_say(next(why), "its last move ended between two regions");
+            concern_say(next_reason(reasons), "its last move ended between two regions");
         }
         break;
     case GATE_COOLDOWN:
-        say_until(why, gate, policy_cooldown_end_ms(state, service));
+        say_gate_closed_until(reasons, gate, policy_cooldown_end_ms(state, service));
         break;
     case GATE_FLAPPING:
-        say_until(why, gate, policy_flapping_end_ms(state, service));
+        say_gate_closed_until(reasons, gate, policy_flapping_end_ms(state, service));
         break;
     case GATE_CLOCK:
-        concern_say(next(why), "the nodes' clocks differ");
+        concern_say(next_reason(reasons), "the nodes' clocks differ");
         break;
-    case GATE_TARGET_HEALTHY: /* policy chooses no target that is down */
-        concern_say(next(why), "%s was down a moment ago, and must stay up for %s first",
-                    document_region_name(state, why->move.to),
+    /* The policy never chooses a region that is down, so this one has only just come back. */
+    case GATE_TARGET_HEALTHY:
+        concern_say(next_reason(reasons), "%s was down a moment ago, and must stay up for %s first",
+                    document_region_name(state, reasons->move.to),
                     document_duration(state->spec.services[service].policy.confirm_ms, value));
         break;
     default:
-        document_gate_value(gate, &why->move.gates[gate], value);
-        document_gate_limit(gate, &why->move.gates[gate], limit);
-        concern_say(next(why), "gate %s fails (%s, limit %s)", gate_word(gate), value, limit);
+        document_gate_value(gate, &reasons->move.gates[gate], value);
+        document_gate_limit(gate, &reasons->move.gates[gate], limit);
+        concern_say(next_reason(reasons), "gate %s fails (%s, limit %s)", gate_word(gate), value,
+                    limit);
         break;
     }
 }
 
 bool outage_say_why(const struct facts *facts, const struct outage *outage,
                     char text[CONCERN_TEXT_SIZE]) {
-    /* The votes, the window and the mode have words of their own. */
-    const uint32_t told = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) |
-                          GATE_BIT(GATE_OBSERVERS) | GATE_BIT(GATE_MODE);
+    /* These gates aren't listed: the votes, the window and the mode have wordings of their own. */
+    const uint32_t worded_elsewhere = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) |
+                                      GATE_BIT(GATE_OBSERVERS) | GATE_BIT(GATE_MODE);
     const struct state *state = facts->state;
-    struct why why = {
+    struct reasons reasons = {
         .facts = facts, .outage = outage, .service = &state->services[outage->service]};
-    why.text = text;
+    reasons.text = text;
     if (outage->is_alone) {
         concern_say(text, "%s has no quorum, and sees only its own probes", facts->node);
         return true;
     }
     if (state->spec.services[outage->service].mode == MODE_OBSERVE) {
-        concern_say(next(&why), "mode observe only records moves");
+        concern_say(next_reason(&reasons), "mode observe only records moves");
     }
-    if (!why.service->suspect.open) {
-        say_override(&why, OVERRIDE_MAINTENANCE, document_region_name(state, outage->region));
+    if (!reasons.service->suspect.open) {
+        say_override(&reasons, OVERRIDE_MAINTENANCE, document_region_name(state, outage->region));
     }
     if (!is_voted_down(outage)) {
-        say_votes(&why);
+        say_missing_votes(&reasons);
     }
-    preview_automatic(facts, outage->service, &why.move);
+    preview_automatic(facts, outage->service, &reasons.move);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        bool is_of_target = gate == GATE_TARGET_HEALTHY || gate_is_of_set((enum gate)gate);
-        if ((why.move.failing & ~told & GATE_BIT(gate)) != 0 &&
-            (why.move.to != NONE_INDEX || !is_of_target)) {
-            say_gate(&why, (enum gate)gate);
+        bool is_of_destination = gate == GATE_TARGET_HEALTHY || gate_is_of_set((enum gate)gate);
+        if ((reasons.move.failing & ~worded_elsewhere & GATE_BIT(gate)) != 0 &&
+            (reasons.move.to != NONE_INDEX || !is_of_destination)) {
+            say_failing_gate(&reasons, (enum gate)gate);
         }
     }
-    if (why.move.to == NONE_INDEX) {
-        say_no_target(&why);
+    if (reasons.move.to == NONE_INDEX) {
+        say_no_destination(&reasons);
     }
-    return why.count > 0;
+    return reasons.count > 0;
 }
 
-/* --- what to type --- */
+/* --- the command to advise --- */
 
 bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
                           char command[CONCERN_TEXT_SIZE]) {
-    /* People's earlier decisions. Every other gate guards users or data. */
+    /* The advised command may skip only these gates, which stand for people's earlier decisions.
+     * Every other gate protects users or data. */
     const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
     struct move_preview move;
     char skips[GATE_TEXT_SIZE];
@@ -404,9 +431,10 @@ bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
            outage_find_failover(facts, outage->service, to, command);
 }
 
-/* --- the next outage --- */
+/* --- whether the next outage could be detected --- */
 
-/* The nodes that have an opinion of the active region, or will have one in a moment; as bits. */
+/* Returns the nodes, as bits, that have an opinion of the active region or are about to have
+ * one. */
 static uint32_t observing_nodes(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     uint32_t nodes = 0;
@@ -419,6 +447,7 @@ static uint32_t observing_nodes(const struct facts *facts, uint32_t service) {
 }
 
 int outage_spare_observers(const struct facts *facts, uint32_t service) {
+    assert(service < facts->state->spec.service_count);
     const struct state *state = facts->state;
     uint32_t active = state->services[service].active;
     struct votes votes;

@@ -1,5 +1,9 @@
+/* Builds the preview of a move or another operation (see explain/preview.h). core/policy.h reads
+ * the gates and makes the plan; this file adjusts the gates to the kind of operation, and hashes
+ * the plan. */
 #include "explain/preview.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -15,9 +19,9 @@
 #include "dns.h"
 
 uint32_t preview_choose_target(const struct facts *facts, uint32_t service) {
-    struct policy_input nothing;
+    struct policy_input own_input;
     enum gate why_not[REGION_MAX];
-    return policy_choose_target(facts->state, document_policy(facts, &nothing), service, why_not);
+    return policy_choose_target(facts->state, document_policy(facts, &own_input), service, why_not);
 }
 
 uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_t to,
@@ -25,9 +29,9 @@ uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_
                             struct gate_reading gates[GATE_COUNT]) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    struct policy_input own;
+    struct policy_input own_input;
     struct votes votes;
-    uint32_t failing = policy_read_gates(state, document_policy(facts, &own), service, to,
+    uint32_t failing = policy_read_gates(state, document_policy(facts, &own_input), service, to,
                                          automatic, skip, view, gates);
     if (!automatic) {
         return failing;
@@ -53,7 +57,8 @@ uint32_t preview_read_gates(const struct facts *facts, uint32_t service, uint32_
     return failing;
 }
 
-/* Who is declared dead and who would be asked to go on without them; who gets its vote back. */
+/* Adds to the hashed text which members are declared dead, which member would receive the forced
+ * config, and which member would be readmitted. */
 static void hash_members(const struct move_preview *preview, struct buffer *text) {
     const struct mongo_view *view = &preview->mongo;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
@@ -71,10 +76,10 @@ static void hash_members(const struct move_preview *preview, struct buffer *text
 
 uint32_t preview_laggard(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    struct policy_input nothing;
+    struct policy_input own_input;
     enum gate why_not[REGION_MAX];
     uint32_t to =
-        policy_choose_target(facts->state, document_policy(facts, &nothing), service, why_not);
+        policy_choose_target(facts->state, document_policy(facts, &own_input), service, why_not);
     if (to != NONE_INDEX) {
         return NONE_INDEX;
     }
@@ -89,8 +94,8 @@ uint32_t preview_laggard(const struct facts *facts, uint32_t service) {
     return NONE_INDEX;
 }
 
-/* The canonical plan: every fact that a "yes" is about, one a line. The revision of the spec stands
- * for what records and zones are set to. */
+/* Sets preview->hash. The hashed text holds every fact that an operator's "yes" agrees to. The
+ * index of the spec stands for the values that records and zones would get. */
 static void hash_plan(const struct facts *facts, struct move_preview *preview) {
     const struct state *state = facts->state;
     struct buffer text;
@@ -113,7 +118,7 @@ static void hash_plan(const struct facts *facts, struct move_preview *preview) {
         EVP_Digest(text.data, text.size_bytes, digest, &digest_bytes, EVP_sha256(), NULL) == 1) {
         text_to_hex(digest, (PLAN_HASH_SIZE - 1) / 2, preview->hash);
     } else {
-        ERR_clear_error(); /* it would be kept for whoever looks there next */
+        ERR_clear_error(); /* otherwise OpenSSL's next caller would find this error */
         document_memory_lack();
     }
     buffer_finish(&text);
@@ -121,6 +126,7 @@ static void hash_plan(const struct facts *facts, struct move_preview *preview) {
 
 static void begin_preview(const struct facts *facts, uint32_t service, uint32_t to,
                           enum execution_kind kind, struct move_preview *preview) {
+    assert(service < facts->state->spec.service_count);
     const struct service *s = &facts->state->services[service];
     memset(preview, 0, sizeof *preview);
     preview->service = service;
@@ -134,11 +140,12 @@ static void begin_preview(const struct facts *facts, uint32_t service, uint32_t 
     preview->pinned = NONE_INDEX;
 }
 
-/* Above every fence that it finds: those may be newer than the group, whose disks were put back
- * from older copies. */
-static void adopt_above(const struct facts *facts, struct move_preview *preview) {
-    struct policy_input nothing;
-    uint64_t newest = document_policy(facts, &nothing)->fence_epochs[preview->service];
+/* Gives an adoption an epoch above every fence that the leader has read. Fences may be newer than
+ * the group's state if the nodes' disks were restored from older copies. The gate `target_ready`,
+ * which fails on such a fence, doesn't apply to an adoption. */
+static void adopt_above_fences(const struct facts *facts, struct move_preview *preview) {
+    struct policy_input own_input;
+    uint64_t newest = document_policy(facts, &own_input)->fence_epochs[preview->service];
     if (newest >= preview->epoch && facts->state->feature_level >= 2) {
         preview->epoch = newest + 1;
     }
@@ -146,15 +153,17 @@ static void adopt_above(const struct facts *facts, struct move_preview *preview)
     preview->failing &= ~GATE_BIT(GATE_TARGET_READY);
 }
 
-static void take_set(const struct facts *facts, const struct mongo_view *view,
-                     struct move_preview *preview) {
+/* Stores the view of the replica set in the preview, with the member that a forced config would be
+ * sent to. */
+static void store_set_view(const struct facts *facts, const struct mongo_view *view,
+                           struct move_preview *preview) {
     struct mongo_verdict verdict;
     preview->mongo = *view;
     mongo_judge(&facts->state->spec.services[preview->service].mongo, view, preview->to, &verdict);
     preview->pinned = verdict.declared ? verdict.member : NONE_INDEX;
 }
 
-/* As apply will see it. */
+/* Returns whether this kind of operation may name region `to`, by the same rules as apply. */
 static bool may_move_to(const struct state *state, uint32_t service, enum execution_kind kind,
                         uint32_t to) {
     const struct spec_service *spec = &state->spec.services[service];
@@ -163,15 +172,17 @@ static bool may_move_to(const struct state *state, uint32_t service, enum execut
     for (uint32_t i = 0; i < spec->target_count; i++) {
         named = named || spec->targets[i] == to;
     }
-    bool may_be = execution_kind_may_name(kind, to, s->active, s->half_moved);
-    return named && may_be && to < state->spec.region_count &&
+    bool kind_allows = execution_kind_may_name(kind, to, s->active, s->half_moved);
+    return named && kind_allows && to < state->spec.region_count &&
            state->spec.regions[to].role == REGION_SERVE;
 }
 
-/* Capacity is taken back in quiet times only, whoever asks for it. */
-static void read_quiet(const struct facts *facts, struct move_preview *ret) {
-    const uint32_t counts = GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_VETOED) |
-                            GATE_BIT(GATE_IN_PROGRESS) | GATE_BIT(GATE_COOLDOWN);
+/* Reads the gates for lowering a standby's capacity. That is allowed only in quiet times, even if a
+ * person asks for it: no pause, veto, cooldown, open operation or suspicion. No other gate
+ * applies. */
+static void read_standby_gates(const struct facts *facts, struct move_preview *ret) {
+    const uint32_t relevant_gates = GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_VETOED) |
+                                    GATE_BIT(GATE_IN_PROGRESS) | GATE_BIT(GATE_COOLDOWN);
     (void)preview_read_gates(facts, ret->service, ret->to, true, ret->skipped_gates, &ret->mongo,
                              ret->gates);
     if (facts->state->services[ret->service].suspect.open) {
@@ -179,7 +190,7 @@ static void read_quiet(const struct facts *facts, struct move_preview *ret) {
     }
     ret->failing = 0;
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if ((counts & GATE_BIT(gate)) == 0) {
+        if ((relevant_gates & GATE_BIT(gate)) == 0) {
             ret->gates[gate].result = GATE_NOT_APPLICABLE;
         } else if (ret->gates[gate].result == GATE_FAIL) {
             ret->failing |= GATE_BIT(gate);
@@ -187,8 +198,9 @@ static void read_quiet(const struct facts *facts, struct move_preview *ret) {
     }
 }
 
-/* Only the leader reads the zones, so apply takes the leader's word for this gate. */
-static void read_dns(const struct facts *facts, struct move_preview *ret) {
+/* With `switchover_needs_dns`, fails the gate `target_ready` if DNS couldn't follow the move. Only
+ * the leader reads the zones, so apply trusts the leader for this gate. */
+static void read_dns_gate(const struct facts *facts, struct move_preview *ret) {
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
     if (gate->result != GATE_PASS ||
         !facts->state->spec.services[ret->service].policy.switchover_needs_dns ||
@@ -201,7 +213,7 @@ static void read_dns(const struct facts *facts, struct move_preview *ret) {
     ret->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
 }
 
-static void spare_the_set(struct move_preview *ret) {
+static void ignore_set_gates(struct move_preview *ret) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         if (gate_is_of_set((enum gate)gate)) {
             ret->gates[gate].result = GATE_NOT_APPLICABLE;
@@ -212,12 +224,12 @@ static void spare_the_set(struct move_preview *ret) {
 
 enum core_error preview_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
                              uint32_t to, uint32_t skipped_gates, struct move_preview *ret) {
-    struct policy_input nothing;
+    struct policy_input own_input;
     struct mongo_view view;
     if (service >= facts->state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
-    policy_view_set(facts->state, document_policy(facts, &nothing), service, &view);
+    policy_view_set(facts->state, document_policy(facts, &own_input), service, &view);
     return preview_move_of_set(facts, service, kind, to, skipped_gates, &view, ret);
 }
 
@@ -236,24 +248,25 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     }
     begin_preview(facts, service, to, kind, ret);
     ret->skipped_gates = skipped_gates;
-    take_set(facts, view, ret);
+    store_set_view(facts, view, ret);
     ret->failing = preview_read_gates(facts, service, to, false, skipped_gates, view, ret->gates);
     if (!execution_kind_moves(kind)) {
-        /* It says what is there, or stays: whether the region is well, and who vetoes moves, is no
-         * matter. */
+        /* An operation that moves nothing only records where the service is, or keeps it there. So
+         * the health of the region and of the replica set doesn't matter. */
         ret->gates[GATE_TARGET_HEALTHY].result = GATE_NOT_APPLICABLE;
         ret->failing &= ~GATE_BIT(GATE_TARGET_HEALTHY);
-        spare_the_set(ret);
+        ignore_set_gates(ret);
     }
     if (kind == EXECUTION_ADOPT) {
-        adopt_above(facts, ret);
+        adopt_above_fences(facts, ret);
     } else if (kind == EXECUTION_STANDBY) {
-        read_quiet(facts, ret);
+        read_standby_gates(facts, ret);
     } else if (kind == EXECUTION_SWITCHOVER) {
-        read_dns(facts, ret);
+        read_dns_gate(facts, ret);
     }
+    /* An open move gives way only to a failover. */
     if (kind != EXECUTION_FAILOVER && execution_is_moving(&state->services[service].execution) &&
-        ret->gates[GATE_IN_PROGRESS].result == GATE_PASS) { /* a move gives way to failovers only */
+        ret->gates[GATE_IN_PROGRESS].result == GATE_PASS) {
         ret->gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_FAIL, .value = 1};
         ret->failing |= GATE_BIT(GATE_IN_PROGRESS);
     }
@@ -262,12 +275,13 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     if (error == CORE_OK) {
         hash_plan(facts, ret);
     }
-    /* What no plan can do, the gates tell. */
+    /* If no plan is possible, the failing gates show the reason, so the preview is still valid. */
     return error == CORE_GATE && ret->failing != 0 ? CORE_OK : error;
 }
 
 void preview_to_command(const struct state *state, const struct move_preview *preview,
                         struct command_move *ret) {
+    assert(preview->to < state->spec.region_count);
     memset(ret, 0, sizeof *ret);
     (void)TEXT_COPY(ret->service, state->services[preview->service].name);
     (void)TEXT_COPY(ret->to, state->spec.regions[preview->to].name);
@@ -309,11 +323,11 @@ void preview_automatic(const struct facts *facts, uint32_t service, struct move_
 
 void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t to,
                           struct move_preview *ret) {
-    struct policy_input nothing;
+    struct policy_input own_input;
     begin_preview(facts, service, to, EXECUTION_FAILOVER, ret);
     ret->automatic = true;
     ret->failing = preview_read_gates(facts, service, to, true, 0, NULL, ret->gates);
-    policy_view_set(facts->state, document_policy(facts, &nothing), service, &ret->mongo);
+    policy_view_set(facts->state, document_policy(facts, &own_input), service, &ret->mongo);
     if (to != NONE_INDEX && policy_plan(facts->state, service, EXECUTION_FAILOVER, to, 0,
                                         &ret->mongo, &ret->plan) == CORE_OK) {
         hash_plan(facts, ret);

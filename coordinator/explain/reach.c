@@ -1,4 +1,8 @@
+/* Reads the nodes' reports to tell what each node can reach (see explain/reach.h). Only the leader
+ * has all reports; another node knows only its own reach. */
 #include "explain/reach.h"
+
+#include <assert.h>
 
 #include "base/text.h"
 #include "core/capacity.h"
@@ -6,10 +10,11 @@
 #include "explain/document_parts.h"
 
 const struct report *reach_report(const struct facts *facts, uint32_t node) {
+    assert(node < facts->state->node_count);
     const struct report *report = document_report(facts, node);
-    bool tells =
+    bool is_usable =
         report != NULL && report->tells_reach && report->spec_index == facts->state->spec_index;
-    return tells ? report : NULL;
+    return is_usable ? report : NULL;
 }
 
 const struct lost_link *reach_find_lost_link(const struct report *report, uint64_t node_id) {
@@ -31,7 +36,7 @@ const struct report_route *reach_find_route(const struct report *report, enum ro
     return NULL;
 }
 
-static bool has_lost(const struct facts *facts, uint32_t node, uint32_t other) {
+static bool has_lost_link(const struct facts *facts, uint32_t node, uint32_t other) {
     const struct report *report = document_report(facts, node);
     const struct lost_link *lost =
         report == NULL ? NULL : reach_find_lost_link(report, facts->state->nodes[other].id);
@@ -39,7 +44,8 @@ static bool has_lost(const struct facts *facts, uint32_t node, uint32_t other) {
 }
 
 bool reach_link_is_cut(const struct facts *facts, uint32_t a, uint32_t b) {
-    return has_lost(facts, a, b) && has_lost(facts, b, a);
+    assert(a < facts->state->node_count && b < facts->state->node_count);
+    return has_lost_link(facts, a, b) && has_lost_link(facts, b, a);
 }
 
 bool reach_route_hinders(const struct report_route *route, uint32_t service, uint32_t to) {
@@ -54,20 +60,23 @@ const char *reach_member_trouble(const struct facts *facts, uint32_t node, uint3
         return NULL;
     }
     const struct mongo_facts *own = &report->mongo[service];
-    /* Nodes ask at different moments: one of them is the first to miss a member that has died. */
+    /* Nodes query a member at different moments, so one node is always the first to notice that the
+     * member has died. A failure therefore counts only if another node got an answer more than one
+     * round of queries after this node's last answer. */
     const struct spec_mongo *spec = &facts->state->spec.services[service].mongo;
-    uint64_t ahead_ms = (uint64_t)spec->interval_ms + spec->timeout_ms + REPORT_INTERVAL_MS;
-    const char *of_seed = NULL;
+    uint64_t round_ms = (uint64_t)spec->interval_ms + spec->timeout_ms + REPORT_INTERVAL_MS;
+    const char *seed_trouble = NULL;
     for (uint32_t i = 0; i < own->member_count; i++) {
         const struct mongo_member *asked = &own->members[i];
         bool fails = !asked->answers && asked->trouble[0] != '\0';
         if (text_equal(asked->host, member->host)) {
-            return fails && asked->age_ms > member->age_ms + ahead_ms ? asked->trouble : NULL;
+            return fails && asked->age_ms > member->age_ms + round_ms ? asked->trouble : NULL;
         }
-        of_seed = fails ? asked->trouble : of_seed;
+        seed_trouble = fails ? asked->trouble : seed_trouble;
     }
-    /* Without a config the node knows only the seeds. */
-    return own->member_total == 0 ? of_seed : NULL;
+    /* A node that has never read the set's config knows only the seeds, so a seed's error stands
+     * for every member. */
+    return own->member_total == 0 ? seed_trouble : NULL;
 }
 
 bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service, uint32_t lost,
@@ -91,6 +100,8 @@ bool reach_lacks_set(const struct facts *facts, uint32_t node, uint32_t service,
         by_node.voters += member->votes && is_reached;
         by_node.electable += is_electable && is_reached;
     }
+    /* The node is at fault only if all nodes together reach a candidate, or a majority of the
+     * voters, and this node doesn't. */
     uint32_t need = mongo_vote_majority(voters);
     return (by_any.electable > 0 && by_node.electable == 0) ||
            (by_any.voters >= need && by_node.voters < need);
@@ -102,8 +113,8 @@ bool reach_route_is_needed(const struct state *state, const struct report_route 
                                          capacity_is_cold(state, service, to));
 }
 
-static bool lacks_route(const struct state *state, const struct report *report, uint32_t service,
-                        uint32_t to) {
+static bool lacks_needed_target(const struct state *state, const struct report *report,
+                                uint32_t service, uint32_t to) {
     for (uint32_t i = 0; i < report->route_count; i++) {
         const struct report_route *route = &report->routes[i];
         if (reach_route_is_needed(state, route, service, to) &&
@@ -122,7 +133,7 @@ uint32_t reach_unable_nodes(const struct facts *facts, uint32_t service, uint32_
     policy_view_set(facts->state, document_policy(facts, &nothing), service, &view);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report *report = reach_report(facts, n);
-        if (report != NULL && (lacks_route(facts->state, report, service, to) ||
+        if (report != NULL && (lacks_needed_target(facts->state, report, service, to) ||
                                reach_lacks_set(facts, n, service, lost, to, &view))) {
             unable |= 1U << n;
         }

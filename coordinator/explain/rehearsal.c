@@ -1,5 +1,9 @@
+/* Rehearses the death of a service's active region (see explain/rehearsal.h). It builds the input
+ * that a surviving leader would have, and runs the real gates and planner of core/policy.h on
+ * it. */
 #include "explain/rehearsal.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "explain/reach.h"
@@ -8,23 +12,25 @@
 #include "explain/document_mongo.h"
 #include "explain/document_parts.h"
 
-static bool has(uint32_t bits, uint32_t place) {
-    return (bits >> place & 1) != 0;
+static bool has_bit(uint32_t bits, uint32_t index) {
+    return (bits >> index & 1) != 0;
 }
 
-static uint32_t count(uint32_t bits) {
+static uint32_t count_bits(uint32_t bits) {
     return (uint32_t)__builtin_popcount(bits);
 }
 
-/* Only the leader gets reports. Another node knows from the log who has fallen silent. */
+/* Returns whether the node is alive. Only the leader gets reports; another node knows from the log
+ * which nodes have fallen silent. */
 static bool is_heard(const struct facts *facts, uint32_t node) {
     const struct node *committed = &facts->state->nodes[node];
     return facts->policy != NULL ? document_node_is_seen(facts, node)
                                  : committed->boot != 0 && !committed->expired;
 }
 
-/* The voters, or else the nodes that are still joining: those have no vote in an election, but
- * their opinions count. */
+/* Returns the living voters outside region `lost`, as bits. With `joining`, returns the living
+ * nodes there that are still joining instead: they have no vote in an election, but their opinions
+ * count. */
 static uint32_t find_survivors(const struct facts *facts, uint32_t lost, bool joining) {
     const struct state *state = facts->state;
     uint32_t survivors = 0;
@@ -37,21 +43,22 @@ static uint32_t find_survivors(const struct facts *facts, uint32_t lost, bool jo
     return survivors;
 }
 
-/* The survivors whose votes and reports would reach this one. */
+/* Returns the survivors whose votes and reports would reach the node `leader`. */
 static uint32_t heard_by(const struct facts *facts, uint32_t survivors, uint32_t leader) {
     uint32_t heard = survivors;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (n != leader && has(survivors, n) && reach_link_is_cut(facts, leader, n)) {
+        if (n != leader && has_bit(survivors, n) && reach_link_is_cut(facts, leader, n)) {
             heard &= ~(UINT32_C(1) << n);
         }
     }
     return heard;
 }
 
-/* What `leader` (NONE_INDEX: nobody) would know: its own clock, and the reports and votes of the
- * nodes that it hears. A node that doesn't lead has one report, its own, and keeps it. */
-static void input_of(const struct facts *facts, uint32_t leader, uint32_t heard,
-                     struct policy_input *ret) {
+/* Builds the policy's input as the node `leader` would have it: its own clock, and the reports and
+ * votes of the nodes in `heard`. `leader` is NONE_INDEX if no node survives. If this node doesn't
+ * lead, it has only its own report, and keeps that report in the input. */
+static void build_leader_input(const struct facts *facts, uint32_t leader, uint32_t heard,
+                               struct policy_input *ret) {
     const struct state *state = facts->state;
     struct policy_input own;
     *ret = *document_policy(facts, &own);
@@ -60,7 +67,7 @@ static void input_of(const struct facts *facts, uint32_t leader, uint32_t heard,
         return;
     }
     for (uint32_t n = 0; n < state->node_count; n++) {
-        ret->reports[n] = has(heard, n) ? ret->reports[n] : NULL;
+        ret->reports[n] = has_bit(heard, n) ? ret->reports[n] : NULL;
     }
     uint64_t id = leader == NONE_INDEX ? 0 : state->nodes[leader].id;
     if (id != 0 && id != ret->self_id && ret->reports[leader] != NULL) {
@@ -69,18 +76,22 @@ static void input_of(const struct facts *facts, uint32_t leader, uint32_t heard,
     ret->self_id = id;
 }
 
-static void silence(struct mongo_view *view, uint32_t place) {
-    struct mongo_member *member = &view->facts.members[place];
+/* Changes the view as if the member had died. If that leaves no primary, the set is taken to have
+ * been without one for two election timeouts. */
+static void silence_member(struct mongo_view *view, uint32_t index) {
+    assert(index < view->facts.member_count);
+    struct mongo_member *member = &view->facts.members[index];
     member->answers = false;
     member->writable = false;
     member->state = MONGO_UNKNOWN;
-    if (view->primary == place || view->primary == NONE_INDEX) {
+    if (view->primary == index || view->primary == NONE_INDEX) {
         view->primary = NONE_INDEX;
         view->facts.primary_age_ms = 2 * view->facts.election_timeout_ms;
     }
 }
 
-/* The replica set as the survivors reach it, once it has had its time to elect. */
+/* Builds the view of the replica set that the survivors would have, once the set has had time for
+ * an election. */
 static void view_without_region(const struct facts *facts, const struct policy_input *input,
                                 uint32_t service, uint32_t lost, struct mongo_view *ret) {
     policy_view_set(facts->state, input, service, ret);
@@ -88,7 +99,8 @@ static void view_without_region(const struct facts *facts, const struct policy_i
         return;
     }
     if (ret->primary == NONE_INDEX) {
-        /* The lag that counts is today's, whichever node measures it. */
+        /* No survivor sees a primary. Measure the lag against the newest write that is known now,
+         * whichever node saw that write. */
         struct mongo_view today;
         document_view_set(facts, service, &today);
         ret->head = today.head;
@@ -96,14 +108,14 @@ static void view_without_region(const struct facts *facts, const struct policy_i
     }
     for (uint32_t i = 0; i < ret->facts.member_count; i++) {
         if (ret->facts.members[i].region == lost) {
-            silence(ret, i);
+            silence_member(ret, i);
         }
     }
 }
 
-/* A member is elected only by voters that it reaches. Takes out those that the best connected
- * candidate of the target doesn't reach, and returns them. */
-static uint32_t silence_cut_off(struct mongo_view *view, uint32_t to) {
+/* A member can be elected only by voters that it reaches. Finds the best connected candidate in
+ * region `to`, silences the voters that this candidate doesn't reach, and returns them as bits. */
+static uint32_t silence_cut_off_voters(struct mongo_view *view, uint32_t to) {
     const struct mongo_facts *set = &view->facts;
     uint32_t voters = 0;
     uint32_t fewest = UINT32_MAX;
@@ -112,20 +124,21 @@ static uint32_t silence_cut_off(struct mongo_view *view, uint32_t to) {
     }
     for (uint32_t i = 0; i < set->member_count; i++) {
         const struct mongo_member *member = &set->members[i];
-        if (has(voters, i) && member->region == to && member->priority_milli > 0 &&
-            count(member->unheard & voters) < count(fewest)) {
+        if (has_bit(voters, i) && member->region == to && member->priority_milli > 0 &&
+            count_bits(member->unheard & voters) < count_bits(fewest)) {
             fewest = member->unheard & voters;
         }
     }
     uint32_t cut_off = fewest == UINT32_MAX ? 0 : fewest;
     for (uint32_t i = 0; i < set->member_count; i++) {
-        if (has(cut_off, i)) {
-            silence(view, i);
+        if (has_bit(cut_off, i)) {
+            silence_member(view, i);
         }
     }
     return cut_off;
 }
 
+/* Returns the gates that fail without region `lost` even if all other members are well. */
 static uint32_t gates_failing_by_layout(const struct mongo_facts *set, uint32_t lost) {
     if (document_set_depends_on(set, lost)) {
         return GATE_BIT(GATE_MONGO_MAJORITY) | GATE_BIT(GATE_MONGO_DATA);
@@ -133,12 +146,14 @@ static uint32_t gates_failing_by_layout(const struct mongo_facts *set, uint32_t 
     return document_set_stalls_without(set, lost) ? GATE_BIT(GATE_MONGO_DATA) : 0;
 }
 
-static void overrule(struct rehearsal *rehearsal, enum gate gate, enum gate_result result) {
+/* Replaces a gate's result with one that doesn't fail. */
+static void overrule_gate(struct rehearsal *rehearsal, enum gate gate, enum gate_result result) {
     rehearsal->gates[gate].result = result;
     rehearsal->failing &= ~GATE_BIT(gate);
 }
 
-/* Committed time stands still while nothing happens; the first suspicion would move it on. */
+/* Opens the gates `cooldown` and `flapping` if they have run out by the clocks. Committed time
+ * stands still while nothing happens, but the first suspicion would advance it. */
 static void let_time_pass(const struct facts *facts, uint32_t service,
                           struct rehearsal *rehearsal) {
     const struct state *state = facts->state;
@@ -150,34 +165,36 @@ static void let_time_pass(const struct facts *facts, uint32_t service,
     rehearsal->cooldown_end_ms = policy_cooldown_end_ms(state, service);
     rehearsal->flapping_end_ms = policy_flapping_end_ms(state, service);
     if (rehearsal->cooldown_end_ms <= now_ms) {
-        overrule(rehearsal, GATE_COOLDOWN, GATE_PASS);
+        overrule_gate(rehearsal, GATE_COOLDOWN, GATE_PASS);
     }
     if (rehearsal->flapping_end_ms <= now_ms) {
-        overrule(rehearsal, GATE_FLAPPING, GATE_PASS);
+        overrule_gate(rehearsal, GATE_FLAPPING, GATE_PASS);
     }
 }
 
-/* Fills in what depends on who leads (NONE_INDEX: nobody survives). */
+/* Fills in the part of the rehearsal that depends on which node leads. `leader` is NONE_INDEX if no
+ * node survives. */
 static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t to,
                            uint32_t leader, struct rehearsal *ret) {
     const struct state *state = facts->state;
     struct policy_input input;
     enum gate why_not[REGION_MAX];
     ret->heard = leader == NONE_INDEX ? 0 : heard_by(facts, ret->survivors, leader);
-    input_of(facts, leader, ret->heard | find_survivors(facts, ret->lost, true), &input);
+    build_leader_input(facts, leader, ret->heard | find_survivors(facts, ret->lost, true), &input);
     view_without_region(facts, &input, service, ret->lost, &ret->mongo);
     ret->to = to != NONE_INDEX ? to : policy_choose_target(state, &input, service, why_not);
-    ret->cut_off_members = silence_cut_off(&ret->mongo, ret->to);
+    ret->cut_off_members = silence_cut_off_voters(&ret->mongo, ret->to);
     ret->failing =
         policy_read_gates(state, &input, service, ret->to, true, 0, &ret->mongo, ret->gates);
-    overrule(ret, GATE_VERDICT, GATE_NOT_APPLICABLE);
-    overrule(ret, GATE_CONFIRMED, GATE_NOT_APPLICABLE);
+    overrule_gate(ret, GATE_VERDICT, GATE_NOT_APPLICABLE);
+    overrule_gate(ret, GATE_CONFIRMED, GATE_NOT_APPLICABLE);
     if (facts->policy == NULL || ret->leaders == 0) {
-        overrule(ret, GATE_CLOCK, GATE_NOT_APPLICABLE); /* no majority of clocks to compare */
+        /* There is no majority of clocks to compare. */
+        overrule_gate(ret, GATE_CLOCK, GATE_NOT_APPLICABLE);
     }
     let_time_pass(facts, service, ret);
     ret->lacks_reach = leader != NONE_INDEX && ret->to != NONE_INDEX &&
-                       has(reach_unable_nodes(facts, service, ret->to), leader);
+                       has_bit(reach_unable_nodes(facts, service, ret->to), leader);
     ret->by_layout = ret->failing & gates_failing_by_layout(&ret->mongo.facts, ret->lost);
     if (policy_plan(state, service, EXECUTION_FAILOVER, ret->to, 0, &ret->mongo, &ret->plan) !=
         CORE_OK) {
@@ -190,17 +207,17 @@ static uint32_t closed_gates(const struct rehearsal *rehearsal) {
 }
 
 static uint32_t count_obstacles(const struct rehearsal *rehearsal) {
-    return count(closed_gates(rehearsal)) + rehearsal->lacks_reach;
+    return count_bits(closed_gates(rehearsal)) + rehearsal->lacks_reach;
 }
 
-/* Leadership goes to a node that reaches more and has a right clock (explain/heir.h), so the
- * survivor with the fewest obstacles stands for all. */
+/* Rehearses under the candidate that has the fewest obstacles. Whichever survivor is elected, it
+ * hands leadership over to a node that reaches more and has a right clock (explain/heir.h). */
 static void rehearse_under_best(const struct facts *facts, uint32_t service, uint32_t to,
                                 uint32_t candidates, struct rehearsal *ret) {
     uint32_t best = NONE_INDEX;
     uint32_t fewest = UINT32_MAX;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (!has(candidates, n)) {
+        if (!has_bit(candidates, n)) {
             continue;
         }
         rehearse_under(facts, service, to, n, ret);
@@ -217,12 +234,14 @@ static void rehearse_under_best(const struct facts *facts, uint32_t service, uin
 }
 
 void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret) {
+    assert(service < facts->state->spec.service_count);
     memset(ret, 0, sizeof *ret);
     ret->lost = facts->state->services[service].active;
     ret->survivors = find_survivors(facts, ret->lost, false);
     ret->quorum = document_quorum(facts, NONE_INDEX).need;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (has(ret->survivors, n) && count(heard_by(facts, ret->survivors, n)) >= ret->quorum) {
+        if (has_bit(ret->survivors, n) &&
+            count_bits(heard_by(facts, ret->survivors, n)) >= ret->quorum) {
             ret->leaders |= UINT32_C(1) << n;
         }
     }

@@ -1,4 +1,5 @@
-/* A row for each watched backup. A move needs no backup, so these rows only warn. */
+/* The rows of `ready` about watched backups, one for each, as explain/backups.h judges them. A move
+ * needs no backup, so these rows only warn. */
 #include "explain/backups.h"
 #include "ready.h"
 

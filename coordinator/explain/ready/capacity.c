@@ -1,5 +1,6 @@
-/* `ready`: the copies that users would find. A move goes on without them, so a row fails only for
- * a cold standby. */
+/* The rows of `ready` about capacity: how many replicas users would find in the standby, by the
+ * leader's last readings (documents/capacity.h). A move goes on even if replicas are missing, so a
+ * row fails only for a cold standby, which would serve nobody. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -7,7 +8,8 @@
 #include "documents/capacity.h"
 #include "ready.h"
 
-/* `replicas: match` is only as good as the leader's readings of the active region. */
+/* With `replicas: match`, a move asks for the active region's peak. Warns if that peak was never
+ * recorded, or may be out of date because the leader can't read the active region. */
 static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
     const struct state *state = ready->facts->state;
     const char *active = document_region_name(state, ready->rehearsal->lost);
@@ -30,7 +32,8 @@ static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
               "the peak", READY_WARNING);
 }
 
-/* The standby runs nothing of this capacity, and its API has just shown that a raise would fail. */
+/* Returns true if the destination is a cold standby that runs no replica of this capacity, and the
+ * last reading shows that a raise would fail. */
 static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
     const struct state *state = ready->facts->state;
     uint32_t to = ready->rehearsal->to;
@@ -40,7 +43,8 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
            copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
 }
 
-/* A row of its own, which never fails: the raise may well work. */
+/* Adds a row for what a person should check before a raise. The row only warns, because the raise
+ * may well work. */
 static void add_caution(struct ready *ready, uint32_t capacity, const char *what) {
     uint32_t to = ready->rehearsal->to;
     struct copies_facts copies = document_read_copies(ready->facts, ready->service, capacity, to);

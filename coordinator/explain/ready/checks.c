@@ -1,8 +1,10 @@
-/* The rows of `ready` about checks that stop no move today: sources that are left out of the
- * opinion, certificates that end soon, and one URL for two regions. */
+/* The rows of `ready` that warn about a service's checks: Prometheus or CloudWatch sources that a
+ * node leaves out of its opinion, certificates that expire soon, and one URL for two regions. None
+ * of these stops a move now. The facts come from the nodes' reports and the spec. */
 #include "ready.h"
 #include "yaml/spec.h"
 
+/* Why a node leaves a source out of its opinion, in words for each kind of source. */
 static const struct {
     const char *prometheus, *cloudwatch;
 } reasons[SOURCE_SILENCE_COUNT] = {
@@ -22,24 +24,26 @@ static const struct {
          "the node has no AWS credentials, or can't assume the role"},
 };
 
-/* NULL: the node has not reported under the current spec. */
-static const struct report_checks *checks_of(const struct ready *ready, uint32_t node,
-                                             uint32_t region) {
+/* Returns what the node reports of the service's checks in the region, or NULL if the node has not
+ * reported under the current spec. */
+static const struct report_checks *reported_checks(const struct ready *ready, uint32_t node,
+                                                   uint32_t region) {
     const struct report *report = document_report(ready->facts, node);
     bool is_current = report != NULL && report->spec_index == ready->facts->state->spec_index;
     return is_current ? &report->opinions[ready->service][region].checks : NULL;
 }
 
-static void add_silence(struct ready *ready, uint32_t place, uint32_t region,
-                        enum source_silence silence) {
+/* Adds a row that names the nodes which leave the check out for this reason, if there are any. */
+static void add_silent_source(struct ready *ready, uint32_t check_index, uint32_t region,
+                              enum source_silence silence) {
     const struct state *state = ready->facts->state;
-    const struct spec_check *check = &state->spec.services[ready->service].checks[place];
+    const struct spec_check *check = &state->spec.services[ready->service].checks[check_index];
     uint32_t count = 0;
     struct buffer line;
     buffer_init(&line, 0);
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct report_checks *checks = checks_of(ready, n, region);
-        if (checks != NULL && checks->silences[place] == silence) {
+        const struct report_checks *checks = reported_checks(ready, n, region);
+        if (checks != NULL && checks->silences[check_index] == silence) {
             buffer_append_format(&line, "%s%s", count++ == 0 ? "" : ", ", state->nodes[n].name);
         }
     }
@@ -54,24 +58,26 @@ static void add_silence(struct ready *ready, uint32_t place, uint32_t region,
     buffer_finish(&line);
 }
 
-/* A row for each reason: nodes may have different ones. An idle standby has no data. */
-static void add_source(struct ready *ready, uint32_t place, uint32_t region) {
+/* Adds a row for each reason to leave the source out, because nodes may have different reasons.
+ * Missing data counts only in the active region: an idle standby normally has none. */
+static void add_source(struct ready *ready, uint32_t check_index, uint32_t region) {
     for (unsigned silence = SILENCE_NONE + 1; silence < SOURCE_SILENCE_COUNT; silence++) {
         if (silence != SILENCE_NO_DATA || region == ready->rehearsal->lost) {
-            add_silence(ready, place, region, (enum source_silence)silence);
+            add_silent_source(ready, check_index, region, (enum source_silence)silence);
         }
     }
 }
 
-/* Nodes may reach different servers: the certificate that ends first counts. */
-static void add_certificate(struct ready *ready, uint32_t region) {
+/* Warns of a check's certificate that has expired or expires soon. Nodes may reach different
+ * servers, so the row shows the certificate that expires first. */
+static void add_check_certificate(struct ready *ready, uint32_t region) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     const struct report_checks *first = NULL;
     const char *node = "";
     char time[DURATION_TEXT_SIZE];
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report_checks *checks = checks_of(ready, n, region);
+        const struct report_checks *checks = reported_checks(ready, n, region);
         if (checks != NULL && checks->certificate_end_wall_ms != 0 &&
             checks->certificate_check < spec->check_count &&
             (first == NULL || checks->certificate_end_wall_ms < first->certificate_end_wall_ms)) {
@@ -95,11 +101,11 @@ static void add_certificate(struct ready *ready, uint32_t region) {
               "7 days", READY_WARNING);
 }
 
-static void add_same_url(struct ready *ready, uint32_t place) {
+static void add_same_url(struct ready *ready, uint32_t check_index) {
     const struct spec *spec = &ready->facts->state->spec;
-    const struct spec_check *check = &spec->services[ready->service].checks[place];
+    const struct spec_check *check = &spec->services[ready->service].checks[check_index];
     uint32_t regions[2];
-    if (check->critical && spec_find_same_url(spec, ready->service, place, regions)) {
+    if (check->critical && spec_find_same_url(spec, ready->service, check_index, regions)) {
         ready_add(ready, "check url",
                   document_format("check %s has the same URL for %s and %s, so the service would "
                                   "stay in a dead region: give each region its own",
@@ -121,6 +127,6 @@ void ready_add_check_warnings(struct ready *ready) {
                 add_source(ready, c, r);
             }
         }
-        add_certificate(ready, r);
+        add_check_certificate(ready, r);
     }
 }

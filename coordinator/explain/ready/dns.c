@@ -1,8 +1,11 @@
-/* `ready`: whether Route 53 would follow the records, and whether it does now. */
+/* The rows of `ready` about DNS: whether the health checks of the record sets would let Route 53
+ * send users to the standby, and whether name servers now answer with the active region. The facts
+ * come from explain/dns.h. These rows only warn. */
 #include "dns.h"
 #include "ready.h"
 
-static void add_check(struct ready *ready, const struct set_checks *checks, uint32_t region) {
+static void add_record_health(struct ready *ready, const struct set_checks *checks,
+                              uint32_t region) {
     const struct facts *facts = ready->facts;
     const struct set_check *check = &checks->regions[region];
     char age[DURATION_TEXT_SIZE];
@@ -27,8 +30,8 @@ void ready_add_dns(struct ready *ready) {
     if (dns.checks != NULL && dns.checks->read_ms == 0) {
         ready_add(ready, "record health", document_text("not read yet"), "passes", READY_WARNING);
     } else if (dns.checks != NULL) {
-        add_check(ready, dns.checks, ready->rehearsal->to);
-        add_check(ready, dns.checks, ready->rehearsal->lost);
+        add_record_health(ready, dns.checks, ready->rehearsal->to);
+        add_record_health(ready, dns.checks, ready->rehearsal->lost);
     }
     if (result != ANSWERS_OFF) {
         ready_add(ready, "dns answers", dns_describe_answers(ready->facts, ready->service),

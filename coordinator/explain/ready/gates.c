@@ -1,4 +1,7 @@
-/* `ready`: the rehearsal, row by row. */
+/* The rows of `ready` that show the rehearsal (explain/rehearsal.h): the quorum, each gate, and
+ * warnings about what the gates don't see. A failing row names the nodes or members that would be
+ * missing. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -6,12 +9,12 @@
 #include "base/text.h"
 #include "ready.h"
 
-/* "14s, until 03:37:20Z (in 29m46s)" */
-static json_t *passing_value(const struct facts *facts, const char *value, uint64_t end_ms) {
+/* Adds to a gate's value the time at which the gate opens: "14s, until 03:37:20Z (in 29m46s)". */
+static json_t *value_with_end(const struct facts *facts, const char *value, uint64_t end_ms) {
     char at[CLOCK_TEXT_SIZE];
     char left[DURATION_TEXT_SIZE];
     if (end_ms >= TIME_MAX_MS) {
-        return document_text(value); /* the next TICK dates it */
+        return document_text(value); /* the end isn't known before the next TICK */
     }
     uint64_t left_ms = end_ms > facts->wall_ms ? end_ms - facts->wall_ms : 0;
     return document_format("%s, until %s (in %s)", value, document_clock_or_date(facts, end_ms, at),
@@ -22,8 +25,9 @@ static bool is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
-/* Appends "; n3 sees us-west-2 down (check web: status)" for each survivor that lacks the opinion
- * that is needed of it: any opinion, or with `must_be_alive` a good one. */
+/* Appends "; n3 sees us-west-2 down (check web: status)" or "; n3 can't judge us-west-2" for each
+ * survivor whose opinion of the region doesn't help the move. With `must_be_alive` the opinion must
+ * be up or degraded; otherwise any known opinion will do. */
 static void append_dissent(const struct ready *ready, uint32_t region, bool must_be_alive,
                            struct buffer *line) {
     const struct state *state = ready->facts->state;
@@ -47,7 +51,8 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
     }
 }
 
-/* Appends "; no survivor gets an answer from db-x1:27017" for each voter outside the region. */
+/* Appends "; no survivor gets an answer from db-x1:27017", or a similar text, for each voting
+ * member outside the lost region that would be missing. */
 static void append_silent_voters(const struct rehearsal *rehearsal, struct buffer *line) {
     const struct mongo_facts *set = &rehearsal->mongo.facts;
     for (uint32_t i = 0; i < set->member_count; i++) {
@@ -77,7 +82,8 @@ static void append_cut_links(const struct ready *ready, struct buffer *line) {
     }
 }
 
-/* The value of a gate that only the loss of the region closes, and who is missing then. */
+/* Returns the value of a gate that fails only without the active region, followed by the nodes or
+ * members that would be missing. */
 static json_t *value_without_region(const struct ready *ready, enum gate gate, const char *value) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     struct buffer line;
@@ -96,7 +102,8 @@ static json_t *value_without_region(const struct ready *ready, enum gate gate, c
     return shown;
 }
 
-/* A gate as the rehearsal reads it. NULL: `value` says all. */
+/* Returns the text for a gate as the rehearsal reads it, or NULL if the plain `value` says
+ * enough. */
 static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const char *value) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     const struct gate_reading *reading = &rehearsal->gates[gate];
@@ -110,9 +117,9 @@ static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const 
     }
     switch (gate) {
     case GATE_COOLDOWN:
-        return passing_value(ready->facts, value, rehearsal->cooldown_end_ms);
+        return value_with_end(ready->facts, value, rehearsal->cooldown_end_ms);
     case GATE_FLAPPING:
-        return passing_value(ready->facts, value, rehearsal->flapping_end_ms);
+        return value_with_end(ready->facts, value, rehearsal->flapping_end_ms);
     case GATE_CLOCK:
         return document_clock_line(ready->facts, clocks, sizeof clocks) != CLOCKS_FINE
                    ? document_text(clocks)
@@ -124,13 +131,15 @@ static json_t *rehearsed_value(const struct ready *ready, enum gate gate, const 
     }
 }
 
-/* A gate that is closed today shows today's reading: it holds up an operator's move as well. */
+/* Adds the row for one gate. If the gate fails even now, with the active region alive, the row
+ * shows the present reading, because the gate holds an operator's move as well. */
 static void add_gate(struct ready *ready, const struct move_preview *today, enum gate gate) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     bool fails_today = (today->failing & GATE_BIT(gate)) != 0;
     const struct gate_reading *reading =
         fails_today ? &today->gates[gate] : &rehearsal->gates[gate];
-    /* No faults: the first two end by themselves, and a layout is the operator's choice. */
+    /* These gates only warn. The first two open by themselves after a while, and the layout of the
+     * replica set is the operator's choice. */
     const uint32_t only_warn =
         GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_FLAPPING) | rehearsal->by_layout;
     char value[GATE_TEXT_SIZE];
@@ -161,19 +170,21 @@ static void add_quorum(struct ready *ready) {
     buffer_finish(&line);
 }
 
-/* How many more services the region takes; UINT32_MAX: any number. */
-static uint32_t room_by(const struct gate_reading *target_ready) {
+/* Returns how many more services the region can take, by its gate `target_ready`. Returns
+ * UINT32_MAX if there is no limit. */
+static uint32_t room_in_region(const struct gate_reading *target_ready) {
     return target_ready->limit == UINT64_MAX ? UINT32_MAX
            : target_ready->result == GATE_FAIL
                ? 0
                : (uint32_t)(target_ready->limit + 1 - target_ready->value);
 }
 
-/* Other services leave the region at the same time, and may take the last place first. */
+/* Warns if the standbys can't take all services that would leave the lost region. The other
+ * services move at the same time, and may use up `max_active` before this one moves. */
 static void add_room(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
-    uint64_t room = room_by(&rehearsal->gates[GATE_TARGET_READY]);
+    uint64_t room = room_in_region(&rehearsal->gates[GATE_TARGET_READY]);
     uint32_t leaving = 1;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         leaving += s != ready->service && service_is_managed(&state->services[s]) &&
@@ -182,7 +193,7 @@ static void add_room(struct ready *ready) {
                    spec_may_serve(&state->spec, s, rehearsal->to);
     }
     if (room == 0) {
-        return; /* the gate says so */
+        return; /* the row of the gate `target_ready` fails already */
     }
     for (uint32_t r = 0; r < state->spec.region_count && room < leaving; r++) {
         struct rehearsal elsewhere;
@@ -190,7 +201,7 @@ static void add_room(struct ready *ready) {
             spec_may_serve(&state->spec, ready->service, r)) {
             rehearse(ready->facts, ready->service, r, &elsewhere);
             room += (elsewhere.failing & ~rehearsal->failing) == 0
-                        ? room_by(&elsewhere.gates[GATE_TARGET_READY])
+                        ? room_in_region(&elsewhere.gates[GATE_TARGET_READY])
                         : 0;
         }
     }
@@ -203,8 +214,9 @@ static void add_room(struct ready *ready) {
     }
 }
 
-/* The rehearsal takes a member without a region to survive. An arbiter can't have a tag. */
-static void add_unplaced_voters(struct ready *ready) {
+/* The rehearsal assumes that a member without a known region survives. Warns if the move depends on
+ * such a member. Arbiters are left out, because they can't have tags. */
+static void add_voters_without_region(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
     const struct spec_mongo *mongo = &state->spec.services[ready->service].mongo;
@@ -230,12 +242,14 @@ static void add_unplaced_voters(struct ready *ready) {
     }
 }
 
-static bool member_survives(const struct rehearsal *rehearsal, uint32_t place) {
-    const struct mongo_member *member = &rehearsal->mongo.facts.members[place];
-    return member->votes && (member->answers || (rehearsal->cut_off_members >> place & 1) != 0);
+static bool member_survives(const struct rehearsal *rehearsal, uint32_t index) {
+    assert(index < rehearsal->mongo.facts.member_count);
+    const struct mongo_member *member = &rehearsal->mongo.facts.members[index];
+    return member->votes && (member->answers || (rehearsal->cut_off_members >> index & 1) != 0);
 }
 
-/* While the primary at home reaches all members, nobody notices that two others are cut apart. */
+/* Warns of surviving voters that don't reach each other. Nobody notices such a cut while the
+ * primary in the active region reaches all members. */
 static void add_member_links(struct ready *ready) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     const struct mongo_facts *set = &rehearsal->mongo.facts;
@@ -254,7 +268,7 @@ static void add_member_links(struct ready *ready) {
     }
 }
 
-/* Nobody suspects a region in maintenance. */
+/* Warns if the active region is in maintenance, because Noctua then ignores its failures. */
 static void add_maintenance(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct service *s = &state->services[ready->service];
@@ -274,12 +288,12 @@ static void add_maintenance(struct ready *ready) {
 void ready_add_rehearsal(struct ready *ready, const struct move_preview *today) {
     add_quorum(ready);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if (gate != GATE_MODE) { /* the last row of all */
+        if (gate != GATE_MODE) { /* ready.c adds the mode as the last row */
             add_gate(ready, today, (enum gate)gate);
         }
     }
     add_room(ready);
-    add_unplaced_voters(ready);
+    add_voters_without_region(ready);
     add_member_links(ready);
     add_maintenance(ready);
 }

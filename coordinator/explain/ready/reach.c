@@ -1,13 +1,13 @@
-/* The rows of `ready` about what each node can reach (explain/reach.h). Any survivor may be
- * elected, and hands leadership on to one that reaches more. So a row fails only where no survivor
- * is left that could do the move. */
+/* The rows of `ready` about what each node can reach (explain/reach.h). Any surviving node may be
+ * elected, but it then hands leadership over to a node that reaches more. So a row fails only if no
+ * survivor could carry out the move; otherwise it warns. */
 #include <stdio.h>
 
 #include "explain/reach.h"
 #include "base/text.h"
 #include "ready.h"
 
-/* "n2, n3" */
+/* Appends the names of the nodes in the bit mask: "n2, n3". */
 static void append_names(struct buffer *line, const struct state *state, uint32_t nodes) {
     const char *between = "";
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -18,9 +18,10 @@ static void append_names(struct buffer *line, const struct state *state, uint32_
     }
 }
 
-/* "n2, n3 can't use zone Z1: no AWS credentials" */
-static void add_lack(struct ready *ready, const char *what, uint32_t nodes, const char *verb,
-                     const char *name, const char *cause, enum ready_result result) {
+/* Adds a row such as "n2, n3 can't use zone Z1: no AWS credentials". */
+static void add_reach_failure(struct ready *ready, const char *what, uint32_t nodes,
+                              const char *verb, const char *name, const char *cause,
+                              enum ready_result result) {
     struct buffer line;
     buffer_init(&line, 0);
     append_names(&line, ready->facts->state, nodes);
@@ -29,13 +30,15 @@ static void add_lack(struct ready *ready, const char *what, uint32_t nodes, cons
     buffer_finish(&line);
 }
 
-/* For a lack under which a leader can't end the move. */
-static enum ready_result result_of_need(const struct ready *ready, uint32_t nodes) {
+/* Returns the result of a row about `nodes` that miss something without which a leader can't finish
+ * the move. The row fails if one of these nodes could be elected, and even the best survivor lacks
+ * reach. */
+static enum ready_result result_if_needed(const struct ready *ready, uint32_t nodes) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     return rehearsal->lacks_reach && (nodes & rehearsal->leaders) != 0 ? READY_FAIL : READY_WARNING;
 }
 
-static void add_links(struct ready *ready) {
+static void add_cut_links(struct ready *ready) {
     const struct state *state = ready->facts->state;
     for (uint32_t a = 0; a < state->node_count; a++) {
         for (uint32_t b = a + 1; b < state->node_count; b++) {
@@ -50,8 +53,10 @@ static void add_links(struct ready *ready) {
     }
 }
 
-/* The nodes on which the route fails for the same cause. */
-static uint32_t find_alike(const struct ready *ready, const struct report_route *route) {
+/* Returns the nodes, as bits, that fail to reach the same system for the same cause, if the move
+ * would use that system. */
+static uint32_t find_nodes_failing_alike(const struct ready *ready,
+                                         const struct report_route *route) {
     uint32_t nodes = 0;
     for (uint32_t n = 0; n < ready->facts->state->node_count; n++) {
         const struct report *report = reach_report(ready->facts, n);
@@ -65,7 +70,9 @@ static uint32_t find_alike(const struct ready *ready, const struct report_route 
     return nodes;
 }
 
-static void add_routes(struct ready *ready, uint32_t node) {
+/* Adds a row for each target or receiver that the node can't reach. Nodes with the same failure
+ * share one row, which is added for the first of them. */
+static void add_unreachable_systems(struct ready *ready, uint32_t node) {
     static const char *const rows[ROUTE_KIND_COUNT] = {
         [ROUTE_ZONE] = "reach",  [ROUTE_LATCH] = "reach",       [ROUTE_CAPACITY] = "reach",
         [ROUTE_PAGES] = "pages", [ROUTE_MESSAGES] = "messages",
@@ -73,20 +80,22 @@ static void add_routes(struct ready *ready, uint32_t node) {
     const struct report *report = reach_report(ready->facts, node);
     for (uint32_t i = 0; report != NULL && i < report->route_count; i++) {
         const struct report_route *route = &report->routes[i];
-        uint32_t nodes = find_alike(ready, route);
+        uint32_t nodes = find_nodes_failing_alike(ready, route);
         bool is_first = (nodes >> node & 1) != 0 && (nodes & ((1U << node) - 1)) == 0;
         if (is_first && !route->works) {
             bool is_needed = reach_route_is_needed(ready->facts->state, route, ready->service,
                                                    ready->rehearsal->to);
-            add_lack(ready, rows[route->kind], nodes, "use", route->name, route->cause,
-                     is_needed ? result_of_need(ready, nodes) : READY_WARNING);
+            add_reach_failure(ready, rows[route->kind], nodes, "use", route->name, route->cause,
+                              is_needed ? result_if_needed(ready, nodes) : READY_WARNING);
         }
     }
 }
 
-/* A row for each node, with the first member that it lacks: the cause is mostly the same for all. A
- * failover needs no member of the active region. */
-static void add_members(struct ready *ready, uint32_t node, const struct mongo_view *view) {
+/* Adds one row if the node misses members of the replica set. The row names only the first such
+ * member, because the cause is mostly the same for all. Members in the active region are left out,
+ * since a failover doesn't need them. */
+static void add_unreachable_members(struct ready *ready, uint32_t node,
+                                    const struct mongo_view *view) {
     const struct rehearsal *rehearsal = ready->rehearsal;
     const char *host = NULL;
     const char *cause = NULL;
@@ -107,12 +116,13 @@ static void add_members(struct ready *ready, uint32_t node, const struct mongo_v
                    (unsigned)count - 1);
     bool is_needed =
         reach_lacks_set(ready->facts, node, ready->service, rehearsal->lost, rehearsal->to, view);
-    add_lack(ready, "reach", 1U << node, "use", name, cause,
-             is_needed ? result_of_need(ready, 1U << node) : READY_WARNING);
+    add_reach_failure(ready, "reach", 1U << node, "use", name, cause,
+                      is_needed ? result_if_needed(ready, 1U << node) : READY_WARNING);
 }
 
-/* A group may page through nothing but its metrics. If one node pages, though, all must. */
-static void add_pages(struct ready *ready) {
+/* Warns of nodes that can't page. A group may have no receivers at all, and rely on its metrics.
+ * But if one node has a receiver of pages, every node must have one. */
+static void add_nodes_without_pager(struct ready *ready) {
     uint32_t paging = 0;
     uint32_t silent = 0;
     for (uint32_t n = 0; n < ready->facts->state->node_count; n++) {
@@ -121,8 +131,9 @@ static void add_pages(struct ready *ready) {
         silent |= report != NULL && !report->pages ? 1U << n : 0;
     }
     if (paging != 0 && silent != 0) {
-        add_lack(ready, "pages", silent, "page", "",
-                 "set `alarm.pagerduty` or `alarm.url` in noctuad.yaml there", READY_WARNING);
+        add_reach_failure(ready, "pages", silent, "page", "",
+                          "set `alarm.pagerduty` or `alarm.url` in noctuad.yaml there",
+                          READY_WARNING);
     }
 }
 
@@ -133,13 +144,13 @@ void ready_add_reach(struct ready *ready) {
     struct policy_input nothing;
     struct mongo_view view;
     policy_view_set(facts->state, document_policy(facts, &nothing), ready->service, &view);
-    add_links(ready);
+    add_cut_links(ready);
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         reporting |= reach_report(facts, n) != NULL ? 1U << n : 0;
-        add_routes(ready, n);
-        add_members(ready, n, &view);
+        add_unreachable_systems(ready, n);
+        add_unreachable_members(ready, n, &view);
     }
-    add_pages(ready);
+    add_nodes_without_pager(ready);
     if (reporting != 0 && json_array_size(ready->rows) == rows_before) {
         struct buffer line;
         buffer_init(&line, 0);

@@ -1,8 +1,10 @@
-/* `ready`: whether a failover would succeed if the active region died now, for a runbook's first
- * line and for cron. The rehearsal decides; the other rows are what a move needs to be carried
- * out. */
+/* Builds the document of `noctuactl ready`: whether a failover would succeed if the active region
+ * died now. People run it as the first step of a runbook or from cron, and the alarm `not_ready`
+ * uses it too. The rehearsal shows whether the move would be decided; the other rows show whether
+ * it could be carried out. This file adds the rows about nodes and runbooks, and the summary. */
 #include "ready.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +32,8 @@ void ready_add(struct ready *ready, const char *what, json_t *value, const char 
     }
 }
 
-static void add_checks(struct ready *ready) {
+/* Warns of checks that some node can't make. */
+static void add_unmade_checks(struct ready *ready) {
     json_t *sentences = json_array();
     document_append_unmade(ready->facts, ready->service, false, sentences);
     for (size_t i = 0; i < json_array_size(sentences); i++) {
@@ -40,26 +43,28 @@ static void add_checks(struct ready *ready) {
     json_decref(sentences);
 }
 
-/* A certificate stops nothing until it has expired, and then its node is missing in the quorum. */
+/* Adds a row for the node certificate that expires first. It only warns: a certificate stops
+ * nothing until it has expired, and then its node is missing in the row `quorum`. */
 static void add_certificates(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct state *state = facts->state;
     uint32_t least = UINT32_MAX;
-    const char *whose = "";
+    const char *node_name = "";
     for (uint32_t n = 0; n < state->node_count; n++) {
         const struct report *report = document_report(facts, n);
         if (report != NULL && report->certificate_days < least) {
             least = report->certificate_days;
-            whose = state->nodes[n].name;
+            node_name = state->nodes[n].name;
         }
     }
     if (least != UINT32_MAX) {
-        ready_add(ready, "certificates", document_format("%" PRIu32 " days left, %s", least, whose),
-                  "7 days", ready_warn_unless(least >= CERTIFICATE_DAYS_MIN));
+        ready_add(ready, "certificates",
+                  document_format("%" PRIu32 " days left, %s", least, node_name), "7 days",
+                  ready_warn_unless(least >= CERTIFICATE_DAYS_MIN));
     }
 }
 
-/* A node that can't read a secret sends no pages, or no heartbeat. */
+/* Warns of each node that can't read a secret, and so sends no pages or no heartbeat. */
 static void add_secrets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -74,8 +79,9 @@ static void add_secrets(struct ready *ready) {
     }
 }
 
-/* What does no harm until the disaster: an idle group writes nothing, and control hosts in the
- * active region answer. */
+/* Warns of two faults of a surviving node that stay hidden until the disaster. A full disk does no
+ * harm while the idle group writes nothing, and `control` hosts in the active region answer as long
+ * as that region lives. */
 static void add_survivor(struct ready *ready, uint32_t node, const struct report *report) {
     const struct state *state = ready->facts->state;
     uint32_t lost = ready->rehearsal->lost;
@@ -114,7 +120,7 @@ static void add_receivers(struct ready *ready) {
     }
 }
 
-/* Frees the sentences. */
+/* Adds a warning row for each sentence, and releases the array. */
 static void add_warnings(struct ready *ready, const char *what, json_t *sentences,
                          const char *limit) {
     for (size_t i = 0; i < json_array_size(sentences); i++) {
@@ -123,6 +129,7 @@ static void add_warnings(struct ready *ready, const char *what, json_t *sentence
     json_decref(sentences);
 }
 
+/* Warns of programs and `restart` steps in the service's runbooks that couldn't run. */
 static void add_runbooks(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     json_t *programs = json_array();
@@ -131,15 +138,18 @@ static void add_runbooks(struct ready *ready) {
         struct run run = {.number = 0};
         (void)TEXT_COPY(run.service, spec->name);
         (void)TEXT_COPY(run.runbook, spec->runbooks[i].name);
-        (void)run_fill(&run, &spec->runbooks[i], NULL, 0);  /* inputs choose no program */
-        if (text_equal(run.runbook, spec->before_switch)) { /* as the next failover would run it */
+        /* The run needs no inputs, because they never decide which program runs. */
+        (void)run_fill(&run, &spec->runbooks[i], NULL, 0);
+        /* Judge `before_switch` as the next failover would run it. */
+        if (text_equal(run.runbook, spec->before_switch)) {
             const struct service *s = &ready->facts->state->services[ready->service];
             run.epoch = s->epoch + 1;
             run.of_failover = true;
             (void)TEXT_COPY(run.from, document_region_name(ready->facts->state, s->active));
         }
         document_append_program_warnings(ready->facts, &run, programs);
-        /* Regions mostly have the same strategy, so the warning of one region is enough. */
+        /* Regions mostly have the same restart strategy, so the warnings of one region are
+         * enough. */
         if (!document_append_restart_warnings(ready->facts, &run, ready->rehearsal->lost,
                                               restarts)) {
             (void)document_append_restart_warnings(ready->facts, &run, ready->rehearsal->to,
@@ -159,19 +169,23 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
         rehearse(facts, service, NONE_INDEX, &rehearsal);
         to = rehearsal.to != NONE_INDEX ? rehearsal.to : preview_choose_target(facts, service);
     }
-    if (to == NONE_INDEX) { /* none is fit: of the first it says why */
+    /* If no region is fit, take the first standby, so that the rows say what is wrong with it. */
+    if (to == NONE_INDEX) {
         to = s->active != spec->home || spec->target_count == 0 ? spec->home : spec->targets[0];
     }
     return preview_move(facts, service, EXECUTION_FAILOVER, to, 0, ret);
 }
 
-/* How many rows fail, by what they stop. */
+/* The numbers of failing rows: of the rehearsal, about the latch, and in all. */
 struct failures {
     uint32_t rehearsal, latch, all;
 };
 
-static json_t *summary_of(const struct ready *ready, const struct move_preview *today,
-                          struct failures failures) {
+/* Returns the sentence that sums the rows up. It tells apart whether only the latch isn't ready, no
+ * move is possible now, no move would be possible after the region's death, or only an automatic
+ * move would be held. */
+static json_t *summarize_rows(const struct ready *ready, const struct move_preview *today,
+                              struct failures failures) {
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
     const char *service = state->services[ready->service].name;
@@ -183,12 +197,12 @@ static json_t *summary_of(const struct ready *ready, const struct move_preview *
     if (today->failing != 0 || failures.all > failures.rehearsal + failures.latch) {
         return document_format("%s could not be moved to %s now.", service, to);
     }
-    bool holds_people = rehearsal->leaders == 0;
+    bool holds_manual_move = rehearsal->leaders == 0;
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        holds_people = holds_people || ((rehearsal->failing & GATE_BIT(gate)) != 0 &&
-                                        gate_is_manual((enum gate)gate));
+        holds_manual_move = holds_manual_move || ((rehearsal->failing & GATE_BIT(gate)) != 0 &&
+                                                  gate_is_manual((enum gate)gate));
     }
-    return holds_people
+    return holds_manual_move
                ? document_format("%s could not be moved to %s if %s died now.", service, to,
                                  document_region_name(state, rehearsal->lost))
                : document_format("%s could not be moved to %s now by itself; a person still can "
@@ -196,8 +210,11 @@ static json_t *summary_of(const struct ready *ready, const struct move_preview *
                                  service, to);
 }
 
-static json_t *examine(const struct facts *facts, const struct move_preview *preview,
-                       bool *ret_ready, char ret_faults[REASON_SIZE]) {
+/* Builds the whole document, and writes the names of the failing rows to `ret_faults`. */
+static json_t *build_ready_document(const struct facts *facts, const struct move_preview *preview,
+                                    bool *ret_ready, char ret_faults[REASON_SIZE]) {
+    assert(preview->service < facts->state->spec.service_count);
+    assert(preview->to < facts->state->spec.region_count);
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[preview->service];
     struct rehearsal rehearsal;
@@ -212,7 +229,7 @@ static json_t *examine(const struct facts *facts, const struct move_preview *pre
     ready_add_set(&ready);
     ready_add_capacity(&ready);
     ready_add_reach(&ready);
-    add_checks(&ready);
+    add_unmade_checks(&ready);
     ready_add_check_warnings(&ready);
     add_certificates(&ready);
     add_secrets(&ready);
@@ -230,7 +247,7 @@ static json_t *examine(const struct facts *facts, const struct move_preview *pre
     document_set(object, "from", document_region(state, preview->from));
     document_set(object, "to", document_region(state, preview->to));
     document_set(object, "ready", document_bool(failures.all == 0));
-    document_set(object, "summary", summary_of(&ready, preview, failures));
+    document_set(object, "summary", summarize_rows(&ready, preview, failures));
     document_set(object, "rows", ready.rows);
     *ret_ready = failures.all == 0;
     memcpy(ret_faults, ready.faults, REASON_SIZE);
@@ -240,7 +257,7 @@ static json_t *examine(const struct facts *facts, const struct move_preview *pre
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready) {
     char faults[REASON_SIZE];
-    return examine(facts, preview, ret_ready, faults);
+    return build_ready_document(facts, preview, ret_ready, faults);
 }
 
 bool document_should_be_ready(const struct facts *facts, uint32_t service) {
@@ -260,6 +277,6 @@ bool document_is_ready(const struct facts *facts, uint32_t service, char why[REA
         (void)snprintf(why, REASON_SIZE, "%s", core_error_text(error));
         return false;
     }
-    json_decref(examine(facts, &preview, &passes_all, why));
+    json_decref(build_ready_document(facts, &preview, &passes_all, why));
     return why[0] == '\0';
 }

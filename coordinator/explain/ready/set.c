@@ -1,4 +1,5 @@
-/* `ready`: the layout and the settings of a replica set. Its gates are the rehearsal's. */
+/* The rows of `ready` about the layout and the settings of a service's replica set, made from the
+ * nodes' reports. The set's gates are part of the rehearsal, and have their rows in gates.c. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -18,14 +19,14 @@ static bool has_electable(const struct mongo_facts *facts, uint32_t region) {
     return false;
 }
 
-/* Who has to act when the set has lost its majority. */
-static const char *without_majority(const struct spec_mongo *mongo) {
+/* Says what a person must do when the set has lost its majority. */
+static const char *describe_majority_loss(const struct spec_mongo *mongo) {
     return spec_forbids_force(mongo) == NULL ? "a person must approve the move"
                                              : "a person must force a config by hand";
 }
 
-/* How to mend a set whose voters can't all acknowledge a write. */
-static const char *cure_for_stalls(const struct mongo_facts *set) {
+/* Says how to mend a set in which some voters can't acknowledge a write. */
+static const char *advice_for_stalled_writes(const struct mongo_facts *set) {
     for (uint32_t i = 0; i < set->member_count; i++) {
         if (set->members[i].votes && set->members[i].delay_s > 0) {
             return "A delayed member acknowledges too late: give its vote to another member";
@@ -34,8 +35,9 @@ static const char *cure_for_stalls(const struct mongo_facts *set) {
     return "Use a member with data for each arbiter";
 }
 
-/* Where members stand, whatever happens to be alive now. */
-static void add_places(struct ready *ready, const struct mongo_facts *set) {
+/* Judges how the members are spread over the regions, whether or not they are alive now. Each
+ * standby needs an electable member, and the set should survive the loss of any one region. */
+static void add_member_layout(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     const struct spec_service *spec = &state->spec.services[ready->service];
     for (uint32_t i = 0; i < spec->target_count; i++) {
@@ -48,22 +50,24 @@ static void add_places(struct ready *ready, const struct mongo_facts *set) {
     }
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         if (document_set_depends_on(set, r)) {
-            ready_add(
-                ready, "mongo majority",
-                document_format("without %s the replica set has no majority, and %s. Use 2+2+1",
-                                document_region_name(state, r), without_majority(&spec->mongo)),
-                "any region may go", READY_WARNING);
+            ready_add(ready, "mongo majority",
+                      document_format(
+                          "without %s the replica set has no majority, and %s. Use 2+2+1",
+                          document_region_name(state, r), describe_majority_loss(&spec->mongo)),
+                      "any region may go", READY_WARNING);
         } else if (document_set_stalls_without(set, r)) {
             ready_add(ready, "mongo majority",
                       document_format("without %s too few members with data are left for majority "
                                       "writes, and a person must approve the move. %s",
-                                      document_region_name(state, r), cure_for_stalls(set)),
+                                      document_region_name(state, r),
+                                      advice_for_stalled_writes(set)),
                       "any region may go", READY_WARNING);
         }
     }
 }
 
-/* Members that were left out don't count, so the set is weaker than it looks. */
+/* Warns of members that a forced config left out of the set, or left without a vote. They don't
+ * count, so the set is weaker than it looks. */
 static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
     const struct service *s = &ready->facts->state->services[ready->service];
     const struct mongo_facts *set = &view->facts;
@@ -97,15 +101,18 @@ static void add_kept_out(struct ready *ready, const struct mongo_view *view) {
     }
 }
 
-/* In mongosh; what holds without it stays so. */
-static void name_concern(const struct mongo_facts *set, char *command, size_t size) {
+/* Writes the mongosh command that sets the default write concern explicitly. It names the concern
+ * that the set already has implicitly, so the application's writes don't change. */
+static void write_set_concern_command(const struct mongo_facts *set, char *command, size_t size) {
     struct mongo_count count = mongo_count(set, (struct mongo_premise){0});
     (void)snprintf(command, size,
                    "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: %s}})",
                    mongo_implies_majority(&count) ? "\"majority\"" : "1");
 }
 
-/* A config is forced when there is no primary left to set it at. */
+/* A set with an arbiter may refuse a forced config unless its default write concern is set
+ * explicitly. That must be done beforehand: when a config is forced, no primary is left on which to
+ * set the default. */
 static void add_write_concern(struct ready *ready, const struct mongo_facts *set) {
     const struct facts *facts = ready->facts;
     const struct service *s = &facts->state->services[ready->service];
@@ -115,7 +122,7 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
     if (facts->target != NULL) {
         facts->target(facts->trouble_context, s->name, NULL, &target);
     }
-    name_concern(set, command, sizeof command);
+    write_set_concern_command(set, command, sizeof command);
     bool would_force =
         mongo->on_majority_lost != MONGO_LOST_NEVER && document_set_depends_on(set, s->active);
     switch (target.write_concern) {
@@ -140,8 +147,8 @@ static void add_write_concern(struct ready *ready, const struct mongo_facts *set
     }
 }
 
-/* Of the regions whose loss leaves too few members for the default write concern, the active one,
- * else the first. */
+/* Warns if the loss of a region would leave too few members for the default write concern. The row
+ * names one such region: the active region if it qualifies, or else the first. */
 static void add_default_concern(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     bool warned = false;
@@ -160,7 +167,8 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
     }
 }
 
-/* The gate replication_lag may allow more than a handover can wait for. */
+/* Warns if the member to promote lags by more than a primary waits when it steps down. The gate
+ * replication_lag may allow more lag than that. */
 static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
                     const struct mongo_view *view) {
     struct mongo_verdict verdict;
@@ -179,7 +187,8 @@ static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
     }
 }
 
-/* Of the regions that would not keep the primary, the move's destination, else the first. */
+/* Warns if the members' priorities would take the primary away from a region. The row names one
+ * such region: the destination if it qualifies, or else the first. */
 static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
     const struct state *state = ready->facts->state;
     json_t *warning = NULL;
@@ -194,8 +203,9 @@ static void add_priorities(struct ready *ready, const struct mongo_facts *set) {
     }
 }
 
-/* The spec's checker sees only the hosts in `uri`; the group knows all members. */
-static void add_neighbour(struct ready *ready) {
+/* Warns if another service steers the same replica set. The spec's checker can miss this, because
+ * it sees only the hosts in `uri`, while the group knows all members. */
+static void add_shared_set(struct ready *ready) {
     const struct state *state = ready->facts->state;
     for (uint32_t other = 0; other < state->spec.service_count; other++) {
         if (other != ready->service && spec_promotes(&state->spec.services[other].mongo) &&
@@ -211,8 +221,9 @@ static void add_neighbour(struct ready *ready) {
     }
 }
 
-/* With `steer: none`, the check `mongo` doesn't notice the death of a region. */
-static void add_own_checks(struct ready *ready) {
+/* With `steer: none`, the check `mongo` doesn't notice the death of a region. Warns if the service
+ * has no other check that would. */
+static void add_missing_own_check(struct ready *ready) {
     if (spec_has_own_check(&ready->facts->state->spec.services[ready->service])) {
         return;
     }
@@ -223,7 +234,7 @@ static void add_own_checks(struct ready *ready) {
               "1 of its own", READY_WARNING);
 }
 
-static void add_config(struct ready *ready, const struct mongo_facts *set) {
+static void add_set_config(struct ready *ready, const struct mongo_facts *set) {
     char why[REASON_SIZE];
     json_t *value = set->member_total > 0 ? document_format("%s, %" PRIu32 " members",
                                                             set->set_name, set->member_total)
@@ -242,7 +253,7 @@ void ready_add_set(struct ready *ready) {
     }
     document_view_set(facts, ready->service, &view);
     const char *login = document_set_login_trouble(facts, ready->service);
-    add_config(ready, &view.facts);
+    add_set_config(ready, &view.facts);
     if (login[0] != '\0') {
         ready_add(ready, "mongo login",
                   document_text(text_equal(login, "auth")
@@ -253,7 +264,7 @@ void ready_add_set(struct ready *ready) {
                   "every node", READY_FAIL);
     }
     if (view.facts.member_total > 0) {
-        add_places(ready, &view.facts);
+        add_member_layout(ready, &view.facts);
         if (spec_writes_config(mongo)) {
             add_kept_out(ready, &view);
             add_write_concern(ready, &view.facts);
@@ -263,23 +274,24 @@ void ready_add_set(struct ready *ready) {
     }
     if (spec_promotes(mongo)) {
         add_lag(ready, mongo, &view);
-        add_neighbour(ready);
+        add_shared_set(ready);
     } else {
-        add_own_checks(ready);
+        add_missing_own_check(ready);
     }
     if (mongo->write_check[0] == '\0') {
         ready_add(ready, "mongo write_check", document_text("none"), "a collection", READY_WARNING);
     } else {
         char age[DURATION_TEXT_SIZE];
-        bool ever = view.facts.write_age_ms != MONGO_AGE_NEVER;
-        bool good = ever && view.facts.write_age_ms <= mongo->max_lag_age_ms;
+        bool has_written = view.facts.write_age_ms != MONGO_AGE_NEVER;
+        bool is_fresh = has_written && view.facts.write_age_ms <= mongo->max_lag_age_ms;
         ready_add(
             ready, "mongo write_check",
-            ever ? document_format("%s ago%s%s", document_duration(view.facts.write_age_ms, age),
-                                   view.facts.write_trouble[0] == '\0' ? "" : ", ",
-                                   view.facts.write_trouble)
-                 : document_format("never%s%s", view.facts.write_trouble[0] == '\0' ? "" : ", ",
-                                   view.facts.write_trouble),
-            "w:majority", ready_warn_unless(good));
+            has_written
+                ? document_format("%s ago%s%s", document_duration(view.facts.write_age_ms, age),
+                                  view.facts.write_trouble[0] == '\0' ? "" : ", ",
+                                  view.facts.write_trouble)
+                : document_format("never%s%s", view.facts.write_trouble[0] == '\0' ? "" : ", ",
+                                  view.facts.write_trouble),
+            "w:majority", ready_warn_unless(is_fresh));
     }
 }

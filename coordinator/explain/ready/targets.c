@@ -1,4 +1,6 @@
-/* `ready`: the zones, the latch and the replica set's fence, as the leader read them last. */
+/* The rows of `ready` about the targets that a move changes: the zones with their records and TTLs,
+ * the latch, and the replica set's fence. The rows show the leader's last readings, and send no
+ * request of their own. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -9,7 +11,7 @@
 
 #define TTL_MAX_S 60
 
-/* zone NULL: the replica set. */
+/* Adds the row for a zone, for the latch (LATCH_NAME), or for the replica set if `zone` is NULL. */
 static void add_target(struct ready *ready, const char *zone, const char *limit) {
     const struct facts *facts = ready->facts;
     const char *service = facts->state->spec.services[ready->service].name;
@@ -44,8 +46,9 @@ void ready_add_targets(struct ready *ready) {
     }
 }
 
-/* Away from home the records name the active region alone; a repair or a move brings them there. */
-static void add_arms(struct ready *ready, const struct latch_facts *latch) {
+/* Adds the row on whether the latch is armed, which is required only at home. Away from home the
+ * records name only the active region; a repair or a move has written them so. */
+static void add_latch_records(struct ready *ready, const struct latch_facts *latch) {
     const struct state *state = ready->facts->state;
     const struct service *s = &state->services[ready->service];
     bool at_home = s->active == state->spec.services[ready->service].home;
@@ -57,8 +60,9 @@ static void add_arms(struct ready *ready, const struct latch_facts *latch) {
               "armed", ready_pass_if(armed || !at_home));
 }
 
-/* The leader may die with its region, and another one must be able to write then. */
-static void add_rights(struct ready *ready, const struct latch_facts *latch) {
+/* Adds the row on the right to write the latch. Every node needs that right, because the leader may
+ * die with its region. */
+static void add_latch_rights(struct ready *ready, const struct latch_facts *latch) {
     const struct state *state = ready->facts->state;
     uint32_t n = 0;
     for (; n < state->node_count; n++) {
@@ -83,8 +87,8 @@ static void add_rights(struct ready *ready, const struct latch_facts *latch) {
               latch->write_ms == 0 ? READY_WARNING : ready_pass_if(latch->write[0] == '\0'));
 }
 
-/* None of it stands in the way of a move: without a latch, that only needs Route 53's control
- * plane. */
+/* No failure in these rows prevents a move. Without a working latch, the move merely depends on
+ * Route 53's control plane. */
 void ready_add_latch(struct ready *ready) {
     const struct facts *facts = ready->facts;
     struct latch_facts latch;
@@ -94,7 +98,7 @@ void ready_add_latch(struct ready *ready) {
     }
     facts->latch(facts->trouble_context, ready->service, &latch);
     add_target(ready, LATCH_NAME, "its word, fence");
-    add_rights(ready, &latch);
+    add_latch_rights(ready, &latch);
     if (latch.checks_ms == 0) {
         ready_add(ready, "latch checkers",
                   document_text(latch.silence[0] == '\0' ? "not asked yet" : latch.silence),
@@ -106,9 +110,10 @@ void ready_add_latch(struct ready *ready) {
                                   document_duration(facts->now_ms - latch.checks_ms, age)),
                   "can read it", ready_pass_if(latch.checks[0] == '\0'));
     }
-    add_arms(ready, &latch);
+    add_latch_records(ready, &latch);
 }
 
+/* Warns of weighted or failover record sets that a move would leave wrong. */
 static void add_record_sets(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
@@ -122,7 +127,8 @@ static void add_record_sets(struct ready *ready) {
     }
 }
 
-/* Resolvers see the zone's TTL until a move or a repair writes the spec's. */
+/* Warns of each zone with a TTL that differs from the spec's, and returns whether there was any.
+ * Resolvers see the zone's TTL until a move or a repair writes the spec's. */
 static bool add_ttl_of_zones(struct ready *ready) {
     const struct facts *facts = ready->facts;
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
@@ -138,19 +144,21 @@ static bool add_ttl_of_zones(struct ready *ready) {
     return any;
 }
 
+/* Adds the rows of add_ttl_of_zones, or else a row for the longest TTL in the spec. */
 static void add_ttl(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     uint32_t longest = 0;
-    const char *whose = "";
+    const char *record_name = "";
     for (uint32_t i = 0; i < spec->record_count; i++) {
-        bool has_ttl = spec->records[i].kind != RECORD_ALIAS; /* an alias has its target's */
+        /* An alias has the TTL of the record that it points to. */
+        bool has_ttl = spec->records[i].kind != RECORD_ALIAS;
         if (has_ttl && spec->records[i].ttl_s > longest) {
             longest = spec->records[i].ttl_s;
-            whose = spec->records[i].name;
+            record_name = spec->records[i].name;
         }
     }
     if (!add_ttl_of_zones(ready) && longest > 0) {
-        ready_add(ready, "ttl", document_format("%" PRIu32 "s, %s", longest, whose), "60s",
+        ready_add(ready, "ttl", document_format("%" PRIu32 "s, %s", longest, record_name), "60s",
                   ready_warn_unless(longest <= TTL_MAX_S));
     }
 }
