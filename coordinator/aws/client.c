@@ -173,7 +173,7 @@ static enum error_code make_url(struct call *call, struct error *error) {
     const struct aws_call_request *request = &call->request;
     const char *path = request->path.size_bytes == 0 ? "" : request->path.data;
     char base[AWS_URL_SIZE];
-    if (request->service == AWS_S3) {
+    if (request->service == &aws_s3) {
         return aws_append_s3_url(&call->url, request->region, request->bucket, request->bucket_host,
                                  path, error);
     }
@@ -190,7 +190,7 @@ static enum error_code write_request(struct call *call, struct error *error) {
     if (code != ERROR_OK) {
         return code;
     }
-    if (request->service == AWS_ROUTE53) {
+    if (request->service == &aws_route53) {
         request->region = call->client->session->partition->route53_region;
     }
     code = make_url(call, error);
@@ -216,11 +216,10 @@ static void end_unsent(struct call *call, enum aws_outcome outcome, const struct
 }
 
 /* From a service that answers in XML, a reply in JSON can only be a proxy's. */
-static void read_refusal(enum aws_service service, struct aws_reply *reply) {
+static void read_refusal(const struct aws_service *service, struct aws_reply *reply) {
     const struct http_response *http = reply->http;
     struct aws_error *refusal = &reply->refusal;
-    if (aws_services[service].answers_in_json && http->body_size_bytes > 0 &&
-        http->body[0] == '{') {
+    if (service->answers_in_json && http->body_size_bytes > 0 && http->body[0] == '{') {
         aws_error_read_json(http->status, http->body, http->body_size_bytes, refusal);
     } else {
         aws_error_read(http->status, http->body, http->body_size_bytes, refusal);
@@ -276,7 +275,7 @@ static void send_with_keys(void *context, const struct error *error, const struc
                  .effect = request->effect,
                  .deadline_boottime_ms = request->deadline_boottime_ms},
         .keys = keys,
-        .sign_service = aws_services[request->service].name,
+        .sign_service = request->service->name,
         .sign_region = request->region,
     };
     memcpy(to_sign.http.headers, request->headers, sizeof request->headers);

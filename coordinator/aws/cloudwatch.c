@@ -8,6 +8,8 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 
+static const struct aws_service cloudwatch = {.name = "monitoring", .variable = "CLOUDWATCH"};
+
 struct call {
     struct cloudwatch_question question;
     cloudwatch_cb on_answer;
@@ -92,7 +94,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
         {"AlarmTypes.member.2", "CompositeAlarm"},
         {"Version", "2010-08-01"},
     };
-    request->service = AWS_CLOUDWATCH;
+    request->service = &cloudwatch;
     request->region = question->alarm.region;
     request->method = "POST";
     request->headers[0] = AWS_FORM_HEADER;

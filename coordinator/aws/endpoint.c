@@ -11,16 +11,8 @@
 
 #define PUBLIC_S3_URL "https://s3.amazonaws.com"
 
-const struct aws_service_facts aws_services[AWS_SERVICE_COUNT] = {
-    [AWS_ROUTE53] = {"route53", "ROUTE_53", false},
-    [AWS_S3] = {"s3", "S3", false},
-    [AWS_STS] = {"sts", "STS", false},
-    [AWS_CLOUDWATCH] = {"monitoring", "CLOUDWATCH", false},
-    [AWS_AUTO_SCALING] = {"autoscaling", "AUTO_SCALING", false},
-    [AWS_APPLICATION_AUTO_SCALING] = {"application-autoscaling", "APPLICATION_AUTO_SCALING", true},
-    [AWS_ECS] = {"ecs", "ECS", true},
-    [AWS_EKS] = {"eks", "EKS", true},
-};
+const struct aws_service aws_route53 = {.name = "route53", .variable = "ROUTE_53"};
+const struct aws_service aws_s3 = {.name = "s3", .variable = "S3"};
 
 enum error_code aws_endpoint_find(const char *suffix, const char *otherwise,
                                   char ret_url[AWS_URL_SIZE], struct error *error) {
@@ -52,23 +44,22 @@ enum error_code aws_endpoint_find(const char *suffix, const char *otherwise,
     return ERROR_OK;
 }
 
-enum error_code aws_service_url(enum aws_service service, const char *region,
+enum error_code aws_service_url(const struct aws_service *service, const char *region,
                                 char ret_url[AWS_URL_SIZE], struct error *error) {
     const struct aws_partition *partition = aws_partition_find(region);
     char regional[AWS_URL_SIZE];
     if (partition == NULL) {
         return error_set(error, ERROR_INVALID, "AWS has no region of that name");
     }
-    (void)snprintf(regional, sizeof regional, "https://%s.%s.%s", aws_services[service].name,
-                   region, partition->domain);
-    return aws_endpoint_find(aws_services[service].variable,
-                             service == AWS_ROUTE53 ? partition->route53_url : regional, ret_url,
+    (void)snprintf(regional, sizeof regional, "https://%s.%s.%s", service->name, region,
+                   partition->domain);
+    return aws_endpoint_find(service->variable,
+                             service == &aws_route53 ? partition->route53_url : regional, ret_url,
                              error);
 }
 
 enum error_code aws_custom_s3_url(char ret_url[AWS_URL_SIZE], struct error *error) {
-    enum error_code code =
-        aws_endpoint_find(aws_services[AWS_S3].variable, PUBLIC_S3_URL, ret_url, error);
+    enum error_code code = aws_endpoint_find(aws_s3.variable, PUBLIC_S3_URL, ret_url, error);
     if (code == ERROR_OK && text_equal(ret_url, PUBLIC_S3_URL)) {
         ret_url[0] = '\0';
     }
@@ -86,7 +77,7 @@ enum error_code aws_append_s3_url(struct buffer *url, const char *region, const 
     bool is_at_aws = base[0] == '\0';
     if (is_at_aws && host != NULL) {
         buffer_append_format(url, "https://%s/%s", host, path);
-    } else if (is_at_aws && aws_service_url(AWS_S3, region, base, error) != ERROR_OK) {
+    } else if (is_at_aws && aws_service_url(&aws_s3, region, base, error) != ERROR_OK) {
         return error->code;
     } else if (is_at_aws && strchr(bucket, '.') == NULL) {
         buffer_append_format(url, "https://%s.%s/%s", bucket, base + strlen("https://"), path);

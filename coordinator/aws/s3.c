@@ -27,7 +27,7 @@ static enum error_code write_page_request(void *context, struct aws_call_request
                                                {"prefix", call->backup.prefix},
                                                {"continuation-token", call->listing.token}};
     uint32_t count = (uint32_t)ARRAY_LENGTH(parameters) - (call->listing.token[0] == '\0');
-    request->service = AWS_S3;
+    request->service = &aws_s3;
     request->region = call->backup.region;
     request->bucket = call->backup.bucket;
     request->timeout_ms = PAGE_TIMEOUT_MS;

@@ -14,6 +14,8 @@
 
 enum { STS_TIMEOUT_MS = 5000, STS_CONNECT_TIMEOUT_MS = 3000 };
 
+static const struct aws_service sts = {.name = "sts", .variable = "STS"};
+
 struct sts_call {
     struct aws_http *http;
     struct sts_regions regions;
@@ -60,7 +62,7 @@ static void finish(struct sts_call *call, const struct credential_result *result
 
 static enum error_code find_url(const char *region, char url[AWS_URL_SIZE], struct error *error) {
     char base[AWS_URL_SIZE];
-    enum error_code code = aws_service_url(AWS_STS, region, base, error);
+    enum error_code code = aws_service_url(&sts, region, base, error);
     if (code == ERROR_OK && snprintf(url, AWS_URL_SIZE, "%s/", base) >= AWS_URL_SIZE) {
         code = error_set(error, ERROR_LIMIT, "the endpoint of STS is too long");
     }

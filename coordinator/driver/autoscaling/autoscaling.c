@@ -7,6 +7,8 @@
 #include "aws/xml_document.h"
 #include "scaler.h"
 
+static const struct aws_service auto_scaling = {.name = "autoscaling", .variable = "AUTO_SCALING"};
+
 enum { GROUP, ACTIVITY, REFRESH, POLICY, QUESTION_COUNT };
 
 /* Each launch is an activity: a failed one may stand behind those of the other zones. */
@@ -15,7 +17,7 @@ enum { GROUP, ACTIVITY, REFRESH, POLICY, QUESTION_COUNT };
 /* `parameters`: room for two before those that are given. */
 static void write_form(struct scaler_request *request, const char *action,
                        struct aws_parameter *parameters, uint32_t count) {
-    request->service = AWS_AUTO_SCALING;
+    request->service = &auto_scaling;
     parameters[0] = (struct aws_parameter){"Action", action};
     parameters[1] = (struct aws_parameter){"Version", "2011-01-01"};
     (void)aws_append_query(&request->body, parameters, count);

@@ -12,7 +12,7 @@
 #include "driver/capacity.h"
 
 struct scaler_request {
-    enum aws_service service;
+    const struct aws_service *service;
     const char *target; /* X-Amz-Target; NULL: a form, answered in XML, not in JSON */
     struct buffer body;
 };

@@ -11,16 +11,21 @@
 #define ECS "AmazonEC2ContainerServiceV20141113."
 #define SCALING "AnyScaleFrontendService."
 
+static const struct aws_service ecs = {.name = "ecs", .variable = "ECS", .answers_in_json = true};
+static const struct aws_service scaling_service = {.name = "application-autoscaling",
+                                                   .variable = "APPLICATION_AUTO_SCALING",
+                                                   .answers_in_json = true};
+
 enum { SERVICE, SCALABLE_TARGET, QUESTION_COUNT };
 
 static void to_ecs(struct scaler_request *request, const char *target) {
-    request->service = AWS_ECS;
+    request->service = &ecs;
     request->target = target;
 }
 
 /* Begins the body with what names the target. */
 static void to_scaling(struct scaler_request *request, const char *target) {
-    request->service = AWS_APPLICATION_AUTO_SCALING;
+    request->service = &scaling_service;
     request->target = target;
     buffer_append_text(&request->body, "{\"ServiceNamespace\":\"ecs\","
                                        "\"ScalableDimension\":\"ecs:service:DesiredCount\",");

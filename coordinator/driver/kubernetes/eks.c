@@ -31,6 +31,9 @@ enum {
     TOKEN_SPARE_MS = 60 * 1000, /* it is sent, and the cluster asks about it */
 };
 
+static const struct aws_service eks_service = {
+    .name = "eks", .variable = "EKS", .answers_in_json = true};
+
 struct entry {
     struct entry *next;
     struct eks *owner;
@@ -198,7 +201,7 @@ static enum error_code write_describe_cluster(void *context, struct aws_call_req
                                               struct error *error) {
     const struct entry *entry = context;
     (void)error;
-    request->service = AWS_EKS;
+    request->service = &eks_service;
     request->region = entry->name.region;
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;

@@ -167,7 +167,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     const struct question *q = context;
     const struct aws_parameter parameters[] = {{"maxitems", "100"}, {"marker", q->marker}};
     (void)error;
-    request->service = AWS_ROUTE53;
+    request->service = &aws_route53;
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     if (q->asked != NULL) {

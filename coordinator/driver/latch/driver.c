@@ -79,7 +79,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
                                      struct error *error) {
     struct operation *op = context;
     (void)error;
-    request->service = AWS_S3;
+    request->service = &aws_s3;
     request->region = op->region;
     request->bucket = op->target.zone;
     request->bucket_host = op->target.fence_name;

@@ -304,7 +304,8 @@ enum error_code route53_create(const struct route53_options *options, struct dri
                                struct error *error) {
     const struct aws_partition *partition = aws_session_partition(options->aws);
     char endpoint[AWS_URL_SIZE];
-    enum error_code code = aws_service_url(AWS_ROUTE53, partition->route53_region, endpoint, error);
+    enum error_code code =
+        aws_service_url(&aws_route53, partition->route53_region, endpoint, error);
     if (code != ERROR_OK) {
         return code;
     }

@@ -255,7 +255,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     if (now >= deadline_ms) {
         return error_set(error, ERROR_TIMEOUT, "the deadline passed while waiting for credentials");
     }
-    request->service = AWS_ROUTE53;
+    request->service = &aws_route53;
     buffer_append_text(path, ROUTE53_API_VERSION "/");
     if (call->kind == CALL_SEND) {
         buffer_append_format(path, "hostedzone/%s/rrset/", route53_zone_id(&call->target));

@@ -175,7 +175,7 @@ TEST(test_a_refusal_makes_no_other_client_wait_for_sts, set_up, tear_down) {
 static enum error_code write_effect(void *context, struct aws_call_request *request,
                                     struct error *error) {
     (void)context, (void)error;
-    request->service = AWS_ROUTE53;
+    request->service = &aws_route53;
     request->method = "POST";
     request->timeout_ms = 5000;
     request->connect_timeout_ms = 5000;

@@ -46,7 +46,7 @@ void aws_client_close(struct aws_client *client, void (*on_closed)(void *context
 
 /* The texts that it points to must stay valid until the call has ended. */
 struct aws_call_request {
-    enum aws_service service;
+    const struct aws_service *service;
     const char *region;               /* not needed for Route 53 */
     const char *bucket, *bucket_host; /* only for S3; a NULL host is derived from the region */
     const char *method;               /* "GET" unless it is changed */

@@ -10,25 +10,14 @@
 
 #define AWS_URL_SIZE 512
 
-enum aws_service {
-    AWS_ROUTE53,
-    AWS_S3,
-    AWS_STS,
-    AWS_CLOUDWATCH,
-    AWS_AUTO_SCALING,
-    AWS_APPLICATION_AUTO_SCALING,
-    AWS_ECS,
-    AWS_EKS,
-    AWS_SERVICE_COUNT
-};
-
-struct aws_service_facts {
+/* The caller of a service describes it. Only services with special addresses are described here. */
+struct aws_service {
     const char *name;     /* in its host name and in signatures */
     const char *variable; /* AWS_ENDPOINT_URL_<variable> replaces its address */
     bool answers_in_json; /* the others answer in XML */
 };
 
-extern const struct aws_service_facts aws_services[AWS_SERVICE_COUNT];
+extern const struct aws_service aws_route53, aws_s3;
 
 /* Returns the first that is set of AWS_ENDPOINT_URL_<suffix>, AWS_ENDPOINT_URL and `otherwise`.
  * Like the URLs of the functions below, the result has no slash at its end. */
@@ -36,7 +25,7 @@ enum error_code aws_endpoint_find(const char *suffix, const char *otherwise,
                                   char ret_url[AWS_URL_SIZE], struct error *error);
 
 /* Route 53 has one address for all regions of a partition. */
-enum error_code aws_service_url(enum aws_service service, const char *region,
+enum error_code aws_service_url(const struct aws_service *service, const char *region,
                                 char ret_url[AWS_URL_SIZE], struct error *error);
 
 /* Returns the address of S3 if the environment names one, and "" otherwise. Such an address takes
