@@ -69,7 +69,7 @@ enum error_code aws_custom_s3_url(char ret_url[AWS_URL_SIZE], struct error *erro
 /* No certificate of S3 covers a bucket name with dots, so such a name goes into the path. */
 enum error_code aws_append_s3_url(struct buffer *url, const char *region, const char *bucket,
                                   const char *host, const char *path, struct error *error) {
-    char base[AWS_URL_SIZE];
+    char base[AWS_URL_SIZE] = "";
     enum error_code code = aws_custom_s3_url(base, error);
     if (code != ERROR_OK) {
         return code;

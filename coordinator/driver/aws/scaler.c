@@ -286,18 +286,26 @@ static bool prepare_change(struct operation *op) {
     return true;
 }
 
-static void send_next_request(struct operation *op) {
+/* Returns false if no question is left. */
+static bool prepare_question(struct operation *op) {
     const struct buffer *body = &op->request.body;
-    buffer_clear(&op->request.body);
     for (; !is_changing(op); op->question++) {
         op->scaler.kind->ask(&op->place, op->aim, &op->reading, op->question, &op->request);
         if (body->size_bytes > 0 || body->failed) {
-            break;
+            return true;
         }
     }
-    if (!is_changing(op) || prepare_change(op)) {
-        aws_call(op->scaler.aws, op->place.role, op->place.external_id, write_request, on_reply,
-                 op);
+    return false;
+}
+
+static void send_request(struct operation *op) {
+    aws_call(op->scaler.aws, op->place.role, op->place.external_id, write_request, on_reply, op);
+}
+
+static void send_next_request(struct operation *op) {
+    buffer_clear(&op->request.body);
+    if (prepare_question(op) || prepare_change(op)) {
+        send_request(op);
     }
 }
 
@@ -318,7 +326,9 @@ static struct operation *begin(struct driver *driver, const struct driver_target
     op->context = context;
     (void)aws_settings_read(target->settings, target->region, &op->place, &op->early);
     buffer_init(&op->request.body, BODY_MAX);
-    send_next_request(op);
+    bool has_question = prepare_question(op);
+    assert(has_question);
+    send_request(op);
     return op;
 }
 
