@@ -1,6 +1,8 @@
 #include "base/text.h"
 
+#include <assert.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +16,16 @@ bool text_copy(char *to, size_t to_size, const char *text) {
     }
     memcpy(to, text, length + 1);
     return true;
+}
+
+bool text_append(char *to, size_t to_size, const char *format, ...) {
+    size_t used = strnlen(to, to_size);
+    assert(used < to_size); /* `to` already holds a string */
+    va_list arguments;
+    va_start(arguments, format);
+    int length = vsnprintf(to + used, to_size - used, format, arguments);
+    va_end(arguments);
+    return length >= 0 && (size_t)length < to_size - used;
 }
 
 bool text_equal(const char *a, const char *b) {

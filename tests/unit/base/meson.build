@@ -1,5 +1,6 @@
 foreach name : [
   'advice',
+  'backoff',
   'buffer',
   'clock',
   'entropy',
@@ -7,6 +8,7 @@ foreach name : [
   'file',
   'guess',
   'host',
+  'json',
   'log',
   'log_queue',
   'saved_text',

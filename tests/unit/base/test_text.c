@@ -13,6 +13,18 @@ TEST(test_copy) {
     assert_true(TEXT_COPY(to, ""));
 }
 
+TEST(test_append) {
+    char to[6] = "";
+    assert_true(TEXT_APPEND(to, "%d", 12));
+    assert_true(TEXT_APPEND(to, "%s", "345"));
+    assert_string_equal(to, "12345");
+    assert_false(TEXT_APPEND(to, "6"));
+    assert_string_equal(to, "12345");
+    to[2] = '\0';
+    assert_false(TEXT_APPEND(to, "abcd"));
+    assert_string_equal(to, "12abc");
+}
+
 TEST(test_equal_and_starts_with) {
     assert_true(text_equal("", ""));
     assert_false(text_equal("a", "A"));

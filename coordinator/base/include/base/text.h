@@ -13,6 +13,12 @@
 bool text_copy(char *to, size_t to_size, const char *text);
 #define TEXT_COPY(array, text) text_copy((array), sizeof(array), (text))
 
+/* Appends formatted text to the string in `to`, an array of to_size bytes. If the result doesn't
+ * fit, it is cut as snprintf cuts it, and the function returns false. */
+__attribute__((format(printf, 3, 4))) bool text_append(char *to, size_t to_size, const char *format,
+                                                       ...);
+#define TEXT_APPEND(array, ...) text_append((array), sizeof(array), __VA_ARGS__)
+
 bool text_equal(const char *a, const char *b);
 bool text_starts_with(const char *text, const char *prefix);
 
