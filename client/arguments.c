@@ -10,16 +10,16 @@
 #include "option_table.h"
 
 #define OPTION_NAME_SIZE 32
-#define OPTION_NAMES_MAX 64
 
 /* Finds an option as getopt does: by its whole name, or by a unique beginning. *ret_count: how many
  * options begin that way. */
-static const struct argp_option *find_option(const char *name, size_t length, uint32_t *ret_count) {
-    const struct argp_option *found = NULL;
+static const struct client_option *find_option(const char *name, size_t length,
+                                               uint32_t *ret_count) {
+    const struct client_option *found = NULL;
     *ret_count = 0;
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
-        if (option->name == NULL || strncmp(option->name, name, length) != 0) {
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
+        if (strncmp(option->name, name, length) != 0) {
             continue;
         }
         found = option;
@@ -36,13 +36,13 @@ static const struct argp_option *find_option(const char *name, size_t length, ui
  * complains. */
 static bool complain_of_option(const char *typed, size_t length,
                                const struct client_command *command) {
-    char names[OPTION_NAMES_MAX][OPTION_NAME_SIZE];
-    const char *known[OPTION_NAMES_MAX];
+    char names[OPTION_COUNT][OPTION_NAME_SIZE];
+    const char *known[OPTION_COUNT];
     char wrong[OPTION_NAME_SIZE];
     char words[GUESS_SIZE];
     uint32_t count = 0;
-    for (uint32_t o = 0; o < client_option_count && count < OPTION_NAMES_MAX; o++) {
-        if (client_takes(command, &client_options[o])) {
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        if (command == NULL || client_takes(command, &client_options[o])) {
             (void)snprintf(names[count], OPTION_NAME_SIZE, "--%s", client_options[o].name);
             known[count] = names[count];
             count++;
@@ -77,7 +77,7 @@ static void join_wait(int *argc, char **argv, int at, char *joined, size_t size)
 static bool means_full_output(const struct client_command *command, char *const *argv) {
     const char *next = argv[1] == NULL ? "" : argv[1];
     return text_equal(argv[0], "--output") && command != NULL &&
-           (command->options & OPTION_FULL_OUTPUT) != 0 && !text_equal(next, "table") &&
+           client_lists(command, OPTION_FULL_OUTPUT) && !text_equal(next, "table") &&
            !text_equal(next, "json") && !text_equal(next, "yaml");
 }
 
@@ -111,12 +111,12 @@ bool arguments_prepare(int *argc, char **argv) {
             argv[i] = (char *)"--full-output";
         } else if (text_starts_with(argv[i], "--")) {
             size_t length = strcspn(argv[i], "=");
-            const struct argp_option *option = find_option(argv[i] + 2, length - 2, &count);
+            const struct client_option *option = find_option(argv[i] + 2, length - 2, &count);
             unknown = unknown == NULL && count == 0 ? argv[i] : unknown;
             if (text_equal(argv[i], "--wait")) {
                 join_wait(argc, argv, i, joined, sizeof joined);
-            } else if (count == 1 && option->arg != NULL && argv[i][length] == '\0' &&
-                       (option->flags & OPTION_ARG_OPTIONAL) == 0) {
+            } else if (count == 1 && option->value != NULL && argv[i][length] == '\0' &&
+                       !option->value_is_optional) {
                 i++; /* its value, whatever that looks like */
             }
         } else if (text_equal(argv[i], "-o")) {
@@ -125,8 +125,7 @@ bool arguments_prepare(int *argc, char **argv) {
             if (!complain_of_lookalike(argv[i])) {
                 return false;
             }
-            size_t used = strlen(words);
-            (void)snprintf(words + used, sizeof words - used, "%s%s", used > 0 ? " " : "", argv[i]);
+            (void)TEXT_APPEND(words, "%s%s", words[0] == '\0' ? "" : " ", argv[i]);
             const struct client_command *longer = client_find_command(words);
             command = longer != NULL ? longer : command;
         }

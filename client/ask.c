@@ -76,8 +76,10 @@ static int complain_of_command(const struct connection *connection, const struct
     return status;
 }
 
-int ask_for(const struct options *options, Noctua__Request *request, bool stale,
-            Noctua__Reply **ret_reply) {
+/* One request on a connection of its own. Returns the exit code. Without an answer, *ret_reply is
+ * NULL and the reason has been printed. */
+static int call_once(const struct options *options, Noctua__Request *request, bool is_command,
+                     bool stale, Noctua__Reply **ret_reply) {
     int status = EXIT_INTERNAL;
     struct connection *connection = ask_connect(options, &status);
     struct error error = {ERROR_OK, ""};
@@ -85,13 +87,18 @@ int ask_for(const struct options *options, Noctua__Request *request, bool stale,
     if (connection == NULL) {
         return status;
     }
-    if (connection_call(connection, request, false, stale, ret_reply, &error) != ERROR_OK) {
-        status = complain(&error);
+    if (connection_call(connection, request, is_command, stale, ret_reply, &error) != ERROR_OK) {
+        status = is_command ? complain_of_command(connection, &error) : complain(&error);
     } else {
         status = (int)(*ret_reply)->exit_code;
     }
     connection_destroy(connection);
     return status;
+}
+
+int ask_for(const struct options *options, Noctua__Request *request, bool stale,
+            Noctua__Reply **ret_reply) {
+    return call_once(options, request, false, stale, ret_reply);
 }
 
 int ask_query(const struct options *options, const char *what, const char *service, bool stale,
@@ -140,35 +147,22 @@ int ask_command(const struct options *options, struct connection *connection,
 }
 
 int ask_once(const struct options *options, Noctua__Request *request) {
-    int status = EXIT_INTERNAL;
-    struct connection *connection = ask_connect(options, &status);
-    if (connection != NULL) {
-        status = ask_command(options, connection, request, NULL, NULL);
-        connection_destroy(connection);
-    }
-    return status;
+    return ask_reworded(options, request, NULL);
 }
 
 int ask_reworded(const struct options *options, Noctua__Request *request,
                  bool (*reword)(const Noctua__Reply *reply, char *words, size_t size)) {
-    int status = EXIT_INTERNAL;
-    struct connection *connection = ask_connect(options, &status);
     Noctua__Reply *reply = NULL;
-    struct error error = {ERROR_OK, ""};
-    if (connection == NULL) {
-        return status;
-    }
-    if (connection_call(connection, request, true, false, &reply, &error) != ERROR_OK) {
-        status = complain_of_command(connection, &error);
-    } else {
+    int status = call_once(options, request, true, false, &reply);
+    if (reply != NULL) {
         char words[REWORDED_SIZE];
         Noctua__Reply shown = *reply;
-        shown.message = reword(reply, words, sizeof words) ? words : reply->message;
+        if (reword != NULL && reword(reply, words, sizeof words)) {
+            shown.message = words;
+        }
         show(options, &shown, NULL);
-        status = (int)reply->exit_code;
         noctua__reply__free_unpacked(reply, NULL);
     }
-    connection_destroy(connection);
     return status;
 }
 

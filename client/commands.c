@@ -1,3 +1,5 @@
+/* The table of noctuactl's commands, and the commands that are a single request to the group. The
+ * longer commands have their own files, which commands.h lists. */
 #include "commands.h"
 
 #include <errno.h>
@@ -10,7 +12,8 @@
 #include "base/text.h"
 #include "views.h"
 
-#define LATCH_WITHIN_MS 30000 /* S3 and Route 53 are asked a few questions, one after the other */
+#define LATCH_WITHIN_MS 30000   /* S3 and Route 53 are asked a few questions, one after the other */
+#define ANSWERS_WITHIN_MS 25000 /* a mail server takes its time */
 
 static const char *first(const struct options *options) {
     return options->argument_count > 0 ? options->arguments[0] : NULL;
@@ -272,112 +275,153 @@ static int run_resume_automation(const struct options *options) {
     return ask_once(options, &request);
 }
 
-#define MOVE_OPTIONS                                                                               \
-    (OPTION_TO | OPTION_REASON | OPTION_SKIP | OPTION_YES | OPTION_WAIT | OPTION_PLAN_HASH |       \
-     OPTION_DRY_RUN)
-#define OVERRIDE_OPTIONS (OPTION_FOR | OPTION_REASON | OPTION_ALL)
+static const struct column answer_columns[] = {
+    {"RECEIVER", "receiver", as_text},
+    {"KIND", "kind", as_text},
+    {"RESULT", "result", as_text},
+    {"ANSWER", "answer", as_text},
+    {0},
+};
+
+static void view_answers(const json_t *document, FILE *out) {
+    table_show(table_of(answer_columns, document, "receivers"), out);
+}
+
+static int run_notify(const struct options *options) {
+    Noctua__NotifyRequest wanted = NOCTUA__NOTIFY_REQUEST__INIT;
+    Noctua__Request request = NOCTUA__REQUEST__INIT;
+    struct options patient = *options;
+    if (!options->test) {
+        (void)fprintf(stderr, "noctuactl: moves are told by themselves. To send a test message to "
+                              "each receiver, add --test\n");
+        return EXIT_USAGE;
+    }
+    if (patient.timeout_ms < ANSWERS_WITHIN_MS) {
+        patient.timeout_ms = ANSWERS_WITHIN_MS;
+    }
+    wanted.service = (char *)(options->argument_count > 0 ? options->arguments[0] : "");
+    request.body_case = NOCTUA__REQUEST__BODY_NOTIFY;
+    request.notify = &wanted;
+    return ask_shown(&patient, &request, view_answers);
+}
+
+/* A command's list of its own options (options.def). */
+#define TAKES(...) ((const enum option_id[]){__VA_ARGS__, OPTION_LIST_END})
+/* The options of every command that begins a move, and those of a move that has a single plan. */
+#define MOVE_OPTIONS OPTION_REASON, OPTION_SKIP, OPTION_YES, OPTION_WAIT, OPTION_DRY_RUN
+#define PLAN_OPTIONS MOVE_OPTIONS, OPTION_PLAN_HASH
+#define AUTHORITY_OPTIONS OPTION_DIRECTORY, OPTION_DAYS, OPTION_FORCE
 
 const struct client_command client_commands[] = {
-    {"status", "[SERVICE]", 0, 1, OPTION_WATCH | OPTION_WAIT | OPTION_CHECK,
+    {"status", "[SERVICE]", 0, 1, TAKES(OPTION_WATCH, OPTION_WAIT, OPTION_CHECK),
      "who serves, who leads, what would happen now", run_status},
-    {"explain", "SERVICE", 1, 1, OPTION_EPOCH, "why a service moved, or why not: every gate",
+    {"explain", "SERVICE", 1, 1, TAKES(OPTION_EPOCH), "why a service moved, or why not: every gate",
      run_explain},
-    {"watch", "[SERVICE]", 0, 1, OPTION_WAIT, "events as they happen", ask_watch},
-    {"history", "[SERVICE]", 0, 1, OPTION_EPOCH | OPTION_EVENTS,
+    {"watch", "[SERVICE]", 0, 1, TAKES(OPTION_WAIT), "events as they happen", ask_watch},
+    {"history", "[SERVICE]", 0, 1, TAKES(OPTION_EPOCH, OPTION_LIMIT),
      "past moves, and the events of one move", run_history},
-    {"nodes", "", 0, 0, 0, "the group's nodes, and how far each is behind", run_nodes},
-    {"nodes add", "NODE", 1, 1, OPTION_REASON, "add a node; it gets a vote once it has caught up",
-     run_nodes_add},
-    {"nodes remove", "NODE", 1, 1, OPTION_REASON | OPTION_YES, "remove a node from the group",
+    {"nodes", "", 0, 0, NULL, "the group's nodes, and how far each is behind", run_nodes},
+    {"nodes add", "NODE", 1, 1, TAKES(OPTION_REASON),
+     "add a node; it gets a vote once it has caught up", run_nodes_add},
+    {"nodes remove", "NODE", 1, 1, TAKES(OPTION_REASON, OPTION_YES), "remove a node from the group",
      run_nodes_remove},
-    {"nodes replace", "OLD NEW", 2, 2, OPTION_REASON | OPTION_WAIT,
+    {"nodes replace", "OLD NEW", 2, 2, TAKES(OPTION_REASON, OPTION_WAIT),
      "add NEW, and remove OLD once NEW has a vote", run_nodes_replace},
-    {"ready", "SERVICE", 1, 1, OPTION_TO, "rehearses a failover (exit 3: it would not work)",
+    {"ready", "SERVICE", 1, 1, TAKES(OPTION_TO), "rehearses a failover (exit 3: it would not work)",
      run_ready},
-    {"plan", "SERVICE", 1, 1, OPTION_TO | OPTION_SKIP | OPTION_DEAD | OPTION_SHELL,
+    {"plan", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_SKIP, OPTION_DEAD, OPTION_SHELL),
      "what a failover would do now, and the plan's hash", run_plan},
-    {"failover", "SERVICE", 1, 1, MOVE_OPTIONS | OPTION_DEAD,
+    {"failover", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO, OPTION_DEAD),
      "move a service out of its region now", run_failover},
-    {"switchover", "SERVICE", 1, 1, MOVE_OPTIONS, "move a service while both regions are well",
-     run_switchover},
-    {"evacuate", "REGION", 1, 1, MOVE_OPTIONS & ~OPTION_PLAN_HASH,
+    {"switchover", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO),
+     "move a service while both regions are well", run_switchover},
+    {"evacuate", "REGION", 1, 1, TAKES(MOVE_OPTIONS, OPTION_TO),
      "move every service out of a region, then set its maintenance", run_evacuate},
-    {"capacity", "SERVICE", 1, 1, OPTION_STANDBY | MOVE_OPTIONS,
+    {"capacity", "SERVICE", 1, 1, TAKES(OPTION_STANDBY, PLAN_OPTIONS, OPTION_TO),
      "what runs in each region, and what a move needs", run_capacity},
     {"run", "SERVICE [RUNBOOK]", 1, 2,
-     OPTION_REASON | OPTION_YES | OPTION_WAIT | OPTION_DRY_RUN | OPTION_SET,
+     TAKES(OPTION_REASON, OPTION_YES, OPTION_WAIT, OPTION_DRY_RUN, OPTION_SET),
      "start a runbook, or list the service's runbooks", run_run},
-    {"runs", "[NUMBER]", 0, 1, OPTION_FULL_OUTPUT | OPTION_STEP,
+    {"runs", "[NUMBER]", 0, 1, TAKES(OPTION_FULL_OUTPUT, OPTION_STEP),
      "runs of runbooks: the open ones and the last", run_runs},
-    {"runs approve", "NUMBER", 1, 1, OPTION_REASON | OPTION_STEP, "approve what a run asks",
+    {"runs approve", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP), "approve what a run asks",
      run_runs_approve},
-    {"runs retry", "NUMBER", 1, 1, OPTION_REASON | OPTION_STEP | OPTION_DEAD,
+    {"runs retry", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP, OPTION_DEAD),
      "try a run's failed step again", run_runs_retry},
-    {"runs skip", "NUMBER", 1, 1, OPTION_REASON | OPTION_STEP | OPTION_DEAD,
+    {"runs skip", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP, OPTION_DEAD),
      "go on with a run's next step", run_runs_skip},
-    {"runs abort", "NUMBER", 1, 1, OPTION_REASON | OPTION_STEP, "end a run", run_runs_abort},
-    {"report", "[SERVICE]", 0, 1, OPTION_REPORT,
+    {"runs abort", "NUMBER", 1, 1, TAKES(OPTION_REASON, OPTION_STEP), "end a run", run_runs_abort},
+    {"report", "[SERVICE]", 0, 1, TAKES(OPTION_SINCE, OPTION_MOVE),
      "outages against RTO and RPO, backups, drills and runbooks", run_report},
-    {"adopt", "SERVICE", 1, 1, MOVE_OPTIONS, "take control of a service: add fences, move nothing",
-     run_adopt},
-    {"veto", "[SERVICE]", 0, 1, OVERRIDE_OPTIONS, "let no move begin", run_veto},
-    {"unveto", "[SERVICE]", 0, 1, OPTION_REASON | OPTION_ALL, "end a veto", run_unveto},
-    {"pause", "[SERVICE]", 0, 1, OVERRIDE_OPTIONS,
+    {"adopt", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO),
+     "take control of a service: add fences, move nothing", run_adopt},
+    {"veto", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL), "let no move begin",
+     run_veto},
+    {"unveto", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a veto", run_unveto},
+    {"pause", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL),
      "let no move begin; an open move starts no new step", run_pause},
-    {"resume", "[SERVICE]", 0, 1, OPTION_REASON | OPTION_ALL, "end a pause", run_resume},
-    {"maintenance", "REGION [SERVICE]", 1, 2, OPTION_FOR | OPTION_REASON,
+    {"resume", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a pause", run_resume},
+    {"maintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_FOR, OPTION_REASON),
      "ignore a region's failures; move nothing there", run_maintenance},
-    {"unmaintenance", "REGION [SERVICE]", 1, 2, OPTION_REASON, "end a region's maintenance",
+    {"unmaintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_REASON), "end a region's maintenance",
      run_unmaintenance},
-    {"approve", "SERVICE", 1, 1, OPTION_TO | OPTION_EPOCH | OPTION_REASON,
+    {"approve", "SERVICE", 1, 1, TAKES(OPTION_TO, OPTION_EPOCH, OPTION_REASON),
      "approve the move or the undo that mode advise proposes", run_approve},
-    {"reject", "SERVICE", 1, 1, OPTION_REASON, "reject the move that mode advise proposes",
+    {"reject", "SERVICE", 1, 1, TAKES(OPTION_REASON), "reject the move that mode advise proposes",
      run_reject},
-    {"cancel", "SERVICE", 1, 1, OPTION_EPOCH | OPTION_REASON, "stop the open move between steps",
-     run_cancel},
-    {"repair", "SERVICE", 1, 1, MOVE_OPTIONS & ~OPTION_TO,
-     "write the active region's records again", run_repair},
-    {"dns prepare", "SERVICE", 1, 1, OPTION_REASON,
+    {"cancel", "SERVICE", 1, 1, TAKES(OPTION_EPOCH, OPTION_REASON),
+     "stop the open move between steps", run_cancel},
+    {"repair", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS), "write the active region's records again",
+     run_repair},
+    {"dns prepare", "SERVICE", 1, 1, TAKES(OPTION_REASON),
      "let a service's traffic move without Route 53's control plane; repeat until it says prepared",
      run_dns_prepare},
-    {"mongo readmit", "SERVICE HOST:PORT", 2, 2, MOVE_OPTIONS & ~OPTION_TO,
+    {"mongo readmit", "SERVICE HOST:PORT", 2, 2, TAKES(PLAN_OPTIONS),
      "give a left-out member its vote back", run_mongo_readmit},
-    {"release", "[SERVICE]", 0, 1,
-     OPTION_STEP | OPTION_EPOCH | OPTION_SERVICE | (MOVE_OPTIONS & ~OPTION_TO),
+    {"release", "[SERVICE]", 0, 1, TAKES(OPTION_STEP, OPTION_EPOCH, OPTION_SERVICE, PLAN_OPTIONS),
      "give up a stuck step, or stop managing a service", run_release},
-    {"resume-automation", "", 0, 0, OPTION_REASON,
+    {"resume-automation", "", 0, 0, TAKES(OPTION_REASON),
      "turn automation on after nodes' states differed", run_resume_automation},
-    {"transfer-leader", "[NODE]", 0, 1, OPTION_REASON,
+    {"transfer-leader", "[NODE]", 0, 1, TAKES(OPTION_REASON),
      "make another node the leader (the most up-to-date)", run_transfer_leader},
-    {"notify", "[SERVICE]", 0, 1, OPTION_TEST,
+    {"notify", "[SERVICE]", 0, 1, TAKES(OPTION_TEST),
      "send a test message to everybody who is told of moves", run_notify},
-    {"spec validate", "FILE|DIR", 1, 1, 0, "check a spec, offline", run_spec_validate},
-    {"spec needs", "FILE|DIR", 1, 1, 0,
+    {"spec validate", "FILE|DIR", 1, 1, NULL, "check a spec, offline", run_spec_validate},
+    {"spec needs", "FILE|DIR", 1, 1, NULL,
      "the rights, secrets and hosts that every node needs for a spec, offline", run_spec_needs},
-    {"spec apply", "FILE|DIR", 1, 1, OPTION_EXPECTED | OPTION_REASON | OPTION_DRY_RUN,
+    {"spec apply", "FILE|DIR", 1, 1, TAKES(OPTION_EXPECTED, OPTION_REASON, OPTION_DRY_RUN),
      "check a spec and apply it to the group", run_spec_apply},
-    {"spec get", "", 0, 0, OPTION_REVISION, "the group's spec, as it was applied", run_spec_get},
-    {"spec diff", "FILE|DIR", 1, 1, OPTION_AGAINST | OPTION_REVISION,
+    {"spec get", "", 0, 0, TAKES(OPTION_REVISION), "the group's spec, as it was applied",
+     run_spec_get},
+    {"spec diff", "FILE|DIR", 1, 1, TAKES(OPTION_AGAINST, OPTION_REVISION),
      "what FILE would change in the group's spec", run_spec_diff},
-    {"spec history", "", 0, 0, 0, "the applied specs: when, by whom, why", run_spec_history},
-    {"spec rollback", "", 0, 0, OPTION_REVISION | OPTION_REASON | OPTION_YES | OPTION_DRY_RUN,
+    {"spec history", "", 0, 0, NULL, "the applied specs: when, by whom, why", run_spec_history},
+    {"spec rollback", "", 0, 0, TAKES(OPTION_REVISION, OPTION_REASON, OPTION_YES, OPTION_DRY_RUN),
      "apply the previous spec (or --revision) again", run_spec_rollback},
-    {"spec schema", "", 0, 0, 0, "a JSON Schema for specs, for editors and CI", run_spec_schema},
-    {"pki init", "CLUSTER", 1, 1, OPTION_DIRECTORY | OPTION_DAYS | OPTION_FORCE | OPTION_PKI_ANY,
+    {"spec schema", "", 0, 0, NULL, "a JSON Schema for specs, for editors and CI", run_spec_schema},
+    {"pki init", "CLUSTER", 1, 1, TAKES(AUTHORITY_OPTIONS, OPTION_IGNORE_OTHER_PKI),
      "make a certificate authority", run_pki_init},
-    {"pki issue", "node|user NAME", 2, 2, OPTION_PKI, "issue a certificate", run_pki_issue},
-    {"pki revoke", "SERIAL|FILE", 1, 1, OPTION_DIRECTORY | OPTION_FORCE | OPTION_PKI_ANY,
+    {"pki issue", "node|user NAME", 2, 2,
+     TAKES(AUTHORITY_OPTIONS, OPTION_CLUSTER, OPTION_ROLE, OPTION_OWNER, OPTION_OUT, OPTION_NAME),
+     "issue a certificate", run_pki_issue},
+    {"pki revoke", "SERIAL|FILE", 1, 1,
+     TAKES(OPTION_DIRECTORY, OPTION_FORCE, OPTION_IGNORE_OTHER_PKI),
      "revoke a certificate, and write crl.pem", run_pki_revoke},
-    {"pki crl", "", 0, 0, OPTION_DIRECTORY | OPTION_DAYS | OPTION_FORCE,
-     "write crl.pem again, with a new expiry date", run_pki_crl},
-    {"completion", "bash|zsh", 1, 3, 0, "for the shell: source <(noctuactl completion bash)",
+    {"pki crl", "", 0, 0, TAKES(AUTHORITY_OPTIONS), "write crl.pem again, with a new expiry date",
+     run_pki_crl},
+    {"completion", "bash|zsh", 1, 3, NULL, "for the shell: source <(noctuactl completion bash)",
      run_completion},
-    {"reference", "man|markdown|configuration", 1, 1, 0,
+    {"reference", "man|markdown|configuration", 1, 1, NULL,
      "the manual, from the same tables as this help", run_reference},
-    {"version", "", 0, 0, 0, "the version of this program and of the group", run_version},
-    {"help", "[COMMAND]", 0, 2, 0, "what a command does and takes", run_help},
+    {"version", "", 0, 0, NULL, "the version of this program and of the group", run_version},
+    {"help", "[COMMAND]", 0, 2, NULL, "what a command does and takes", run_help},
 };
 const uint32_t client_command_count = ARRAY_LENGTH(client_commands);
+
+const char client_exit_statuses[] =
+    "0 done, 1 internal error, 2 usage or spec error, 3 refused by a gate or too late, "
+    "4 no quorum or unreachable, 5 the wait ended and it still runs, 6 stopped and needs an "
+    "operator, 7 vetoed or cancelled, 8 the plan changed, 9 not authorised, 10 differences.";
 
 const struct client_command *client_find_command(const char *words) {
     for (uint32_t i = 0; i < client_command_count; i++) {

@@ -8,6 +8,7 @@
 #include "base/buffer.h"
 #include "base/guess.h"
 #include "connection.h"
+#include "option_table.h"
 #include "render.h"
 
 #define ARGUMENT_MAX 4
@@ -35,7 +36,7 @@ struct options {
     uint64_t timeout_ms;
 
     const char *against;
-    const char *to, *reason, *plan_hash, *step, *service, *directory, *cluster, *role, *out, *kind;
+    const char *to, *reason, *plan_hash, *step, *service, *directory, *cluster, *role, *out;
     char *skip[SKIP_MAX];
     char *dead[DEAD_MAX]; /* --declare-dead: regions, and members as host:port */
     uint32_t dead_count;
@@ -55,8 +56,8 @@ struct options {
     bool has_expected;
     bool markdown; /* in place of tables */
     uint32_t days, limit;
-    bool yes, wait, watch, force, dry_run, events, all, standby, test, check;
-    bool shell;
+    bool yes, wait, watch, force, dry_run, all, standby, test, check;
+    bool shell, help, version;
     uint64_t wait_ms; /* 0: until the end */
 
     const char *arguments[ARGUMENT_MAX];
@@ -67,43 +68,11 @@ struct options {
     json_t *more_keys;   /* from earlier requests, for the last one's document; may be NULL */
 };
 
-#define OPTION_TO (1u << 0)
-#define OPTION_REASON (1u << 1)
-#define OPTION_SKIP (1u << 2)
-#define OPTION_FOR (1u << 3)
-#define OPTION_YES (1u << 4)
-#define OPTION_WAIT (1u << 5)
-#define OPTION_PLAN_HASH (1u << 6)
-#define OPTION_EPOCH (1u << 7)
-#define OPTION_STEP (1u << 8)
-#define OPTION_EVENTS (1u << 10)
-#define OPTION_EXPECTED (1u << 11)
-#define OPTION_DRY_RUN (1u << 12)
-#define OPTION_ALL (1u << 13)
-#define OPTION_AGAINST (1u << 14)
-#define OPTION_REVISION (1u << 15)
-#define OPTION_WATCH (1u << 16)
-#define OPTION_SERVICE (1u << 17)
-#define OPTION_DEAD (1u << 18)
-#define OPTION_DIRECTORY (1u << 19)
-#define OPTION_DAYS (1u << 20)
-#define OPTION_FORCE (1u << 21)
-#define OPTION_STANDBY (1u << 23)
-#define OPTION_TEST (1u << 24)
-#define OPTION_REPORT (1u << 26) /* --since, --move, -o markdown */
-#define OPTION_SET (1u << 28)
-#define OPTION_FULL_OUTPUT (1u << 29)
-#define OPTION_SHELL (1u << 27)
-#define OPTION_CHECK (1u << 30)
-#define OPTION_ISSUE (1u << 9) /* what a certificate says, and where it goes */
-#define OPTION_PKI (OPTION_DIRECTORY | OPTION_DAYS | OPTION_FORCE | OPTION_ISSUE)
-#define OPTION_PKI_ANY (1u << 22) /* ignores those of OPTION_PKI that it doesn't take */
-
 struct client_command {
     const char *words;     /* "spec apply" */
     const char *arguments; /* "SERVICE" for help; one word an argument, [X] may be left out */
     uint32_t least, most;  /* arguments */
-    uint32_t options;      /* OPTION_ bits that it takes */
+    const enum option_id *options; /* its own options, up to OPTION_LIST_END; NULL if it has none */
     const char *summary;
     int (*run)(const struct options *options);
 };
@@ -111,6 +80,8 @@ struct client_command {
 extern const struct client_command client_commands[];
 extern const uint32_t client_command_count;
 const struct client_command *client_find_command(const char *words); /* NULL: there is none */
+/* "0 done, 1 internal error, ..." */
+extern const char client_exit_statuses[];
 /* "there is no command 'spec aply'; did you mean 'spec apply'?" */
 const char *client_unknown_command(const char *words, char text[GUESS_SIZE]);
 
@@ -207,9 +178,6 @@ int run_runs_abort(const struct options *options);
 
 /* run_output.c: `runs NUMBER --output`. step: from 1 on; 0: all. */
 int show_output(const struct options *options, uint64_t number, uint32_t step);
-
-/* notify_commands.c */
-int run_notify(const struct options *options);
 
 /* spec_diff.c */
 int run_spec_diff(const struct options *options);

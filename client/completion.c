@@ -121,10 +121,10 @@ static void print_command_case(const char *words, const struct client_command *c
     (void)printf("    '%s') offers='", words);
     print_next_words(words);
     (void)printf("' flags='");
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
-        if (client_takes(command, option) &&
-            (command != NULL || client_option_bit(option->key) == 0)) {
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
+        if (command == NULL ? option->section == SECTION_EVERYWHERE
+                            : client_takes(command, option)) {
             (void)printf(" --%s", option->name);
         }
     }
@@ -169,15 +169,15 @@ static void print_arguments(void) {
 static void print_values(void) {
     (void)printf("# What an option takes. Fails if no value follows $1.\n"
                  "_noctuactl_value() {\n    case $1 in\n");
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
-        if (option->arg != NULL && (option->flags & OPTION_ARG_OPTIONAL) == 0) {
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
+        if (option->value != NULL && !option->value_is_optional) {
             (void)printf("    --%s", option->name);
-            if (option->key < KEY_ENDPOINTS) {
-                (void)printf(" | -%c", option->key);
+            if (option->letter != 0) {
+                (void)printf(" | -%c", option->letter);
             }
             (void)printf(") ");
-            print_offer(option->arg, strlen(option->arg));
+            print_offer(option->value, strlen(option->value));
             (void)printf(" ;;\n");
         }
     }
@@ -295,9 +295,9 @@ static void print_zsh(void) {
     for (uint32_t i = 0; i < client_command_count; i++) {
         print_zsh_meaning("", client_commands[i].words, client_commands[i].summary);
     }
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        if (client_options[o].name != NULL && client_options[o].doc != NULL) {
-            print_zsh_meaning("--", client_options[o].name, client_options[o].doc);
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        if (!client_options[o].is_alias) {
+            print_zsh_meaning("--", client_options[o].name, client_options[o].help);
         }
     }
     (void)printf("    )\n    for row in $rows; do\n"

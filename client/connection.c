@@ -204,11 +204,10 @@ static enum error_code send_next(struct connection *c, const struct call *call,
 static void append_endpoints(const struct lines *lines, bool denied, struct error *error) {
     for (uint32_t i = 0; i < lines->endpoint_count; i++) {
         const struct endpoint *endpoint = &lines->endpoints[i];
-        size_t used = strlen(error->message);
         if ((endpoint->error.code == ERROR_DENIED) == denied) {
-            (void)snprintf(error->message + used, sizeof error->message - used,
-                           "%s%.100s:%u: %.200s", used == 0 ? "" : "; ", endpoint->host,
-                           endpoint->port, endpoint->error.message);
+            (void)TEXT_APPEND(error->message, "%s%.100s:%u: %.200s",
+                              error->message[0] == '\0' ? "" : "; ", endpoint->host, endpoint->port,
+                              endpoint->error.message);
         }
     }
 }
@@ -248,8 +247,8 @@ static enum error_code wait_for_answer(struct connection *c, struct call *call,
 
 /* Asks until a node gives an answer that isn't "not the leader", or all have refused our
  * certificate. alone_ms: how long a node has the request before another one gets it too. */
-static enum error_code ask(struct connection *c, Noctua__Request *request, uint64_t alone_ms,
-                           bool allow_stale, struct error *error) {
+static enum error_code ask_nodes(struct connection *c, Noctua__Request *request, uint64_t alone_ms,
+                                 bool allow_stale, struct error *error) {
     struct call call = {.request = request,
                         .allow_stale = allow_stale,
                         .alone_ms = alone_ms,
@@ -282,7 +281,7 @@ static enum error_code say_hello(struct connection *c, struct error *error) {
     request.version = 1;
     request.body_case = NOCTUA__REQUEST__BODY_HELLO;
     request.hello = &hello;
-    enum error_code code = ask(c, &request, QUESTION_ALONE_MS, true, error);
+    enum error_code code = ask_nodes(c, &request, QUESTION_ALONE_MS, true, error);
     if (code == ERROR_OK && c->reply->exit_code != 0) {
         code = error_set(error, ERROR_DENIED, "%.250s", c->reply->message);
     }
@@ -336,7 +335,7 @@ enum error_code connection_call(struct connection *c, Noctua__Request *request, 
         }
     }
     fill_envelope(c, request, command);
-    enum error_code code = ask(c, request, alone_ms(request, command), allow_stale, error);
+    enum error_code code = ask_nodes(c, request, alone_ms(request, command), allow_stale, error);
     if (code == ERROR_OK) {
         c->newest_index = c->reply->index > c->newest_index ? c->reply->index : c->newest_index;
         if (command && c->reply->exit_code == 0 && !is_dry_run(request)) {
@@ -375,7 +374,7 @@ enum error_code connection_watch(struct connection *c, Noctua__Request *request,
     uint64_t end_ms = timeout_ms == 0 ? UINT64_MAX : now_ms() + timeout_ms;
     for (bool began = false;; began = true) {
         fill_envelope(c, request, false);
-        enum error_code code = ask(c, request, QUESTION_ALONE_MS, true, error);
+        enum error_code code = ask_nodes(c, request, QUESTION_ALONE_MS, true, error);
         struct line *line = nth_line(c, 0);
         bool goes_on = true;
         for (bool has_reply = code == ERROR_OK; has_reply;) {

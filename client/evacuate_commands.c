@@ -59,7 +59,7 @@ static void catch_signals(void) {
 
 /* --- asking and sending --- */
 
-static bool look(struct run *run, int *ret_exit) {
+static bool read_status(struct run *run, int *ret_exit) {
     json_t *status = ask_on(run->connection, "status", "", 0, ret_exit);
     if (status == NULL) {
         return false;
@@ -280,7 +280,7 @@ static int follow(struct run *run) {
     int status = EXIT_INTERNAL;
     for (;;) {
         bool any = false;
-        if (!look(run, &status)) {
+        if (!read_status(run, &status)) {
             return status;
         }
         /* Maintenance ends suspicions of the region and bars the way back to it, so it waits
@@ -323,14 +323,14 @@ static int conclude(const struct run *run) {
 
 static int evacuate(struct run *run) {
     int status = EXIT_INTERNAL;
-    if (!look(run, &status)) {
+    if (!read_status(run, &status)) {
         return status;
     }
     if (!knows_region(run)) {
         return EXIT_USAGE;
     }
     /* Automation may have moved some of them meanwhile. */
-    if (!read_plans(run, &status) || !look(run, &status)) {
+    if (!read_plans(run, &status) || !read_status(run, &status)) {
         return status;
     }
     status = confirm(run);
@@ -355,8 +355,7 @@ int run_evacuate(const struct options *options) {
     char skips[REASON_SIZE] = "";
     own.id = NULL; /* what was begun before shows in the group's status */
     for (uint32_t i = 0; i < options->skip_count; i++) {
-        size_t used = strlen(skips);
-        (void)snprintf(skips + used, sizeof skips - used, "%s ", options->skip[i]);
+        (void)TEXT_APPEND(skips, "%s ", options->skip[i]);
     }
     evacuation_init(&run.evacuation, options->arguments[0]);
     (void)snprintf(run.command, sizeof run.command, "%s",

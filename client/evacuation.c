@@ -60,16 +60,6 @@ static const char *offered_move(const json_t *explained) {
     return NULL;
 }
 
-static void join_lines(const json_t *lines, const char *between, char *text, size_t size) {
-    size_t used = 0;
-    text[0] = '\0';
-    for (size_t i = 0; i < json_array_size(lines) && used < size; i++) {
-        int more = snprintf(text + used, size - used, "%s%s", i == 0 ? "" : between,
-                            line_of(json_array_get(lines, i)));
-        used += more < 0 ? 0 : (size_t)more;
-    }
-}
-
 static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer *answer) {
     const json_t *failing = json_object_get(answer->document, "failing");
     char why[REASON_SIZE];
@@ -95,15 +85,13 @@ static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer
 /* "3 -> 12, 2 -> 6": copies of what is scaled. */
 static void take_capacity(struct evacuee *evacuee, const json_t *plan) {
     const json_t *steps = json_object_get(plan, "steps");
-    size_t used = 0;
     evacuee->capacity[0] = '\0';
-    for (size_t i = 0; i < json_array_size(steps) && used < sizeof evacuee->capacity; i++) {
+    for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *step = json_array_get(steps, i);
         if (text_equal(field_text(step, "kind"), "scale")) {
-            int more =
-                snprintf(evacuee->capacity + used, sizeof evacuee->capacity - used, "%s%s -> %s",
-                         used == 0 ? "" : ", ", field_text(step, "now"), field_text(step, "then"));
-            used += more < 0 ? 0 : (size_t)more;
+            (void)TEXT_APPEND(evacuee->capacity, "%s%s -> %s",
+                              evacuee->capacity[0] == '\0' ? "" : ", ", field_text(step, "now"),
+                              field_text(step, "then"));
         }
     }
 }
@@ -373,16 +361,15 @@ void evacuation_say(const struct evacuation *evacuation, const char *command,
                   "under way, which goes on by itself"},
                  {evacuation_count(evacuation, EVACUEE_WAITS), "not begun"},
                  {evacuation_count(evacuation, EVACUEE_SKIPPED), "skipped"}};
-    int used = snprintf(text, size, "%" PRIu32 " of %" PRIu32 " services have left %s",
-                        evacuation->count - count_there(evacuation), evacuation->count,
-                        evacuation->region);
+    (void)snprintf(text, size, "%" PRIu32 " of %" PRIu32 " services have left %s",
+                   evacuation->count - count_there(evacuation), evacuation->count,
+                   evacuation->region);
     for (size_t i = 0; i < ARRAY_LENGTH(parts); i++) {
         if (parts[i].count > 0) {
-            used += snprintf(text + used, size - (size_t)used, "; %" PRIu32 " %s", parts[i].count,
-                             parts[i].words);
+            (void)text_append(text, size, "; %" PRIu32 " %s", parts[i].count, parts[i].words);
         }
     }
-    (void)snprintf(text + used, size - (size_t)used, ".\nTo go on: %s\n", command);
+    (void)text_append(text, size, ".\nTo go on: %s\n", command);
 }
 
 static json_t *text_or_null(const char *text) {

@@ -31,20 +31,20 @@ static const struct task {
 /* Where an option means something of its own to a command, or to all that begin so. */
 static const struct {
     const char *command;
-    int key;
+    enum option_id option;
     const char *text;
 } meanings[] = {
-    {"status", KEY_WATCH_LETTER, "refresh every 2 s"},
-    {"status", KEY_WAIT, "with --watch: end after this time"},
-    {"watch", KEY_WAIT, "end after this time"},
-    {"nodes replace", KEY_WAIT, "how long to wait for NEW's vote"},
-    {"plan", KEY_SKIP, "plan as if this gate passed (repeatable)"},
-    {"approve", KEY_TO, "approve only a move to this region"},
-    {"adopt", KEY_TO, "the region that serves it now"},
-    {"release", KEY_STEP, "the step to give up"},
-    {"runs ", KEY_STEP, "only if the run is at the step with this number"},
-    {"runs ", KEY_DECLARE_DEAD, "the name of the step's silent node, whose machine is off"},
-    {"runs", KEY_STEP, "with --output: only the step with this number"},
+    {"status", OPTION_WATCH, "refresh every 2 s"},
+    {"status", OPTION_WAIT, "with --watch: end after this time"},
+    {"watch", OPTION_WAIT, "end after this time"},
+    {"nodes replace", OPTION_WAIT, "how long to wait for NEW's vote"},
+    {"plan", OPTION_SKIP, "plan as if this gate passed (repeatable)"},
+    {"approve", OPTION_TO, "approve only a move to this region"},
+    {"adopt", OPTION_TO, "the region that serves it now"},
+    {"release", OPTION_STEP, "the step to give up"},
+    {"runs ", OPTION_STEP, "only if the run is at the step with this number"},
+    {"runs ", OPTION_DEAD, "the name of the step's silent node, whose machine is off"},
+    {"runs", OPTION_STEP, "with --output: only the step with this number"},
 };
 
 static bool stands_for(const char *pattern, const struct client_command *command) {
@@ -92,32 +92,29 @@ static void print_commands(const char *pattern) {
 }
 
 /* The table's text may begin with the commands that it is for ("history: at most N rows"). */
-static const char *meaning_of(const struct argp_option *option,
+static const char *meaning_of(const struct client_option *option,
                               const struct client_command *command) {
-    if (option->doc == NULL) {
-        return "same as the option above";
-    }
     for (size_t i = 0; command != NULL && i < ARRAY_LENGTH(meanings); i++) {
-        if (meanings[i].key == option->key && stands_for(meanings[i].command, command)) {
+        if (meanings[i].option == option->id && stands_for(meanings[i].command, command)) {
             return meanings[i].text;
         }
     }
-    size_t length = strcspn(option->doc, ":");
-    bool names_it = command != NULL && option->doc[length] == ':' &&
-                    strncmp(option->doc, command->words, length) == 0;
-    return names_it ? option->doc + length + strlen(": ") : option->doc;
+    size_t length = strcspn(option->help, ":");
+    bool names_it = command != NULL && option->help[length] == ':' &&
+                    strncmp(option->help, command->words, length) == 0;
+    return names_it ? option->help + length + strlen(": ") : option->help;
 }
 
-static void print_option(const struct argp_option *option, const struct client_command *command) {
+static void print_option(const struct client_option *option, const struct client_command *command) {
     char usage[USAGE_SIZE];
     char letter[8] = "";
-    bool is_optional = (option->flags & OPTION_ARG_OPTIONAL) != 0;
-    if (option->key < KEY_ENDPOINTS) {
-        (void)snprintf(letter, sizeof letter, "-%c, ", option->key);
+    bool is_optional = option->value_is_optional;
+    if (option->letter != 0) {
+        (void)snprintf(letter, sizeof letter, "-%c, ", option->letter);
     }
     (void)snprintf(usage, sizeof usage, "%s--%s%s%s%s%s", letter, option->name,
-                   is_optional ? "[" : "", option->arg == NULL ? "" : "=",
-                   option->arg == NULL ? "" : option->arg, is_optional ? "]" : "");
+                   is_optional ? "[" : "", option->value == NULL ? "" : "=",
+                   option->value == NULL ? "" : option->value, is_optional ? "]" : "");
     print_row(usage, meaning_of(option, command));
 }
 
@@ -162,8 +159,8 @@ static void print_all(void) {
         }
     }
     (void)printf("\nOptions of every command:\n");
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        if (client_options[o].name != NULL && client_option_bit(client_options[o].key) == 0) {
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        if (client_options[o].section == SECTION_EVERYWHERE) {
             print_option(&client_options[o], NULL);
         }
     }
@@ -177,10 +174,10 @@ static void print_all(void) {
 static void print_command(const struct client_command *command) {
     char usage[USAGE_SIZE];
     (void)printf("Usage: noctuactl %s%s\n  ", usage_of(command, usage),
-                 command->options != 0 ? " [OPTION...]" : "");
+                 command->options != NULL ? " [OPTION...]" : "");
     print_wrapped(command->summary, 2);
-    (void)fputs(command->options != 0 ? "\n" : "", stdout);
-    for (uint32_t o = 0; o < client_option_count; o++) {
+    (void)fputs(command->options != NULL ? "\n" : "", stdout);
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
         if (client_is_own(command, &client_options[o])) {
             print_option(&client_options[o], command);
         }

@@ -4,12 +4,14 @@ subdir('pki')
 client_include = include_directories('.')
 client_render = static_library(
   'client_render',
+  'columns.c',
   'render.c',
   'screen.c',
   'view_evacuation.c',
   'view_report.c',
   'view_runs.c',
   'view_status.c',
+  'view_service.c',
   'views.c',
   dependencies: [base_dep, jansson_dep, libyaml_dep],
 )
@@ -36,7 +38,6 @@ client_commands = static_library(
   'evacuation.c',
   'help.c',
   'nodes_commands.c',
-  'notify_commands.c',
   'option_table.c',
   'output.c',
   'parse.c',

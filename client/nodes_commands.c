@@ -54,7 +54,7 @@ static struct seen find(const json_t *document, const char *name) {
     return seen;
 }
 
-static int look(const struct options *options, const char *name, struct seen *ret) {
+static int read_node(const struct options *options, const char *name, struct seen *ret) {
     json_t *document = NULL;
     int status = ask_document(options, "nodes", &document);
     *ret = find(document, name);
@@ -150,12 +150,12 @@ int run_nodes_remove(const struct options *options) {
 static int add_and_wait(const struct options *options, const char *name) {
     struct seen node;
     uint64_t begun_ms = clock_boottime_ms(&clock_system);
-    int status = look(options, name, &node);
+    int status = read_node(options, name, &node);
     if (status == EXIT_DONE && !node.has_vote && !node.joins) {
         status = change(options, NOCTUA__MEMBER_REQUEST__KIND__ADD, name);
     }
     while (status == EXIT_DONE && !node.has_vote) {
-        status = look(options, name, &node);
+        status = read_node(options, name, &node);
         if (status != EXIT_DONE || node.has_vote) {
             break;
         }
@@ -213,7 +213,7 @@ int run_nodes_replace(const struct options *options) {
     status = add_and_wait(&earlier, new);
     if (status == EXIT_DONE) {
         (void)fprintf(output_for_words(options), "%s has its vote\n", new);
-        status = look(options, old, &node);
+        status = read_node(options, old, &node);
     }
     if (status == EXIT_DONE && node.leads) {
         status = hand_over(&earlier, new);

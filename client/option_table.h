@@ -1,68 +1,43 @@
-/* The table of noctuactl's options: parsing, help, completion and the manual come from it. */
+/* The table of noctuactl's options, made from the rows of options.def. The parser, the help, the
+ * shell completion and the manual all read this table. */
 #ifndef CLIENT_OPTION_TABLE_H
 #define CLIENT_OPTION_TABLE_H
 
-#include <argp.h>
 #include <stdbool.h>
-#include <stdint.h>
 
 #define TLS_DEFAULT "/etc/noctua/tls"
 
-enum {
-    KEY_ENDPOINTS = 256,
-    KEY_TLS,
-    KEY_ID,
-    KEY_TIMEOUT,
-    KEY_TO,
-    KEY_REASON,
-    KEY_SKIP,
-    KEY_FOR,
-    KEY_YES,
-    KEY_WAIT,
-    KEY_PLAN_HASH,
-    KEY_EPOCH,
-    KEY_STEP,
-    KEY_SERVICE,
-    KEY_DECLARE_DEAD,
-    KEY_LIMIT,
-    KEY_SINCE,
-    KEY_MOVE,
-    KEY_EXPECTED,
-    KEY_DRY_RUN,
-    KEY_ALL,
-    KEY_AGAINST,
-    KEY_REVISION,
-    KEY_WATCH,
-    KEY_SHELL,
-    KEY_STANDBY,
-    KEY_TEST,
-    KEY_CHECK,
-    KEY_SET,
-    KEY_FULL_OUTPUT,
-    KEY_DIRECTORY,
-    KEY_CLUSTER,
-    KEY_ROLE,
-    KEY_OWNER,
-    KEY_OUT,
-    KEY_NAME,
-    KEY_DAYS,
-    KEY_FORCE,
-    KEY_END,
-    KEY_HELP = 'h',
-    KEY_VERSION = 'V',
+enum option_id {
+#define OPTION(id, ...) OPTION_##id,
+#include "options.def"
+#undef OPTION
+    OPTION_COUNT,
+    /* Two marks that stand only in a command's list of options: */
+    OPTION_LIST_END,
+    OPTION_IGNORE_OTHER_PKI, /* the command accepts and ignores the other options of SECTION_PKI */
 };
 
-extern const struct argp_option client_options[]; /* ends with {0} */
-extern const uint32_t client_option_count;        /* without that */
-/* -w is also a letter. */
-#define KEY_WATCH_LETTER 'w'
-/* The OPTION_ bit of the commands that take it; 0: all do. */
-uint32_t client_option_bit(int key);
+enum option_section { SECTION_EVERYWHERE, SECTION_MOVES, SECTION_PKI };
+
+struct client_option {
+    enum option_id id;
+    enum option_section section;
+    const char *name;
+    const char *value; /* the placeholder in the help; NULL if the option has no value */
+    const char *help;
+    char letter; /* the short form, or 0 */
+    bool value_is_optional;
+    bool is_alias; /* another name for the option in the row above */
+};
+
+extern const struct client_option client_options[OPTION_COUNT];
+
 struct client_command;
-/* Whether a command (NULL: any) takes the option; is_own: and not every other as well. */
-bool client_takes(const struct client_command *command, const struct argp_option *option);
-bool client_is_own(const struct client_command *command, const struct argp_option *option);
-/* "0 done, 1 internal error, ..." */
-extern const char client_exit_statuses[];
+/* Whether the command's row lists this option or mark. */
+bool client_lists(const struct client_command *command, enum option_id id);
+/* Whether the option is one of the command's own, under either of its names. */
+bool client_is_own(const struct client_command *command, const struct client_option *option);
+/* Whether the option is the command's own, or one that every command takes. */
+bool client_takes(const struct client_command *command, const struct client_option *option);
 
 #endif

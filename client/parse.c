@@ -1,4 +1,5 @@
-/* What an operator types, by the tables of commands and options. */
+/* Parses the command line with argp: finds the command (commands.c), checks and stores the value of
+ * each option (options.def), and refuses options that the command doesn't take. */
 #include "parse.h"
 
 #include <argp.h>
@@ -18,14 +19,15 @@
 #define SINCE_MIN_MS 1000
 #define SINCE_MAX_MS (UINT64_C(3660) * 24 * 3600 * 1000)
 #define FOR_MIN_MS 1000
+#define LIMIT_MAX 100000
 #define WORDS_SIZE 64
+#define FIRST_LONG_KEY 256 /* argp takes smaller keys for letters */
 
 struct parsed {
     struct options options;
     const struct client_command *command;
     char words[WORDS_SIZE];
-    bool wants_help, wants_version;
-    bool given[KEY_END - KEY_ENDPOINTS];
+    bool given[OPTION_COUNT];
 };
 
 static bool begins_a_command(const char *word) {
@@ -90,28 +92,28 @@ static void take_word(struct parsed *parsed, const char *word, struct argp_state
     }
 }
 
-static uint64_t take_number(const char *text, uint64_t low, uint64_t high, const char *what,
+static uint64_t take_number(const char *text, uint64_t low, uint64_t high, const char *name,
                             struct argp_state *state) {
     uint64_t value = 0;
     if (!text_to_u64(text, low, high, &value)) {
-        argp_error(state, "%s is a whole number from %" PRIu64 " to %" PRIu64 ", not '%s'", what,
+        argp_error(state, "--%s is a whole number from %" PRIu64 " to %" PRIu64 ", not '%s'", name,
                    low, high, text);
     }
     return value;
 }
 
-static uint64_t take_duration(const char *text, uint64_t low_ms, uint64_t high_ms, const char *what,
+static uint64_t take_duration(const char *text, uint64_t low_ms, uint64_t high_ms, const char *name,
                               struct argp_state *state) {
     uint64_t value = 0;
     char limit[TEXT_DURATION_SIZE];
     if (!text_to_duration_ms(text, &value)) {
         char meant[TEXT_DURATION_SIZE];
         bool guessed = text_guess_duration(text, meant);
-        argp_error(state, "%s is a time with its unit (30s, 10m, 1h30m), not '%s'%s%s", what, text,
-                   guessed ? ": write " : "", guessed ? meant : "");
+        argp_error(state, "--%s is a time with its unit (30s, 10m, 1h30m), not '%s'%s%s", name,
+                   text, guessed ? ": write " : "", guessed ? meant : "");
     }
     if (value < low_ms || value > high_ms) {
-        argp_error(state, "%s is at %s %s", what, value < low_ms ? "least" : "most",
+        argp_error(state, "--%s is at %s %s", name, value < low_ms ? "least" : "most",
                    text_from_duration_ms(value < low_ms ? low_ms : high_ms, limit));
     }
     return value;
@@ -137,10 +139,19 @@ static void take_wait(struct options *options, const char *argument, struct argp
         return;
     }
     if (text_to_duration_ms(argument, &ms) && ms > 0) {
-        options->wait_ms = take_duration(argument, 1, (uint64_t)WAIT_MAX_S * 1000, "--wait", state);
+        options->wait_ms = take_duration(argument, 1, (uint64_t)WAIT_MAX_S * 1000, "wait", state);
     } else {
-        options->wait_ms = take_number(argument, 1, WAIT_MAX_S, "--wait", state) * 1000;
+        options->wait_ms = take_number(argument, 1, WAIT_MAX_S, "wait", state) * 1000;
     }
+}
+
+/* Returns the index for one more value of a repeatable option, and counts that value. */
+static uint32_t next_index(uint32_t *count, size_t most, const char *plural,
+                           struct argp_state *state) {
+    if (*count == most) {
+        argp_error(state, "at most %zu %s", most, plural);
+    }
+    return (*count)++;
 }
 
 /* "us-east-1,db-x1:27017", also several times. */
@@ -151,10 +162,9 @@ static void take_dead(struct options *options, char *list, struct argp_state *st
         if (word[0] == '\0') {
             argp_error(state, "--declare-dead is REGION or HOST:PORT, more behind a comma");
         }
-        if (options->dead_count == DEAD_MAX) {
-            argp_error(state, "at most %d regions and members are declared dead", DEAD_MAX);
-        }
-        options->dead[options->dead_count++] = word;
+        uint32_t index = next_index(&options->dead_count, DEAD_MAX,
+                                    "regions and members are declared dead", state);
+        options->dead[index] = word;
     }
 }
 
@@ -162,137 +172,34 @@ static void take_input(struct options *options, char *setting, struct argp_state
     if (strchr(setting, '=') == NULL) {
         argp_error(state, "--set takes NAME=VALUE, not '%s'", setting);
     }
-    if (options->input_count == INPUT_MAX) {
-        argp_error(state, "at most %d inputs", INPUT_MAX);
-    }
-    options->inputs[options->input_count++] = setting;
+    options->inputs[next_index(&options->input_count, INPUT_MAX, "inputs", state)] = setting;
 }
 
-static error_t take_pki_option(int key, char *argument, struct options *options,
-                               struct argp_state *state) {
-    switch (key) {
-    case KEY_DIRECTORY:
-        options->directory = argument;
-        return 0;
-    case KEY_CLUSTER:
-        options->cluster = argument;
-        return 0;
-    case KEY_ROLE:
-        options->role = argument;
-        return 0;
-    case KEY_OUT:
-        options->out = argument;
-        return 0;
-    case KEY_OWNER:
-        if (options->owner_count == SKIP_MAX) {
-            argp_error(state, "at most %d owners", SKIP_MAX);
-        }
-        options->owners[options->owner_count++] = argument;
-        return 0;
-    case KEY_NAME:
-        if (options->name_count == SKIP_MAX) {
-            argp_error(state, "at most %d names", SKIP_MAX);
-        }
-        options->names[options->name_count++] = argument;
-        return 0;
-    case KEY_DAYS:
-        options->days = (uint32_t)take_number(argument, 1, PKI_DAYS_MAX, "--days", state);
-        return 0;
-    case KEY_FORCE:
-        options->force = true;
-        return 0;
-    default:
-        return ARGP_ERR_UNKNOWN;
-    }
-}
+/* The column `store` of options.def. Each of these is a statement in store_option. */
+#define FLAG(member) options->member = true
+#define TEXT(member) options->member = value
+#define NUMBER(member, low, high)                                                                  \
+    options->member = (typeof(options->member))take_number(value, low, high, name, state)
+#define DURATION(member, low_ms, high_ms)                                                          \
+    options->member = take_duration(value, low_ms, high_ms, name, state)
+#define LIST(member, count, plural)                                                                \
+    options->member[next_index(&options->count, ARRAY_LENGTH(options->member), plural, state)] =   \
+        value
+#define CUSTOM(function) function(options, value, state)
+#define NOTHING (void)0
 
-static error_t take_command_option(int key, char *argument, struct options *options,
-                                   struct argp_state *state) {
-    switch (key) {
-    case KEY_TO:
-        options->to = argument;
-        return 0;
-    case KEY_REASON:
-        options->reason = argument;
-        return 0;
-    case KEY_SKIP:
-        if (options->skip_count == SKIP_MAX) {
-            argp_error(state, "at most %d gates", SKIP_MAX);
-        }
-        options->skip[options->skip_count++] = argument;
-        return 0;
-    case KEY_DECLARE_DEAD:
-        take_dead(options, argument, state);
-        return 0;
-    case KEY_FOR:
-        options->for_ms = take_duration(argument, FOR_MIN_MS, UINT64_MAX, "--for", state);
-        return 0;
-    case KEY_YES:
-        options->yes = true;
-        return 0;
-    case KEY_WAIT:
-        take_wait(options, argument, state);
-        return 0;
-    case KEY_PLAN_HASH:
-        options->plan_hash = argument;
-        return 0;
-    case KEY_EPOCH:
-        options->epoch = take_number(argument, 0, UINT64_MAX, "--epoch", state);
-        return 0;
-    case KEY_STEP:
-        options->step = argument;
-        return 0;
-    case KEY_SERVICE:
-        options->service = argument;
-        return 0;
-    case KEY_SINCE:
-        options->since_ms = take_duration(argument, SINCE_MIN_MS, SINCE_MAX_MS, "--since", state);
-        return 0;
-    case KEY_MOVE:
-        options->epoch = take_number(argument, 1, UINT64_MAX, "--move", state);
-        return 0;
-    case KEY_LIMIT:
-        options->limit = (uint32_t)take_number(argument, 0, 100000, "--limit", state);
-        return 0;
-    case KEY_EXPECTED:
-        options->expected_index = take_number(argument, 0, UINT64_MAX, "--expected", state);
-        options->has_expected = true;
-        return 0;
-    case KEY_DRY_RUN:
-        options->dry_run = true;
-        return 0;
-    case KEY_ALL:
-        options->all = true;
-        return 0;
-    case KEY_AGAINST:
-        options->against = argument;
-        return 0;
-    case KEY_WATCH:
-        options->watch = true;
-        return 0;
-    case KEY_SET:
-        take_input(options, argument, state);
-        return 0;
-    case KEY_FULL_OUTPUT:
-        options->full_output = true;
-        return 0;
-    case KEY_SHELL:
-        options->shell = true;
-        return 0;
-    case KEY_STANDBY:
-        options->standby = true;
-        return 0;
-    case KEY_CHECK:
-        options->check = true;
-        return 0;
-    case KEY_TEST:
-        options->test = true;
-        return 0;
-    case KEY_REVISION:
-        options->revision = take_number(argument, 1, UINT64_MAX, "--revision", state);
-        return 0;
+static void store_option(enum option_id id, char *value, struct options *options,
+                         struct argp_state *state) {
+    const char *name = client_options[id].name;
+    switch (id) {
+#define OPTION(id, section, store, ...)                                                            \
+    case OPTION_##id:                                                                              \
+        store;                                                                                     \
+        break;
+#include "options.def"
+#undef OPTION
     default:
-        return take_pki_option(key, argument, options, state);
+        break;
     }
 }
 
@@ -306,47 +213,30 @@ static void check_arguments(const struct parsed *parsed, struct argp_state *stat
     }
 }
 
+/* The number by which argp knows an option. An alias has the number of the option above it. */
+static int key_of(const struct client_option *option) {
+    const struct client_option *meant = option->is_alias ? option - 1 : option;
+    return meant->letter != 0 ? meant->letter : FIRST_LONG_KEY + (int)meant->id;
+}
+
 static error_t parse_option(int key, char *argument, struct argp_state *state) {
     struct parsed *parsed = state->input;
-    if (key == KEY_WATCH_LETTER) {
-        key = KEY_WATCH;
-    }
-    if (key >= KEY_ENDPOINTS && key < KEY_END) {
-        parsed->given[key - KEY_ENDPOINTS] = true;
-    }
-    switch (key) {
-    case KEY_ENDPOINTS:
-        parsed->options.endpoints = argument;
-        return 0;
-    case KEY_TLS:
-        parsed->options.tls = argument;
-        return 0;
-    case KEY_ID:
-        parsed->options.id = argument;
-        return 0;
-    case KEY_TIMEOUT:
-        parsed->options.timeout_ms = take_duration(argument, 0, TIMEOUT_MAX_MS, "--timeout", state);
-        return 0;
-    case 'o':
-        take_output(&parsed->options, argument, state);
-        return 0;
-    case ARGP_KEY_ARG:
+    if (key == ARGP_KEY_ARG) {
         take_word(parsed, argument, state);
         return 0;
-    case KEY_HELP:
-        parsed->wants_help = true;
-        return 0;
-    case KEY_VERSION:
-        parsed->wants_version = true;
-        return 0;
-    case ARGP_KEY_END:
-        if (!parsed->wants_help && !parsed->wants_version) {
-            check_arguments(parsed, state);
-        }
-        return 0;
-    default:
-        return take_command_option(key, argument, &parsed->options, state);
     }
+    if (key == ARGP_KEY_END && !parsed->options.help && !parsed->options.version) {
+        check_arguments(parsed, state);
+        return 0;
+    }
+    for (enum option_id id = 0; id < OPTION_COUNT; id++) {
+        if (key_of(&client_options[id]) == key) {
+            parsed->given[id] = true;
+            store_option(id, argument, &parsed->options, state);
+            return 0;
+        }
+    }
+    return ARGP_ERR_UNKNOWN;
 }
 
 /* History keeps overrides with their reason, so they need one. */
@@ -363,19 +253,17 @@ static bool reason_is_missing(const struct parsed *parsed) {
 }
 
 static enum exit_code check_options(const struct parsed *parsed) {
-    for (size_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
-        uint32_t bit = client_option_bit(option->key);
-        int key = option->key == KEY_WATCH_LETTER ? KEY_WATCH : option->key;
-        bool ignored = (bit & OPTION_PKI) != 0 && (parsed->command->options & OPTION_PKI_ANY) != 0;
-        if (bit != 0 && parsed->given[key - KEY_ENDPOINTS] && !ignored &&
-            (parsed->command->options & bit) == 0) {
+    bool ignores_pki = client_lists(parsed->command, OPTION_IGNORE_OTHER_PKI);
+    for (size_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
+        bool ignored = ignores_pki && option->section == SECTION_PKI;
+        if (parsed->given[o] && !ignored && !client_takes(parsed->command, option)) {
             (void)fprintf(stderr, "noctuactl: %s takes no --%s\n", parsed->command->words,
                           option->name);
             return EXIT_USAGE;
         }
     }
-    if (parsed->options.markdown && (parsed->command->options & OPTION_REPORT) == 0) {
+    if (parsed->options.markdown && !text_equal(parsed->command->words, "report")) {
         (void)fprintf(stderr,
                       "noctuactl: -o of %s is table, json or yaml; only report has markdown\n",
                       parsed->command->words);
@@ -389,7 +277,20 @@ static enum exit_code check_options(const struct parsed *parsed) {
     return EXIT_DONE;
 }
 
-static const struct argp parser = {.options = client_options, .parser = parse_option};
+static void run_argp(int argc, char **argv, struct parsed *parsed) {
+    struct argp_option known[OPTION_COUNT + 1] = {0};
+    for (size_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
+        known[o] =
+            (struct argp_option){.name = option->name,
+                                 .key = key_of(option),
+                                 .arg = option->value,
+                                 .flags = option->value_is_optional ? OPTION_ARG_OPTIONAL : 0};
+    }
+    const struct argp parser = {.options = known, .parser = parse_option};
+    (void)argp_parse(&parser, argc, argv, ARGP_NO_HELP, NULL, parsed);
+    parsed->options.has_expected = parsed->given[OPTION_EXPECTED];
+}
 
 enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
                             const struct client_command **ret_command) {
@@ -404,11 +305,11 @@ enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
     if (!arguments_prepare(&argc, argv)) {
         return EXIT_USAGE;
     }
-    (void)argp_parse(&parser, argc, argv, ARGP_NO_HELP, NULL, &parsed);
-    if (parsed.wants_version) {
+    run_argp(argc, argv, &parsed);
+    if (parsed.options.version) {
         parsed.command = client_find_command("version");
         parsed.options.endpoints = ""; /* of this program alone */
-    } else if (parsed.wants_help) {
+    } else if (parsed.options.help) {
         memcpy(words, parsed.words, sizeof words);
         parsed.command = client_find_command("help");
         parsed.options.arguments[0] = words;
@@ -416,5 +317,5 @@ enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
     }
     *ret_options = parsed.options;
     *ret_command = parsed.command;
-    return parsed.wants_version || parsed.wants_help ? EXIT_DONE : check_options(&parsed);
+    return parsed.options.version || parsed.options.help ? EXIT_DONE : check_options(&parsed);
 }

@@ -2,6 +2,7 @@
  * it, also without a quorum. */
 #include <stdlib.h>
 
+#include "base/json.h"
 #include "base/guess.h"
 #include "base/text.h"
 #include "yaml/spec.h"
@@ -60,7 +61,7 @@ static uint32_t choose_region(const struct options *options, const struct source
     const char *names[REGION_MAX + 1] = {spec->regions[wanted->home].name};
     const char *active = field_is_null(sources->service, "active")
                              ? names[0]
-                             : field_lines(sources->service, "active");
+                             : json_member_text(sources->service, "active");
     char words[GUESS_SIZE];
     for (uint32_t i = 0; i < wanted->target_count; i++) {
         names[i + 1] = spec->regions[wanted->targets[i]].name;
@@ -79,16 +80,16 @@ static uint32_t choose_region(const struct options *options, const struct source
 }
 
 static void view_script(const json_t *document, FILE *out) {
-    (void)fputs(field_lines(document, "script"), out);
+    (void)fputs(json_member_text(document, "script"), out);
 }
 
 static int print_script(const struct options *options, const struct sources *sources) {
-    const char *name = field_lines(sources->service, "name");
+    const char *name = json_member_text(sources->service, "name");
     const json_t *capacities = json_object_get(sources->service, "capacity");
     struct buffer script;
     struct error error = {ERROR_NO_MEMORY, "out of memory"};
     struct by_hand move = {.spec = &sources->spec,
-                           .cluster = field_lines(sources->version, "cluster"),
+                           .cluster = json_member_text(sources->version, "cluster"),
                            .script = &script,
                            .service = spec_find_service(&sources->spec, name)};
     if (move.service == NONE_INDEX ||

@@ -9,6 +9,12 @@
 #include "core/gate.h"
 #include "option_table.h"
 
+static const char *const section_headings[] = {
+    [SECTION_EVERYWHERE] = "Everywhere",
+    [SECTION_MOVES] = "Moves, overrides and choices",
+    [SECTION_PKI] = "pki",
+};
+
 static void print_troff(const char *text) {
     struct buffer troff;
     buffer_init(&troff, 0);
@@ -26,8 +32,8 @@ static void print_man_command(const struct client_command *command) {
     print_troff(command->summary);
     (void)printf(".");
     bool any = false;
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
         if (client_is_own(command, option)) {
             (void)printf("%s\\-\\-", any ? ", " : " Takes ");
             print_troff(option->name);
@@ -46,23 +52,20 @@ static void print_man(void) {
         print_man_command(&client_commands[i]);
     }
     (void)printf(".SH OPTIONS\n");
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
-        if (option->name == NULL) {
-            (void)printf(".SS \"");
-            print_troff(option->doc);
-            (void)printf("\"\n");
-            continue;
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
+        if (o == 0 || option->section != client_options[o - 1].section) {
+            (void)printf(".SS \"%s:\"\n", section_headings[option->section]);
         }
         (void)printf(".TP\n.BR \\-\\-");
         print_troff(option->name);
-        if (option->arg != NULL) {
+        if (option->value != NULL) {
             (void)printf(" \" =\\fI");
-            print_troff(option->arg);
+            print_troff(option->value);
             (void)printf("\\fR\"");
         }
         (void)printf("\n");
-        print_troff(option->doc == NULL ? "same as the option above" : option->doc);
+        print_troff(option->help);
         (void)printf(".\n");
     }
     (void)printf(".SH \"EXIT STATUS\"\n%s\n.SH ENVIRONMENT\n.TP\n.B NOCTUA_ENDPOINTS\nas "
@@ -102,7 +105,7 @@ static void print_markdown(void) {
             (void)printf(*p == '|' ? "\\%c" : "%c", *p);
         }
         (void)printf("` | %s |", command->summary);
-        for (uint32_t o = 0; o < client_option_count; o++) {
+        for (uint32_t o = 0; o < OPTION_COUNT; o++) {
             if (client_is_own(command, &client_options[o])) {
                 (void)printf(" `--%s`", client_options[o].name);
             }
@@ -110,13 +113,10 @@ static void print_markdown(void) {
         (void)printf(" |\n");
     }
     (void)printf("\n## Options\n\n");
-    for (uint32_t o = 0; o < client_option_count; o++) {
-        const struct argp_option *option = &client_options[o];
-        if (option->name != NULL) {
-            (void)printf("- `--%s%s%s`: %s\n", option->name, option->arg == NULL ? "" : "=",
-                         option->arg == NULL ? "" : option->arg,
-                         option->doc == NULL ? "same as the option above" : option->doc);
-        }
+    for (uint32_t o = 0; o < OPTION_COUNT; o++) {
+        const struct client_option *option = &client_options[o];
+        (void)printf("- `--%s%s%s`: %s\n", option->name, option->value == NULL ? "" : "=",
+                     option->value == NULL ? "" : option->value, option->help);
     }
     (void)printf("\n## Output and exit status\n\nWith `-o json`, standard output is only JSON; "
                  "sentences and questions go to "

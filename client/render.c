@@ -1,3 +1,4 @@
+/* Prints tables, Markdown, JSON and YAML, and reads the members of documents for display. */
 #include "render.h"
 
 #include <assert.h>
@@ -90,7 +91,7 @@ void table_colour(struct table *table, uint32_t column) {
 }
 
 static bool holds_results(const struct table *table, uint32_t column) {
-    static const char *const heads[] = {"STATE", "RESULT", "VERDICT", "ROLE"};
+    static const char *const heads[] = {"STATE", "RESULT", "VERDICT", "ROLE", "IF ACTIVE DIED NOW"};
     bool holds = (table->coloured >> column & 1) != 0;
     for (size_t i = 0; i < ARRAY_LENGTH(heads); i++) {
         holds = holds || text_equal(cell_at(table, 0, column), heads[i]);
@@ -287,9 +288,13 @@ const char *field_text(const json_t *object, const char *key) {
     return line_of(json_object_get(object, key));
 }
 
-const char *field_lines(const json_t *object, const char *key) {
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? "" : text;
+char *join_lines(const json_t *array, const char *separator, char *to, size_t size) {
+    to[0] = '\0';
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        (void)text_append(to, size, "%s%s", i == 0 ? "" : separator,
+                          line_of(json_array_get(array, i)));
+    }
+    return to;
 }
 
 uint64_t field_u64(const json_t *object, const char *key) {

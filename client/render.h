@@ -24,8 +24,8 @@ struct table {
 void table_init(struct table *table, uint32_t columns);
 /* One row; each cell is copied, NULL is "-". */
 void table_add(struct table *table, const char *const *cells);
-/* Only results have colours, not names that read like one: the columns STATE, RESULT, VERDICT and
- * ROLE, and those that are named here. */
+/* Only results have colours, not names that read like one: the columns STATE, RESULT, VERDICT,
+ * ROLE and IF ACTIVE DIED NOW, and those that are named here. */
 void table_colour(struct table *table, uint32_t column);
 void table_print(const struct table *table, FILE *out);
 /* ... as on such a screen: cells are cut where it is too narrow. */
@@ -44,8 +44,8 @@ void render_yaml(const json_t *document, FILE *out);
 const char *field_text(const json_t *object, const char *key);
 /* The same of a text by itself: an element of an array. */
 const char *line_of(json_t *text);
-/* A text of several lines, as it is: a spec. */
-const char *field_lines(const json_t *object, const char *key);
+/* Writes the texts of an array into `to`, with `separator` between them. Returns `to`. */
+char *join_lines(const json_t *array, const char *separator, char *to, size_t size);
 uint64_t field_u64(const json_t *object, const char *key);
 bool field_true(const json_t *object, const char *key);
 bool field_is_null(const json_t *object, const char *key);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/text.h"
 #include "commands.h"
 
@@ -61,7 +62,7 @@ static void view_outputs(const json_t *document, FILE *out) {
     const json_t *rows = json_object_get(document, "steps");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        const char *output = field_lines(row, "output");
+        const char *output = json_member_text(row, "output");
         size_t length = strlen(output);
         (void)fflush(out);
         (void)fprintf(stderr, "--- step %" PRIu64 " on %s: %s%s\n", field_u64(row, "index"),

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/advice.h"
 #include "base/buffer.h"
 #include "base/text.h"
@@ -94,7 +95,7 @@ int run_spec_apply(const struct options *options) {
 }
 
 static void view_spec(const json_t *document, FILE *out) {
-    (void)fputs(field_lines(document, "text"), out);
+    (void)fputs(json_member_text(document, "text"), out);
 }
 
 /* A kept revision (0: the current one), or which are kept. NULL: said why, with *ret_exit. */
@@ -146,7 +147,7 @@ int spec_fetch(const struct options *options, struct buffer *ret) {
     int status = EXIT_INTERNAL;
     json_t *document = fetch(options, options->revision, false, &status);
     if (document != NULL) {
-        buffer_append_text(ret, field_lines(document, "text"));
+        buffer_append_text(ret, json_member_text(document, "text"));
         json_decref(document);
         return status;
     }

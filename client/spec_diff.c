@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "spec_source.h"
 #include "base/text.h"
 #include "yaml/tree.h"
 #include "commands.h"
@@ -128,11 +129,7 @@ static int lines_read(const char *name, const struct buffer *text, struct lines 
     int status = EXIT_DONE;
     if (yaml_tree_read(text->data == NULL ? "" : text->data, text->size_bytes, SPEC_TEXT_MAX, &tree,
                        findings) != ERROR_OK) {
-        struct buffer words;
-        buffer_init(&words, 0);
-        findings_format(findings, &words);
-        (void)fputs(words.data == NULL ? "" : words.data, stderr);
-        buffer_finish(&words);
+        spec_print_findings(findings);
         status = EXIT_USAGE;
     } else {
         if (tree.root != NULL) {

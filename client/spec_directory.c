@@ -1,4 +1,5 @@
-#include "spec_directory.h"
+/* Decides which entries of a directory belong to a spec, and warns of those that are left out. */
+#include "spec_source.h"
 
 #include <limits.h>
 #include <stdbool.h>

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "yaml/spec.h"
+#include "columns.h"
 #include "commands.h"
 #include "spec_source.h"
 #include "driver/needs.h"
@@ -168,40 +169,35 @@ static void print_roles(const json_t *places, FILE *out) {
     }
 }
 
-static void print_secrets(const json_t *secrets, FILE *out) {
-    struct table table;
-    if (json_array_size(secrets) == 0) {
+static const struct column secret_columns[] = {
+    {"SECRET", "secret", as_text},
+    {"KEY", "key", as_text},
+    {0},
+};
+
+static void print_secrets(const json_t *document, FILE *out) {
+    if (json_array_size(json_object_get(document, "secrets")) == 0) {
         return;
     }
     (void)fputs("# Secrets on every node; relative files are in its directory `secrets`\n", out);
-    table_init(&table, 2);
-    table_add(&table, (const char *const[]){"SECRET", "KEY"});
-    for (size_t i = 0; i < json_array_size(secrets); i++) {
-        const json_t *secret = json_array_get(secrets, i);
-        table_add(&table,
-                  (const char *const[]){field_text(secret, "secret"), field_text(secret, "key")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(secret_columns, document, "secrets"), out);
     (void)fputc('\n', out);
 }
 
-static void print_hosts(const json_t *hosts, FILE *out) {
-    struct table table;
+static const char *as_text_or_unknown(struct cell *cell) {
+    return field_is_null(cell->row, cell->key) ? "?" : as_text(cell);
+}
+
+static const struct column host_columns[] = {
+    {"HOST", "host", as_text_or_unknown},
+    {"PORT", "port", as_number_or_unknown},
+    {"FOR", "for", as_text},
+    {0},
+};
+
+static void print_hosts(const json_t *document, FILE *out) {
     (void)fputs("# Outbound TCP from every node; ? is what the spec doesn't tell\n", out);
-    table_init(&table, 3);
-    table_add(&table, (const char *const[]){"HOST", "PORT", "FOR"});
-    for (size_t i = 0; i < json_array_size(hosts); i++) {
-        const json_t *host = json_array_get(hosts, i);
-        char port[CELL_SIZE];
-        table_add(&table,
-                  (const char *const[]){
-                      field_is_null(host, "host") ? "?" : field_text(host, "host"),
-                      field_is_null(host, "port") ? "?" : cell_u64(field_u64(host, "port"), port),
-                      field_text(host, "for")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(host_columns, document, "hosts"), out);
     (void)fputs("Besides: the peers, `control` and the receivers of alarms in noctuad.yaml, the "
                 "source of the node's AWS credentials, DNS and NTP.\n",
                 out);
@@ -210,8 +206,8 @@ static void print_hosts(const json_t *hosts, FILE *out) {
 static void view_needs(const json_t *document, FILE *out) {
     print_policies(json_object_get(document, "aws"), out);
     print_roles(json_object_get(document, "kubernetes"), out);
-    print_secrets(json_object_get(document, "secrets"), out);
-    print_hosts(json_object_get(document, "hosts"), out);
+    print_secrets(document, out);
+    print_hosts(document, out);
 }
 
 /* --- the command --- */

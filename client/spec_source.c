@@ -13,7 +13,6 @@
 #include "yaml/tree.h"
 #include "commands.h"
 #include "core/limits.h"
-#include "spec_directory.h"
 
 #define INDENT_DEFAULT 2
 
@@ -93,6 +92,10 @@ void spec_source_complain(const struct spec_source *source, const struct spec_fi
     }
     (void)fputs(words.data == NULL ? "" : words.data, stderr);
     buffer_finish(&words);
+}
+
+void spec_print_findings(const struct spec_findings *findings) {
+    spec_source_complain(&(struct spec_source){.lines = NULL}, findings);
 }
 
 /* --- putting parts together --- */
@@ -214,11 +217,7 @@ static int read_part(const char *name, struct part *part) {
         bool good = yaml_tree_read(text, part->text.size_bytes, SPEC_TEXT_MAX, &part->tree,
                                    findings) == ERROR_OK;
         if (!good || findings->error_count > 0) {
-            struct buffer words;
-            buffer_init(&words, 0);
-            findings_format(findings, &words);
-            (void)fputs(words.data == NULL ? "" : words.data, stderr);
-            buffer_finish(&words);
+            spec_print_findings(findings);
             status = EXIT_USAGE;
         } else if (part->tree.root != NULL && part->tree.root->kind == YAML_MAPPING) {
             part->services = yaml_find_entry(part->tree.root, "services");

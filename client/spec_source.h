@@ -5,6 +5,7 @@
 #ifndef CLIENT_SPEC_SOURCE_H
 #define CLIENT_SPEC_SOURCE_H
 
+#include <dirent.h>
 #include <stdint.h>
 
 #include "base/buffer.h"
@@ -29,5 +30,14 @@ int spec_source_read(const char *path, struct spec_source *ret);
 void spec_source_finish(struct spec_source *source);
 /* "file:line:column: error: message", one a line, on standard error. */
 void spec_source_complain(const struct spec_source *source, const struct spec_findings *findings);
+/* The same for findings in a text that is a single file. */
+void spec_print_findings(const struct spec_findings *findings);
+
+/* spec_directory.c: which entries of a directory belong to a spec. */
+/* A filter for scandir. */
+int spec_directory_reads(const struct dirent *entry);
+
+/* Warns of each other entry that may hold a service. */
+void spec_directory_tell_left_out(const char *path);
 
 #endif

@@ -5,12 +5,31 @@
 #include "render.h"
 #include "views.h"
 
-/* "15m", as in the spec. */
-static const char *cell_rto(const json_t *service, char cell[TEXT_DURATION_SIZE]) {
-    return field_is_null(service, "rto_ms")
+/* An RTO is written as in the spec: "15m". */
+static const char *as_rto(struct cell *cell) {
+    return field_is_null(cell->row, cell->key)
                ? "-"
-               : text_from_duration_ms(field_u64(service, "rto_ms"), cell);
+               : text_from_duration_ms(field_u64(cell->row, cell->key), cell->text);
 }
+
+/* A service that waits for its turn has passed its gates. */
+static const char *as_gates(struct cell *cell) {
+    return text_equal(as_text(cell), "waits") ? "pass" : as_text(cell);
+}
+
+static const struct column plan_columns[] = {
+    {"SERVICE", "name", as_text}, {"RTO", "rto_ms", as_rto},
+    {"MOVE", "kind", as_text},    {"TO", "to", as_text},
+    {"LAG", "lag", as_text},      {"CAPACITY", "capacity", as_text},
+    {"GATES", "state", as_gates}, {0},
+};
+
+static const struct column progress_columns[] = {
+    {"SERVICE", "name", as_text}, {"RTO", "rto_ms", as_rto},
+    {"MOVE", "kind", as_text},    {"TO", "to", as_text},
+    {"STATE", "state", as_text},  {"TOOK", "took_ms", as_duration},
+    {"STEP", "step", as_text},    {0},
+};
 
 static void print_explained(const json_t *services, FILE *out) {
     bool any = false;
@@ -42,23 +61,7 @@ static void print_warnings(const json_t *services, FILE *out) {
 
 void view_evacuation_plan(const json_t *document, FILE *out) {
     const json_t *services = json_object_get(document, "services");
-    struct table table;
-    table_init(&table, 7);
-    table_add(&table,
-              (const char *const[]){"SERVICE", "RTO", "MOVE", "TO", "LAG", "CAPACITY", "GATES"});
-    for (size_t i = 0; i < json_array_size(services); i++) {
-        const json_t *service = json_array_get(services, i);
-        char rto[TEXT_DURATION_SIZE];
-        const char *state = field_text(service, "state");
-        bool waits = text_equal(state, "waits");
-        table_add(&table,
-                  (const char *const[]){field_text(service, "name"), cell_rto(service, rto),
-                                        field_text(service, "kind"), field_text(service, "to"),
-                                        field_text(service, "lag"), field_text(service, "capacity"),
-                                        waits ? "pass" : state});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(plan_columns, document, "services"), out);
     print_warnings(services, out);
     print_explained(services, out);
 }
@@ -118,27 +121,16 @@ void view_evacuation_rows(const json_t *document, size_t room, FILE *out) {
     const json_t *services = json_object_get(document, "services");
     struct shown states[] = {
         {.state = "moved"}, {.state = "waits"}, {.state = "switched"}, {.state = "skipped"}};
-    struct table table;
     choose_rows(services, room, states, ARRAY_LENGTH(states));
     print_counts(document, out);
-    table_init(&table, 7);
-    table_add(&table,
-              (const char *const[]){"SERVICE", "RTO", "MOVE", "TO", "STATE", "TOOK", "STEP"});
+    struct table table = table_with_columns(progress_columns);
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *service = json_array_get(services, i);
-        char rto[TEXT_DURATION_SIZE], took[CELL_SIZE];
-        const char *state = field_text(service, "state");
-        if (!is_shown(state, states, ARRAY_LENGTH(states))) {
-            continue;
+        if (is_shown(field_text(service, "state"), states, ARRAY_LENGTH(states))) {
+            table_add_object(&table, progress_columns, service, document, i);
         }
-        table_add(&table, (const char *const[]){
-                              field_text(service, "name"), cell_rto(service, rto),
-                              field_text(service, "kind"), field_text(service, "to"), state,
-                              cell_duration(json_object_get(service, "took_ms"), took),
-                              field_text(service, "step")});
     }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table, out);
 }
 
 void view_evacuation(const json_t *document, FILE *out) {

@@ -7,7 +7,6 @@
 #include "views.h"
 
 #define LINE_SIZE 1024
-#define ROW(table, ...) table_add(table, (const char *const[]){__VA_ARGS__})
 
 /* Where the parts of a report go. */
 struct page {
@@ -57,29 +56,29 @@ static const char *cell_time(const json_t *row, const char *key, char cell[CELL_
     return cell;
 }
 
-static const char *cell_count(const json_t *row, const char *key, const char *unit,
-                              char cell[CELL_SIZE]) {
-    (void)snprintf(cell, CELL_SIZE, "%" PRIu64 "%s", field_u64(row, key), unit);
-    return field_is_null(row, key) ? "-" : cell;
+static const char *cell_epoch(const json_t *move, char cell[CELL_SIZE]) {
+    return field_is_null(move, "epoch") ? "-" : cell_u64(field_u64(move, "epoch"), cell);
 }
 
 #define TIME(row, key) cell_time(row, key, (char[CELL_SIZE]){""})
 #define SPAN(row, key) cell_duration(json_object_get(row, key), (char[CELL_SIZE]){""})
-#define COUNT(row, key, unit) cell_count(row, key, unit, (char[CELL_SIZE]){""})
+#define EPOCH(move) cell_epoch(move, (char[CELL_SIZE]){""})
 
 /* --- the report --- */
 
-static struct table table_of_services(const json_t *services) {
-    struct table table;
-    table_init(&table, 6);
-    ROW(&table, "SERVICE", "DATA FROM", "OUTAGES", "DOWN", "MTTR", "MTBF");
-    for (size_t i = 0; i < json_array_size(services); i++) {
-        const json_t *row = json_array_get(services, i);
-        ROW(&table, field_text(row, "service"), TIME(row, "from_at"), COUNT(row, "outages", ""),
-            SPAN(row, "down_ms"), SPAN(row, "mttr_ms"), SPAN(row, "mtbf_ms"));
-    }
-    return table;
+static const char *as_time(struct cell *cell) {
+    return cell_time(cell->row, cell->key, cell->text);
 }
+
+static const struct column service_columns[] = {
+    {"SERVICE", "service", as_text},
+    {"DATA FROM", "from_at", as_time},
+    {"OUTAGES", "outages", as_number_or_none},
+    {"DOWN", "down_ms", as_duration},
+    {"MTTR", "mttr_ms", as_duration},
+    {"MTBF", "mtbf_ms", as_duration},
+    {0},
+};
 
 static void say_reach(const struct page *page, const json_t *services) {
     for (size_t i = 0; i < json_array_size(services); i++) {
@@ -96,71 +95,87 @@ static void say_reach(const struct page *page, const json_t *services) {
     }
 }
 
+static const struct column objective_columns[] = {
+    {"SERVICE", "service", as_parent_text},
+    {"OBJECTIVE", "what", as_text},
+    {"DECLARED", "declared_ms", as_duration},
+    {"WORST", "real_ms", as_duration},
+    {"RESULT", "result", as_text},
+    {0},
+};
+
 static struct table table_of_objectives(const json_t *services) {
-    struct table table;
-    table_init(&table, 5);
-    ROW(&table, "SERVICE", "OBJECTIVE", "DECLARED", "WORST", "RESULT");
+    struct table table = table_with_columns(objective_columns);
     for (size_t s = 0; s < json_array_size(services); s++) {
         const json_t *service = json_array_get(services, s);
         const json_t *rows = json_object_get(service, "objectives");
         for (size_t i = 0; i < json_array_size(rows); i++) {
             const json_t *row = json_array_get(rows, i);
             if (!field_is_null(row, "declared_ms") || !field_is_null(row, "real_ms")) {
-                ROW(&table, field_text(service, "service"), field_text(row, "what"),
-                    SPAN(row, "declared_ms"), SPAN(row, "real_ms"), field_text(row, "result"));
+                table_add_object(&table, objective_columns, row, service, i);
             }
         }
     }
     return table;
 }
 
-static struct table table_of_outages(const json_t *outages) {
-    struct table table;
-    table_init(&table, 7);
-    ROW(&table, "SERVICE", "OUTAGE BEGAN", "REGION", "CAUSE", "LASTED", "+TTL", "END");
-    for (size_t i = 0; i < json_array_size(outages); i++) {
-        const json_t *row = json_array_get(outages, i);
-        const char *ending = field_text(row, "ending");
-        char moved[LINE_SIZE];
-        (void)snprintf(moved, sizeof moved, "move %s to %s", COUNT(row, "epoch", ""),
-                       field_text(row, "to"));
-        ROW(&table, field_text(row, "service"), TIME(row, "began_at"), field_text(row, "region"),
-            field_text(row, "cause"), SPAN(row, "lasted_ms"), SPAN(row, "ttl_ms"),
-            text_equal(ending, "moved") ? moved : ending);
+static const char *as_outage_ending(struct cell *cell) {
+    if (!text_equal(as_text(cell), "moved")) {
+        return as_text(cell);
     }
-    return table;
+    return cell_printf(cell, "move %s to %s", EPOCH(cell->row), field_text(cell->row, "to"));
 }
+
+static const struct column outage_columns[] = {
+    {"SERVICE", "service", as_text},      {"OUTAGE BEGAN", "began_at", as_time},
+    {"REGION", "region", as_text},        {"CAUSE", "cause", as_text},
+    {"LASTED", "lasted_ms", as_duration}, {"+TTL", "ttl_ms", as_duration},
+    {"END", "ending", as_outage_ending},  {0},
+};
+
+/* A service has one tally of runs under each of these keys, and each tally is a row. */
+static const char *const tally_keys[] = {"backups", "drills"};
+
+static const char *as_tally_key(struct cell *cell) {
+    return tally_keys[cell->index];
+}
+
+static const char *as_parent_time(struct cell *cell) {
+    return cell_time(cell->parent, cell->key, cell->text);
+}
+
+static const char *as_percent(struct cell *cell) {
+    return cell_printf(cell, "%" PRIu64 "%%", field_u64(cell->row, cell->key));
+}
+
+static const struct column rate_columns[] = {
+    {"SERVICE", "service", as_parent_text},   {"RUNS", NULL, as_tally_key},
+    {"FROM", "runs_from_at", as_parent_time}, {"GOOD", "good", as_number_or_none},
+    {"BAD", "bad", as_number_or_none},        {"MISSED", "missed", as_number_or_none},
+    {"SUCCESS", "percent", as_percent},       {0},
+};
 
 static struct table table_of_rates(const json_t *services) {
-    static const char *const kinds[] = {"backups", "drills"};
-    struct table table;
-    table_init(&table, 7);
-    ROW(&table, "SERVICE", "RUNS", "FROM", "GOOD", "BAD", "MISSED", "SUCCESS");
+    struct table table = table_with_columns(rate_columns);
     for (size_t s = 0; s < json_array_size(services); s++) {
         const json_t *service = json_array_get(services, s);
-        for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
-            const json_t *tally = json_object_get(service, kinds[i]);
+        for (size_t i = 0; i < ARRAY_LENGTH(tally_keys); i++) {
+            const json_t *tally = json_object_get(service, tally_keys[i]);
             if (!field_is_null(tally, "percent")) {
-                ROW(&table, field_text(service, "service"), kinds[i], TIME(service, "runs_from_at"),
-                    COUNT(tally, "good", ""), COUNT(tally, "bad", ""), COUNT(tally, "missed", ""),
-                    COUNT(tally, "percent", "%"));
+                table_add_object(&table, rate_columns, tally, service, i);
             }
         }
     }
     return table;
 }
 
-static struct table table_of_backups(const json_t *backups) {
-    struct table table;
-    table_init(&table, 4);
-    ROW(&table, "SERVICE", "BACKUP", "STATE", "DETAIL");
-    for (size_t i = 0; i < json_array_size(backups); i++) {
-        const json_t *row = json_array_get(backups, i);
-        ROW(&table, field_text(row, "service"), field_text(row, "name"), field_text(row, "state"),
-            field_text(row, "text"));
-    }
-    return table;
-}
+static const struct column backup_columns[] = {
+    {"SERVICE", "service", as_text},
+    {"BACKUP", "name", as_text},
+    {"STATE", "state", as_text},
+    {"DETAIL", "text", as_text},
+    {0},
+};
 
 void view_backups(const json_t *document, FILE *out) {
     const json_t *backups = json_object_get(document, "backups");
@@ -185,11 +200,11 @@ static void print_report(const struct page *page, const json_t *document) {
             text_from_duration_ms(field_u64(document, "since_ms"), since), TIME(document, "at"));
     }
     say_reach(page, services);
-    show(page, "Services", table_of_services(services));
+    show(page, "Services", table_of(service_columns, document, "services"));
     show(page, "Objectives", table_of_objectives(services));
-    show(page, "Outages", table_of_outages(json_object_get(document, "outages")));
+    show(page, "Outages", table_of(outage_columns, document, "outages"));
     show(page, "Backups and drills", table_of_rates(services));
-    show(page, "Backups in S3 now", table_of_backups(json_object_get(document, "backups")));
+    show(page, "Backups in S3 now", table_of(backup_columns, document, "backups"));
     show(page, "Runbooks, all runs ever", table_of_runbooks(document));
 }
 
@@ -258,7 +273,7 @@ static void say_decision(const struct page *page, const json_t *document) {
         SPAN(move, "took_ms"), ending[0] != '\0' ? ending : field_text(move, "result"));
     if (json_array_size(json_object_get(move, "gates")) > 0) {
         say(page, "The decision rested on these readings:");
-        show(page, NULL, table_of_gates(json_object_get(move, "gates")));
+        show(page, NULL, table_of_gates(move));
     }
 }
 
@@ -284,16 +299,12 @@ static void say_loss(const struct page *page, const json_t *document) {
     }
 }
 
-static struct table table_of_timeline(const json_t *events) {
-    struct table table;
-    table_init(&table, 3);
-    ROW(&table, "UTC", "EVENT", "DETAIL");
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
-        ROW(&table, TIME(event, "at"), field_text(event, "kind"), field_text(event, "text"));
-    }
-    return table;
-}
+static const struct column timeline_columns[] = {
+    {"UTC", "at", as_time},
+    {"EVENT", "kind", as_text},
+    {"DETAIL", "text", as_text},
+    {0},
+};
 
 void view_post_mortem(const json_t *document, FILE *out) {
     const struct page page = {out, true};
@@ -304,7 +315,7 @@ void view_post_mortem(const json_t *document, FILE *out) {
     }
     (void)fprintf(out, "# Post-mortem: %s, %s from %s to %s (epoch %s)\n",
                   field_text(move, "service"), field_text(move, "kind"), field_text(move, "from"),
-                  field_text(move, "to"), COUNT(move, "epoch", ""));
+                  field_text(move, "to"), EPOCH(move));
     say(&page, "A draft. Times are UTC.");
     (void)fputs("\n## Impact\n", out);
     say_impact(&page, document);
@@ -316,7 +327,7 @@ void view_post_mortem(const json_t *document, FILE *out) {
     if (field_true(document, "timeline_is_cut")) {
         say(&page, "Earlier events are no longer kept. The nodes' logs have them.");
     }
-    show(&page, NULL, table_of_timeline(json_object_get(document, "timeline")));
+    show(&page, NULL, table_of(timeline_columns, document, "timeline"));
     (void)fputs("\n## Root cause\n\nTo be written.\n\n## What we will change\n\nTo be written.\n",
                 out);
 }

@@ -1,4 +1,4 @@
-/* Runs of runbooks. */
+/* Shows runbooks and their runs to people: `run`, `runs`, and the runbooks in `report`. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -7,22 +7,14 @@
 #include "render.h"
 #include "views.h"
 
-/* What there is to say of the step: why it isn't done, or how it ended. */
-static const char *words_of(const json_t *step) {
-    const char *trouble = field_text(step, "trouble");
-    return trouble[0] != '\0' ? trouble : field_text(step, "detail");
-}
-
-#define DOES_SIZE 1200
-
 /* "run backup.sh (on n2)" */
-static const char *what_it_does(const json_t *step, char text[DOES_SIZE]) {
+static const char *what_it_does(const json_t *step, char text[CELL_TEXT_SIZE]) {
     const char *where = field_text(step, field_is_null(step, "node") ? "on" : "node");
-    int length = snprintf(text, DOES_SIZE, "%.16s %.1023s%s", field_text(step, "kind"),
-                          field_text(step, "text"),
-                          field_true(step, "by_another") ? " (by another person)" : "");
+    (void)snprintf(text, CELL_TEXT_SIZE, "%.16s %.1023s%s", field_text(step, "kind"),
+                   field_text(step, "text"),
+                   field_true(step, "by_another") ? " (by another person)" : "");
     if (where[0] != '\0') {
-        (void)snprintf(text + length, DOES_SIZE - (size_t)length, " (on %s)", where);
+        (void)text_append(text, CELL_TEXT_SIZE, " (on %s)", where);
     }
     return text;
 }
@@ -46,10 +38,29 @@ static void tell_of_output(const json_t *run, FILE *out) {
     }
 }
 
+static const char *as_position(struct cell *cell) {
+    return cell_u64(cell->index + 1, cell->text);
+}
+
+static const char *as_action(struct cell *cell) {
+    return what_it_does(cell->row, cell->text);
+}
+
+static const char *as_detail(struct cell *cell) {
+    return view_step_detail(cell->row);
+}
+
+static const struct column step_columns[] = {
+    {"STEP", NULL, as_position},
+    {"DOES", NULL, as_action},
+    {"STATE", "phase", as_text},
+    {"TOOK", "took_ms", as_duration},
+    {"USUALLY", "usual_ms", as_duration},
+    {"DETAIL", NULL, as_detail},
+    {0},
+};
+
 void view_run(const json_t *run, FILE *out) {
-    const json_t *steps = json_object_get(run, "steps");
-    const json_t *choices = json_object_get(run, "choices");
-    struct table table;
     if (!field_is_null(run, "number")) {
         const char *reason = field_text(run, "reason");
         (void)fprintf(out, "Run %" PRIu64 " of %s for %s, by %s%s%s: %s\n",
@@ -57,33 +68,18 @@ void view_run(const json_t *run, FILE *out) {
                       field_text(run, "service"), field_text(run, "actor"),
                       reason[0] == '\0' ? "" : ", ", reason, field_text(run, "phase"));
     }
-    table_init(&table, 6);
-    table_add(&table, (const char *const[]){"STEP", "DOES", "STATE", "TOOK", "USUALLY", "DETAIL"});
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const json_t *step = json_array_get(steps, i);
-        char number[CELL_SIZE], took[CELL_SIZE], usual[CELL_SIZE], does[DOES_SIZE];
-        table_add(&table,
-                  (const char *const[]){
-                      cell_u64(i + 1, number), what_it_does(step, does), field_text(step, "phase"),
-                      cell_duration(json_object_get(step, "took_ms"), took),
-                      cell_duration(json_object_get(step, "usual_ms"), usual), words_of(step)});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(step_columns, run, "steps"), out);
     view_run_warnings(run, out);
     tell_of_output(run, out);
-    for (size_t i = 0; i < json_array_size(choices); i++) {
-        (void)fprintf(out, "%s%s\n", i == 0 ? "Choices:\n  " : "  ",
-                      line_of(json_array_get(choices, i)));
-    }
+    view_list(json_object_get(run, "choices"), "Choices:\n  ", out);
 }
 
 void view_run_step(const json_t *run, size_t index, FILE *out) {
     const json_t *steps = json_object_get(run, "steps");
     const json_t *step = json_array_get(steps, index);
-    char took[CELL_SIZE], usual[CELL_SIZE], does[DOES_SIZE];
+    char took[CELL_SIZE], usual[CELL_SIZE], does[CELL_TEXT_SIZE];
     bool has_usual = !field_is_null(step, "usual_ms");
-    const char *words = words_of(step);
+    const char *words = view_step_detail(step);
     (void)fprintf(out, "%zu/%zu  %s  %s  %s%s%s%s%s%s\n", index + 1, json_array_size(steps),
                   what_it_does(step, does), field_text(step, "phase"),
                   cell_duration(json_object_get(step, "took_ms"), took),
@@ -92,83 +88,78 @@ void view_run_step(const json_t *run, size_t index, FILE *out) {
                   has_usual ? ")" : "", words[0] == '\0' ? "" : "  ", words);
 }
 
-/* "3/4 restart"; "-": it has ended. */
-static const char *current_step(const json_t *run, char text[CELL_SIZE]) {
-    const json_t *steps = json_object_get(run, "steps");
-    uint64_t step = field_u64(run, "step");
-    (void)snprintf(text, CELL_SIZE, "%" PRIu64 "/%zu %.64s", step, json_array_size(steps),
-                   step == 0 ? "" : field_text(json_array_get(steps, step - 1), "kind"));
-    return step == 0 ? "-" : text;
+/* "3/4 restart", or "-" if the run has ended. */
+static const char *as_current_step(struct cell *cell) {
+    const json_t *steps = json_object_get(cell->row, "steps");
+    uint64_t step = field_u64(cell->row, cell->key);
+    if (step == 0) {
+        return "-";
+    }
+    return cell_printf(cell, "%" PRIu64 "/%zu %.64s", step, json_array_size(steps),
+                       field_text(json_array_get(steps, step - 1), "kind"));
 }
+
+/* "2026-11-23T03:07" */
+static const char *as_iso_minute(struct cell *cell) {
+    return cell_printf(cell, "%.16s", as_text(cell));
+}
+
+static const char *as_run_state(struct cell *cell) {
+    return field_true(cell->row, "waits") ? "waits for you" : as_text(cell);
+}
+
+static const struct column run_columns[] = {
+    {"RUN", "number", as_number},
+    {"UTC", "began_at", as_iso_minute},
+    {"SERVICE", "service", as_text},
+    {"RUNBOOK", "runbook", as_text},
+    {"STATE", "phase", as_run_state},
+    {"STEP", "step", as_current_step},
+    {"TOOK", "took_ms", as_duration},
+    {"BY", "actor", as_text},
+    {0},
+};
 
 void view_runs(const json_t *document, FILE *out) {
     const json_t *runs = json_object_get(document, "runs");
-    struct table table;
     if (json_array_size(runs) == 1) {
         view_run(json_array_get(runs, 0), out);
         return;
     }
-    table_init(&table, 8);
-    table_add(&table, (const char *const[]){"RUN", "UTC", "SERVICE", "RUNBOOK", "STATE", "STEP",
-                                            "TOOK", "BY"});
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        const json_t *run = json_array_get(runs, i);
-        char number[CELL_SIZE], at[CELL_SIZE], took[CELL_SIZE], step[CELL_SIZE];
-        (void)snprintf(at, sizeof at, "%.16s", field_text(run, "began_at"));
-        table_add(&table,
-                  (const char *const[]){
-                      cell_u64(field_u64(run, "number"), number), at, field_text(run, "service"),
-                      field_text(run, "runbook"),
-                      field_true(run, "waits") ? "waits for you" : field_text(run, "phase"),
-                      current_step(run, step), cell_duration(json_object_get(run, "took_ms"), took),
-                      field_text(run, "actor")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(run_columns, document, "runs"), out);
 }
 
-/* An older node knows only schedules. */
-static const char *starts_of(const json_t *runbook) {
-    return field_text(runbook, field_is_null(runbook, "starts") ? "schedule" : "starts");
+/* What starts a runbook. An older node sends only `schedule`. */
+static const char *as_schedule(struct cell *cell) {
+    return field_text(cell->row, field_is_null(cell->row, "starts") ? "schedule" : "starts");
 }
+
+static const struct column runbook_columns[] = {
+    {"RUNBOOK", "runbook", as_text},
+    {"SCHEDULE", NULL, as_schedule},
+    {"STEPS", "outline", as_text},
+    {0},
+};
 
 void view_runbooks(const json_t *document, FILE *out) {
     const json_t *rows = json_object_get(document, "runbooks");
-    struct table table;
     if (json_array_size(rows) == 0) {
         (void)fputs("The service has no `runbooks` in its spec.\n", out);
         return;
     }
-    table_init(&table, 3);
-    table_add(&table, (const char *const[]){"RUNBOOK", "SCHEDULE", "STEPS"});
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        table_add(&table, (const char *const[]){field_text(row, "runbook"), starts_of(row),
-                                                field_text(row, "outline")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(runbook_columns, document, "runbooks"), out);
     (void)fprintf(out, "To see a runbook's steps and start it: %s\n",
                   ADVICE(run, field_text(json_array_get(rows, 0), "service")));
 }
 
+static const struct column runbook_result_columns[] = {
+    {"SERVICE", "service", as_text},     {"RUNBOOK", "runbook", as_text},
+    {"COUNTS AS", "counts_as", as_text}, {"SCHEDULE", NULL, as_schedule},
+    {"NEXT", "next_at", as_iso_minute},  {"LAST GOOD", "good_at", as_iso_minute},
+    {"GOOD", "good", as_number},         {"BAD", "bad", as_number},
+    {"MISSED", "missed", as_number},     {0},
+};
+
 struct table table_of_runbooks(const json_t *document) {
-    const json_t *rows = json_object_get(document, "runbooks");
-    struct table table;
-    table_init(&table, 9);
-    table_add(&table, (const char *const[]){"SERVICE", "RUNBOOK", "COUNTS AS", "SCHEDULE", "NEXT",
-                                            "LAST GOOD", "GOOD", "BAD", "MISSED"});
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        char next[CELL_SIZE], last[CELL_SIZE], good[CELL_SIZE], bad[CELL_SIZE], missed[CELL_SIZE];
-        (void)snprintf(next, sizeof next, "%.16s", field_text(row, "next_at"));
-        (void)snprintf(last, sizeof last, "%.16s", field_text(row, "good_at"));
-        table_add(&table,
-                  (const char *const[]){field_text(row, "service"), field_text(row, "runbook"),
-                                        field_text(row, "counts_as"), starts_of(row), next, last,
-                                        cell_u64(field_u64(row, "good"), good),
-                                        cell_u64(field_u64(row, "bad"), bad),
-                                        cell_u64(field_u64(row, "missed"), missed)});
-    }
-    return table;
+    return table_of(runbook_result_columns, document, "runbooks");
 }

@@ -73,6 +73,18 @@ static void print_concerns(const json_t *concerns, FILE *out) {
     }
 }
 
+static const struct column service_columns[] = {
+    {"SERVICE", "name", as_text},
+    {"ACTIVE", "active", as_text},
+    {"EPOCH", "epoch", as_number},
+    {"MODE", "mode", as_text},
+    {"STATE", "state", as_text},
+    {"TARGET", "target", as_text},
+    {"LAG", "lag_ms", as_duration},
+    {"IF ACTIVE DIED NOW", "if_active_died", as_text},
+    {0},
+};
+
 void view_status(const json_t *document, FILE *out) {
     const json_t *nodes = json_object_get(document, "nodes");
     const char *leader = field_text(document, "leader");
@@ -88,30 +100,9 @@ void view_status(const json_t *document, FILE *out) {
     }
     (void)fputc('\n', out);
     print_concerns(json_object_get(document, "concerns"), out);
-    struct table table;
-    table_init(&table, 8);
-    table_add(&table, (const char *const[]){"SERVICE", "ACTIVE", "EPOCH", "MODE", "STATE", "TARGET",
-                                            "LAG", "IF ACTIVE DIED NOW"});
-    table_colour(&table, 7);
-    const json_t *services = json_object_get(document, "services");
-    for (size_t i = 0; i < json_array_size(services); i++) {
-        const json_t *service = json_array_get(services, i);
-        char epoch[CELL_SIZE];
-        char lag[CELL_SIZE];
-        table_add(&table,
-                  (const char *const[]){field_text(service, "name"), field_text(service, "active"),
-                                        cell_u64(field_u64(service, "epoch"), epoch),
-                                        field_text(service, "mode"), field_text(service, "state"),
-                                        field_text(service, "target"),
-                                        cell_duration(json_object_get(service, "lag_ms"), lag),
-                                        field_text(service, "if_active_died")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
-    if (field_text(document, "outlook")[0] != '\0') {
-        (void)fprintf(out, "%s\n", field_text(document, "outlook"));
-    }
-    if (json_array_size(services) == 0) {
+    table_show(table_of(service_columns, document, "services"), out);
+    view_line(document, "outlook", out);
+    if (json_array_size(json_object_get(document, "services")) == 0) {
         (void)fprintf(out, "No service yet. Next: %s\n", ADVICE(spec_apply));
     }
 }

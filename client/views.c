@@ -1,3 +1,5 @@
+/* Shows moves to people: plans, explanations, history and events. The short views of nodes,
+ * readiness and spec revisions are here too. */
 #include "views.h"
 
 #include <inttypes.h>
@@ -7,27 +9,28 @@
 #include "base/text.h"
 #include "render.h"
 
-/* "2026-11-23T03:07:11.204Z" -> "2026-11-23 03:07" */
-static const char *minute_of(const char *at, char cell[CELL_SIZE]) {
-    (void)snprintf(cell, CELL_SIZE, "%.10s %.5s", at, strlen(at) > 11 ? at + 11 : "");
-    return at[0] == '\0' ? "-" : cell;
+/* Longer texts are cut, so that one cell doesn't take the whole line. */
+#define STEP_TARGET_SIZE 512
+#define PLAN_CELL_SIZE 256
+
+/* Shows "2026-11-23T03:07:11.204Z" as "2026-11-23 03:07". */
+static const char *as_minute(struct cell *cell) {
+    const char *at = as_text(cell);
+    return at[0] == '\0' ? "-"
+                         : cell_printf(cell, "%.10s %.5s", at, strlen(at) > 11 ? at + 11 : "");
 }
 
 static const char *time_of_day(const char *at) {
     return strlen(at) > 11 ? at + 11 : at;
 }
 
-static void join(const json_t *array, const char *separator, char *to, size_t size) {
-    size_t used = 0;
-    to[0] = '\0';
-    for (size_t i = 0; i < json_array_size(array) && used < size; i++) {
-        int more = snprintf(to + used, size - used, "%s%s", i == 0 ? "" : separator,
-                            line_of(json_array_get(array, i)));
-        used += more < 0 ? 0 : (size_t)more;
+void view_line(const json_t *document, const char *key, FILE *out) {
+    if (field_text(document, key)[0] != '\0') {
+        (void)fprintf(out, "%s\n", field_text(document, key));
     }
 }
 
-static void print_list(const json_t *array, const char *head, FILE *out) {
+void view_list(const json_t *array, const char *head, FILE *out) {
     for (size_t i = 0; i < json_array_size(array); i++) {
         json_t *item = json_array_get(array, i);
         if (json_is_string(item)) {
@@ -36,36 +39,26 @@ static void print_list(const json_t *array, const char *head, FILE *out) {
     }
 }
 
-/* What a person has to do about a service. */
-static void print_concerns(const json_t *service, const char *name, FILE *out) {
-    const json_t *concerns = json_object_get(service, "concerns");
-    for (size_t i = 0; i < json_array_size(concerns); i++) {
-        (void)fprintf(out, "%s: %s\n", name, line_of(json_array_get(concerns, i)));
-    }
+const char *view_step_detail(const json_t *step) {
+    const char *trouble = field_text(step, "trouble");
+    return trouble[0] != '\0' ? trouble : field_text(step, "detail");
 }
 
-static void print_steps(const json_t *execution, FILE *out) {
-    struct table table;
-    const json_t *steps = json_object_get(execution, "steps");
-    table_init(&table, 5);
-    table_add(&table, (const char *const[]){"STEP", "STATE", "TOOK", "TRIES", "TARGET"});
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const json_t *step = json_array_get(steps, i);
-        char took[CELL_SIZE];
-        char tries[CELL_SIZE];
-        char words[512];
-        const char *trouble = field_text(step, "trouble");
-        const char *detail = trouble[0] != '\0' ? trouble : field_text(step, "detail");
-        (void)snprintf(words, sizeof words, "%s%s%s", field_text(step, "target"),
-                       detail[0] == '\0' ? "" : "  ", detail);
-        table_add(&table,
-                  (const char *const[]){field_text(step, "name"), field_text(step, "phase"),
-                                        cell_duration(json_object_get(step, "took_ms"), took),
-                                        cell_u64(field_u64(step, "attempts"), tries), words});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+static const char *as_target_with_detail(struct cell *cell) {
+    const char *detail = view_step_detail(cell->row);
+    (void)snprintf(cell->text, STEP_TARGET_SIZE, "%s%s%s", as_text(cell),
+                   detail[0] == '\0' ? "" : "  ", detail);
+    return cell->text;
 }
+
+static const struct column step_columns[] = {
+    {"STEP", "name", as_text},
+    {"STATE", "phase", as_text},
+    {"TOOK", "took_ms", as_duration},
+    {"TRIES", "attempts", as_number},
+    {"TARGET", "target", as_target_with_detail},
+    {0},
+};
 
 /* Of a plan or an execution: "us-east-1 -> us-west-2". A lowering moves nothing. */
 static void print_regions(const json_t *document, FILE *out) {
@@ -83,8 +76,7 @@ const char *view_result(const json_t *move) {
     return ending[0] != '\0' ? ending : field_text(move, "result");
 }
 
-/* has_concerns: the concerns stand above, and one of them tells why a move is held. */
-static void print_execution(const json_t *execution, bool has_concerns, FILE *out) {
+void view_execution(const json_t *execution, bool has_concerns, FILE *out) {
     if (!json_is_object(execution)) {
         return;
     }
@@ -99,176 +91,15 @@ static void print_execution(const json_t *execution, bool has_concerns, FILE *ou
         (void)fprintf(out, "%s\n", field_text(course, "text"));
     }
     char dead[1024];
-    join(json_object_get(execution, "declared_dead"), ", ", dead, sizeof dead);
+    (void)join_lines(json_object_get(execution, "declared_dead"), ", ", dead, sizeof dead);
     if (dead[0] != '\0') {
         (void)fprintf(out, "Declared dead: %s\n", dead);
     }
-    print_steps(execution, out);
+    table_show(table_of(step_columns, execution, "steps"), out);
 }
 
-/* "SECONDARY", "PRIMARY, writes", "SECONDARY, hidden" */
-static void member_state(const json_t *member, bool writes_fail, char text[CELL_SIZE]) {
-    const char *more = field_true(member, "writable") && !writes_fail ? ", writes"
-                       : field_true(member, "hidden")                 ? ", hidden"
-                       : field_u64(member, "delay_s") > 0             ? ", delayed"
-                                                                      : "";
-    (void)snprintf(text, CELL_SIZE, "%s%s", field_text(member, "state"), more);
-}
-
-/* The rolled-back writes are on that member's disk: shown for as long as somebody may look for
- * them. */
-#define ROLLBACK_TOLD_MS (UINT64_C(24) * 3600 * 1000)
-
-/* "rolled back 12m ago: ..."; "": it didn't, or long ago */
-static void rollback_words(const json_t *member, char *text, size_t size) {
-    char age[CELL_SIZE];
-    const json_t *rolled_back = json_object_get(member, "rollback_age_ms");
-    text[0] = '\0';
-    if (field_true(member, "silent_in_rollback")) {
-        (void)snprintf(text, size, "stopped answering while rolling back");
-    } else if (json_is_integer(rolled_back) &&
-               field_u64(member, "rollback_age_ms") <= ROLLBACK_TOLD_MS &&
-               !text_equal(field_text(member, "state"), "ROLLBACK")) {
-        (void)snprintf(text, size, "rolled back %s ago: see rollback/ below its data directory",
-                       cell_duration(rolled_back, age));
-    }
-}
-
-/* All that is wrong with it, and at the end what can be done. */
-static void member_trouble(const json_t *member, const char *service, char *text, size_t size) {
-    char rollback[128];
-    const char *trouble = field_text(member, "trouble");
-    rollback_words(member, rollback, sizeof rollback);
-    bool both = trouble[0] != '\0' && rollback[0] != '\0';
-    int length = snprintf(text, size, "%s%s%s", trouble, both ? "; " : "", rollback);
-    if (length < 0 || (size_t)length >= size || !field_true(member, "kept_out")) {
-        return;
-    }
-    (void)snprintf(text + length, size - (size_t)length, "%sno vote since a forced reconfiguration",
-                   length > 0 ? "; " : "");
-    if (trouble[0] == '\0') { /* else that comes first */
-        size_t used = strlen(text);
-        (void)snprintf(text + used, size - used, ": %s",
-                       ADVICE(mongo_readmit, service, field_text(member, "host")));
-    }
-}
-
-static void print_set(const json_t *set, const char *service, FILE *out) {
-    if (!json_is_object(set)) {
-        return;
-    }
-    char age[CELL_SIZE];
-    char rate[CELL_SIZE];
-    const json_t *members = json_object_get(set, "members");
-    (void)fprintf(out, "Replica set %s: ", field_text(set, "name"));
-    if (!field_true(set, "read")) {
-        (void)fprintf(out, "no node has read its config\n");
-    } else if (field_is_null(set, "primary")) {
-        (void)fprintf(out, "no primary takes writes");
-        if (json_is_false(json_object_get(set, "majority"))) {
-            (void)fprintf(out, ": %" PRIu64 " of %" PRIu64 " voters answer, no majority",
-                          field_u64(set, "voters_answering"), field_u64(set, "voters"));
-        }
-        (void)fputc('\n', out);
-    } else {
-        bool fails = field_true(set, "writes_fail");
-        (void)fprintf(
-            out, "%s %s%s%s", field_text(set, "primary"), fails ? "is primary" : "takes writes",
-            field_is_null(set, "primary_region") ? "" : ", in ", field_text(set, "primary_region"));
-        if (fails) {
-            (void)fprintf(out, ", but write_check fails (%s)", field_text(set, "write_trouble"));
-        }
-        if (!field_is_null(set, "write_age_ms")) {
-            (void)fprintf(out, "; w:majority write %s ago",
-                          cell_duration(json_object_get(set, "write_age_ms"), age));
-        }
-        if (!field_is_null(set, "writes_per_s")) {
-            (void)fprintf(out, "; %s writes/s",
-                          cell_about(json_object_get(set, "writes_per_s"), rate));
-        }
-        (void)fputc('\n', out);
-    }
-    struct table table;
-    table_init(&table, 8);
-    table_add(&table, (const char *const[]){"MEMBER", "REGION", "STATE", "LAG", "AGE", "PRIORITY",
-                                            "VOTES", "TROUBLE"});
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-        char state[CELL_SIZE];
-        char lag[CELL_SIZE];
-        char priority[CELL_SIZE];
-        char trouble[512];
-        member_state(member, field_true(set, "writes_fail"), state);
-        member_trouble(member, service, trouble, sizeof trouble);
-        (void)snprintf(priority, sizeof priority, "%g",
-                       json_number_value(json_object_get(member, "priority")));
-        table_add(&table, (const char *const[]){
-                              field_text(member, "host"), field_text(member, "region"), state,
-                              cell_duration(json_object_get(member, "lag_ms"), lag),
-                              cell_duration(json_object_get(member, "age_ms"), age), priority,
-                              field_true(member, "votes") ? "1" : "0", trouble});
-    }
-    table_print(&table, out);
-    table_finish(&table);
-    const json_t *left_out = json_object_get(set, "left_out");
-    for (size_t i = 0; i < json_array_size(left_out); i++) {
-        (void)fprintf(out,
-                      "%s is out of the set since a forced reconfiguration: when it runs, %s\n",
-                      line_of(json_array_get(left_out, i)),
-                      ADVICE(mongo_readmit, service, line_of(json_array_get(left_out, i))));
-    }
-    const json_t *imposing = json_object_get(set, "imposing");
-    for (size_t i = 0; i < json_array_size(imposing); i++) {
-        (void)fprintf(
-            out,
-            "%s may have a config of a newer term than the set, which would win: start it "
-            "only with an empty data directory\n",
-            line_of(json_array_get(imposing, i)));
-    }
-}
-
-/* "12", or "?" */
-static const char *cell_copies(const json_t *region, const char *key, char cell[CELL_SIZE]) {
-    return field_is_null(region, key) ? "?" : cell_u64(field_u64(region, key), cell);
-}
-
-static void print_capacity(const json_t *capacities, FILE *out) {
-    struct table table;
-    table_init(&table, 7);
-    table_add(&table, (const char *const[]){"CAPACITY", "REGION", "READY", "ASKED", "FOR A MOVE",
-                                            "AGE", "TROUBLE"});
-    for (size_t i = 0; i < json_array_size(capacities); i++) {
-        const json_t *capacity = json_array_get(capacities, i);
-        const json_t *regions = json_object_get(capacity, "regions");
-        for (size_t r = 0; r < json_array_size(regions); r++) {
-            const json_t *region = json_array_get(regions, r);
-            char name[CELL_SIZE], ready[CELL_SIZE], asked[CELL_SIZE], wanted[CELL_SIZE];
-            char age[CELL_SIZE];
-            (void)snprintf(name, sizeof name, "%s%s", field_text(region, "region"),
-                           field_true(region, "active") ? " *" : "");
-            table_add(&table,
-                      (const char *const[]){
-                          field_text(capacity, "name"), name, cell_copies(region, "ready", ready),
-                          cell_copies(region, "asked", asked),
-                          cell_u64(field_u64(capacity, "wanted"), wanted),
-                          cell_duration(json_object_get(region, "read_ms_ago"), age),
-                          field_text(region, "trouble")});
-        }
-    }
-    table_print(&table, out);
-    table_finish(&table);
-}
-
-void view_capacity(const json_t *document, FILE *out) {
-    const json_t *capacities = json_object_get(document, "capacity");
-    if (json_array_size(capacities) == 0) {
-        (void)fprintf(out, "%s has no `capacity` in its spec\n", field_text(document, "name"));
-        return;
-    }
-    print_capacity(capacities, out);
-}
-
-static void print_errors(const json_t *rows, FILE *out) {
+void view_errors(const json_t *document, FILE *out) {
+    const json_t *rows = json_object_get(document, "errors");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         (void)fprintf(out,
@@ -279,89 +110,16 @@ static void print_errors(const json_t *rows, FILE *out) {
     }
 }
 
-void view_service(const json_t *document, FILE *out) {
-    const json_t *nodes = json_object_get(document, "nodes");
-    const json_t *regions = json_object_get(document, "regions");
-    size_t node_count = json_array_size(nodes);
-    if (node_count + 3 > TABLE_COLUMN_MAX) {
-        node_count = TABLE_COLUMN_MAX - 3;
-    }
-    view_summary(document, out);
-    struct table table;
-    char heads[TABLE_COLUMN_MAX][CELL_SIZE];
-    const char *row[TABLE_COLUMN_MAX] = {"REGION", "VERDICT"};
-    table_init(&table, (uint32_t)node_count + 3);
-    for (size_t n = 0; n < node_count; n++) {
-        const json_t *node = json_array_get(nodes, n);
-        (void)snprintf(heads[n], CELL_SIZE, "%s/%s", field_text(node, "name"),
-                       field_text(node, "region"));
-        row[2 + n] = heads[n];
-        table_colour(&table, 2 + (uint32_t)n);
-    }
-    row[2 + node_count] = "WORST CHECK";
-    table_add(&table, row);
-    for (size_t r = 0; r < json_array_size(regions); r++) {
-        const json_t *region = json_array_get(regions, r);
-        const json_t *opinions = json_object_get(region, "opinions");
-        const json_t *worst = json_object_get(region, "worst");
-        char active[CELL_SIZE];
-        char check[256];
-        char failing[CELL_SIZE];
-        (void)snprintf(active, sizeof active, "%s%s", field_text(region, "name"),
-                       field_true(region, "active") ? " *" : "");
-        row[0] = active;
-        row[1] = field_text(region, "verdict");
-        for (size_t n = 0; n < node_count; n++) {
-            row[2 + n] = json_string_value(json_array_get(opinions, n));
-        }
-        check[0] = '\0';
-        if (json_is_object(worst)) {
-            bool fails = field_u64(worst, "failing_ms") != 0; /* else it can't be made */
-            bool has_status = !field_is_null(worst, "http_status");
-            char status[CELL_SIZE];
-            (void)snprintf(check, sizeof check, "%s %s%s%s%s%s", field_text(worst, "check"),
-                           field_text(worst, "code"), has_status ? " " : "",
-                           has_status ? cell_u64(field_u64(worst, "http_status"), status) : "",
-                           fails ? (has_status ? " for " : " ") : "",
-                           fails ? cell_duration(json_object_get(worst, "failing_ms"), failing)
-                                 : "");
-        }
-        row[2 + node_count] = check;
-        table_add(&table, row);
-    }
-    table_print(&table, out);
-    table_finish(&table);
-    print_errors(json_object_get(document, "errors"), out);
-    if (field_text(document, "sentence")[0] != '\0') {
-        (void)fprintf(out, "%s\n", field_text(document, "sentence"));
-    }
-    print_concerns(document, field_text(document, "name"), out);
-    print_set(json_object_get(document, "mongo"), field_text(document, "name"), out);
-    if (json_array_size(json_object_get(document, "capacity")) > 0) {
-        print_capacity(json_object_get(document, "capacity"), out);
-    }
-    view_backups(document, out);
-    print_list(json_object_get(document, "choices"), "Choices:\n  ", out);
-    print_execution(json_object_get(document, "execution"), true, out);
-}
+static const struct column gate_columns[] = {
+    {"GATE", "gate", as_text},
+    {"VALUE", "value", as_text},
+    {"LIMIT", "limit", as_text},
+    {"RESULT", "result", as_text},
+    {0},
+};
 
-struct table table_of_gates(const json_t *gates) {
-    struct table table;
-    table_init(&table, 4);
-    table_add(&table, (const char *const[]){"GATE", "VALUE", "LIMIT", "RESULT"});
-    for (size_t i = 0; i < json_array_size(gates); i++) {
-        const json_t *gate = json_array_get(gates, i);
-        table_add(&table,
-                  (const char *const[]){field_text(gate, "gate"), field_text(gate, "value"),
-                                        field_text(gate, "limit"), field_text(gate, "result")});
-    }
-    return table;
-}
-
-static void print_gates(const json_t *gates, FILE *out) {
-    struct table table = table_of_gates(gates);
-    table_print(&table, out);
-    table_finish(&table);
+struct table table_of_gates(const json_t *decision) {
+    return table_of(gate_columns, decision, "gates");
 }
 
 void view_explain(const json_t *document, FILE *out) {
@@ -371,9 +129,9 @@ void view_explain(const json_t *document, FILE *out) {
     if (field_text(document, "outage")[0] != '\0') {
         (void)fprintf(out, "%s.\n", field_text(document, "outage"));
     }
-    print_gates(json_object_get(document, "gates"), out);
-    print_errors(json_object_get(document, "errors"), out);
-    print_list(json_object_get(document, "unmade_checks"), "Not checked:\n  ", out);
+    table_show(table_of_gates(document), out);
+    view_errors(document, out);
+    view_list(json_object_get(document, "unmade_checks"), "Not checked:\n  ", out);
     const char *loss = field_text(json_object_get(document, "loss"), "text");
     if (loss[0] != '\0') {
         (void)fprintf(out, "Loss: %s.\n", loss);
@@ -394,13 +152,31 @@ void view_explain(const json_t *document, FILE *out) {
     if (sent[0] != '\0' || json_array_size(evidence) > 0) {
         (void)fputc('\n', out);
     }
-    print_list(json_object_get(document, "choices"), "Choices:\n  ", out);
-    print_execution(json_object_get(document, "execution"), false, out);
+    view_list(json_object_get(document, "choices"), "Choices:\n  ", out);
+    view_execution(json_object_get(document, "execution"), false, out);
 }
+
+static const char *as_change(struct cell *cell) {
+    const char *then = field_text(cell->row, "then");
+    (void)snprintf(cell->text, PLAN_CELL_SIZE, "%s%s%s", field_text(cell->row, "now"),
+                   then[0] == '\0' ? "" : " -> ", then);
+    return cell->text;
+}
+
+static const char *as_word_list(struct cell *cell) {
+    return join_lines(json_object_get(cell->row, cell->key), " ", cell->text, PLAN_CELL_SIZE);
+}
+
+static const struct column plan_columns[] = {
+    {"STEP", "name", as_text},
+    {"TARGET", "target", as_text},
+    {"NOW -> THEN", NULL, as_change},
+    {"NEEDS", "needs", as_word_list},
+    {0},
+};
 
 void view_plan(const json_t *document, FILE *out) {
     const json_t *epoch = json_object_get(document, "epoch");
-    const json_t *steps = json_object_get(document, "steps");
     char rto[CELL_SIZE];
     print_regions(document, out);
     (void)fprintf(out, "  epoch %" PRIu64 " -> %" PRIu64 "  plan %s", field_u64(epoch, "old"),
@@ -419,22 +195,7 @@ void view_plan(const json_t *document, FILE *out) {
             out, "An automatic failover takes up to %s more, to detect and confirm the outage.\n",
             text_from_duration_ms(field_u64(document, "decision_ms"), rto));
     }
-    struct table table;
-    table_init(&table, 4);
-    table_add(&table, (const char *const[]){"STEP", "TARGET", "NOW -> THEN", "NEEDS"});
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const json_t *step = json_array_get(steps, i);
-        char change[256];
-        char needs[256];
-        const char *then = field_text(step, "then");
-        (void)snprintf(change, sizeof change, "%s%s%s", field_text(step, "now"),
-                       then[0] == '\0' ? "" : " -> ", then);
-        join(json_object_get(step, "needs"), " ", needs, sizeof needs);
-        table_add(&table, (const char *const[]){field_text(step, "name"),
-                                                field_text(step, "target"), change, needs});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(plan_columns, document, "steps"), out);
     const char *loss = field_text(json_object_get(document, "loss"), "text");
     (void)fprintf(out, "Gates: %" PRIu64 " of %" PRIu64 " pass.%s%s%s\n",
                   field_u64(document, "passing"), field_u64(document, "total"),
@@ -449,10 +210,10 @@ void view_plan(const json_t *document, FILE *out) {
                           field_text(gate, "doc"));
         }
     }
-    print_list(json_object_get(document, "choices"), "Choices:\n  ", out);
-    print_list(json_object_get(document, "warnings"), "WARNING:\n  ", out);
-    print_list(json_object_get(json_object_get(document, "forced"), "sentences"),
-               "FORCED RECONFIGURATION:\n  ", out);
+    view_list(json_object_get(document, "choices"), "Choices:\n  ", out);
+    view_list(json_object_get(document, "warnings"), "WARNING:\n  ", out);
+    view_list(json_object_get(json_object_get(document, "forced"), "sentences"),
+              "FORCED RECONFIGURATION:\n  ", out);
 }
 
 void view_event(const json_t *event, FILE *out) {
@@ -466,28 +227,31 @@ void view_event(const json_t *event, FILE *out) {
                   timed ? cell_duration(json_object_get(event, "took_ms"), took) : "");
 }
 
+/* A row of the history that moved nothing has no epoch. */
+static const char *as_epoch(struct cell *cell) {
+    return field_u64(cell->row, cell->key) == 0 ? "-" : as_number(cell);
+}
+
+static const char *as_result(struct cell *cell) {
+    return view_result(cell->row);
+}
+
+static const struct column history_columns[] = {
+    {"EPOCH", "epoch", as_epoch},
+    {"UTC", "at", as_minute},
+    {"SERVICE", "service", as_text},
+    {"TO", "to", as_text},
+    {"KIND", "kind", as_text},
+    {"BY", "by", as_text},
+    {"TOOK", "took_ms", as_duration},
+    {"LOST", "lost", as_text},
+    {"RESULT", NULL, as_result},
+    {"REASON", "reason", as_text},
+    {0},
+};
+
 void view_history(const json_t *document, FILE *out) {
-    const json_t *moves = json_object_get(document, "moves");
-    struct table table;
-    table_init(&table, 10);
-    table_add(&table, (const char *const[]){"EPOCH", "UTC", "SERVICE", "TO", "KIND", "BY", "TOOK",
-                                            "LOST", "RESULT", "REASON"});
-    for (size_t i = 0; i < json_array_size(moves); i++) {
-        const json_t *move = json_array_get(moves, i);
-        char epoch[CELL_SIZE];
-        char at[CELL_SIZE];
-        char took[CELL_SIZE];
-        bool moved = !field_is_null(move, "epoch") && field_u64(move, "epoch") != 0;
-        table_add(&table,
-                  (const char *const[]){
-                      moved ? cell_u64(field_u64(move, "epoch"), epoch) : "-",
-                      minute_of(field_text(move, "at"), at), field_text(move, "service"),
-                      field_text(move, "to"), field_text(move, "kind"), field_text(move, "by"),
-                      cell_duration(json_object_get(move, "took_ms"), took),
-                      field_text(move, "lost"), view_result(move), field_text(move, "reason")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(history_columns, document, "moves"), out);
 }
 
 void view_history_of_move(const json_t *document, FILE *out) {
@@ -498,48 +262,47 @@ void view_history_of_move(const json_t *document, FILE *out) {
     }
 }
 
+/* How far a node is behind: a time, or a number of entries while the node is joining. */
+static const char *as_backlog(struct cell *cell) {
+    const json_t *node = cell->row;
+    if (field_is_null(node, "match_index") || field_is_null(node, "last_index")) {
+        return as_duration(cell);
+    }
+    return cell_printf(cell, "%" PRIu64 " entries",
+                       field_u64(node, "last_index") - field_u64(node, "match_index"));
+}
+
+static const char *as_reachable_share(struct cell *cell) {
+    const json_t *control = json_object_get(cell->row, cell->key);
+    if (!json_is_object(control)) {
+        return "?";
+    }
+    return cell_printf(cell, "%" PRIu64 "/%" PRIu64, field_u64(control, "reachable"),
+                       field_u64(control, "total"));
+}
+
+static const char *as_days(struct cell *cell) {
+    return field_is_null(cell->row, cell->key)
+               ? "?"
+               : cell_printf(cell, "%" PRIu64 "d", field_u64(cell->row, cell->key));
+}
+
+static const struct column node_columns[] = {
+    {"NODE", "name", as_text},
+    {"REGION", "region", as_text},
+    {"ROLE", "role", as_text},
+    {"APPLIED", "applied_index", as_number_or_none},
+    {"BEHIND", "behind_ms", as_backlog},
+    {"CONTROL", "control", as_reachable_share},
+    {"CERT", "certificate_days", as_days},
+    {"VERSION", "version", as_text},
+    {0},
+};
+
 void view_nodes(const json_t *document, FILE *out) {
-    const json_t *nodes = json_object_get(document, "nodes");
-    struct table table;
-    table_init(&table, 8);
-    table_add(&table, (const char *const[]){"NODE", "REGION", "ROLE", "APPLIED", "BEHIND",
-                                            "CONTROL", "CERT", "VERSION"});
-    for (size_t i = 0; i < json_array_size(nodes); i++) {
-        const json_t *node = json_array_get(nodes, i);
-        const json_t *control = json_object_get(node, "control");
-        char applied[CELL_SIZE];
-        char behind[CELL_SIZE];
-        char reach[CELL_SIZE];
-        char days[CELL_SIZE];
-        (void)snprintf(reach, sizeof reach, "?");
-        if (json_is_object(control)) {
-            (void)snprintf(reach, sizeof reach, "%" PRIu64 "/%" PRIu64,
-                           field_u64(control, "reachable"), field_u64(control, "total"));
-        }
-        (void)snprintf(days, sizeof days, "%" PRIu64 "d", field_u64(node, "certificate_days"));
-        const char *lag = cell_duration(json_object_get(node, "behind_ms"), behind);
-        if (!field_is_null(node, "match_index") && !field_is_null(node, "last_index")) {
-            (void)snprintf(behind, sizeof behind, "%" PRIu64 " entries",
-                           field_u64(node, "last_index") - field_u64(node, "match_index"));
-            lag = behind; /* of one that joins */
-        }
-        table_add(&table, (const char *const[]){
-                              field_text(node, "name"), field_text(node, "region"),
-                              field_text(node, "role"),
-                              field_is_null(node, "applied_index")
-                                  ? "-"
-                                  : cell_u64(field_u64(node, "applied_index"), applied),
-                              lag, reach, field_is_null(node, "certificate_days") ? "?" : days,
-                              field_text(node, "version")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
-    if (field_text(document, "sentence")[0] != '\0') {
-        (void)fprintf(out, "%s\n", field_text(document, "sentence"));
-    }
-    if (field_text(document, "outlook")[0] != '\0') {
-        (void)fprintf(out, "%s\n", field_text(document, "outlook"));
-    }
+    table_show(table_of(node_columns, document, "nodes"), out);
+    view_line(document, "sentence", out);
+    view_line(document, "outlook", out);
 }
 
 void view_version(const json_t *document, FILE *out) {
@@ -551,39 +314,35 @@ void view_version(const json_t *document, FILE *out) {
     }
 }
 
+static const struct column ready_columns[] = {
+    {"WHAT", "what", as_text},
+    {"VALUE", "value", as_text},
+    {"LIMIT", "limit", as_text},
+    {"RESULT", "result", as_text},
+    {0},
+};
+
 void view_ready(const json_t *document, FILE *out) {
-    const json_t *rows = json_object_get(document, "rows");
-    struct table table;
-    table_init(&table, 4);
-    table_add(&table, (const char *const[]){"WHAT", "VALUE", "LIMIT", "RESULT"});
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const json_t *row = json_array_get(rows, i);
-        table_add(&table,
-                  (const char *const[]){field_text(row, "what"), field_text(row, "value"),
-                                        field_text(row, "limit"), field_text(row, "result")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
+    table_show(table_of(ready_columns, document, "rows"), out);
 }
 
+/* The first row is the current revision, and gets a star. */
+static const char *as_revision(struct cell *cell) {
+    return cell_printf(cell, "%" PRIu64 "%s", field_u64(cell->row, cell->key),
+                       cell->index == 0 ? " *" : "");
+}
+
+static const struct column revision_columns[] = {
+    {"REVISION", "index", as_revision},
+    {"UTC", "at", as_minute},
+    {"BY", "by", as_text},
+    {"REASON", "reason", as_text},
+    {0},
+};
+
 void view_revisions(const json_t *document, FILE *out) {
-    const json_t *revisions = json_object_get(document, "revisions");
-    struct table table;
-    table_init(&table, 4);
-    table_add(&table, (const char *const[]){"REVISION", "UTC", "BY", "REASON"});
-    for (size_t i = 0; i < json_array_size(revisions); i++) {
-        const json_t *row = json_array_get(revisions, i);
-        char index[CELL_SIZE];
-        char at[CELL_SIZE];
-        char numbered[CELL_SIZE];
-        (void)snprintf(numbered, sizeof numbered, "%.64s%s",
-                       cell_u64(field_u64(row, "index"), index), i == 0 ? " *" : "");
-        table_add(&table, (const char *const[]){numbered, minute_of(field_text(row, "at"), at),
-                                                field_text(row, "by"), field_text(row, "reason")});
-    }
-    table_print(&table, out);
-    table_finish(&table);
-    if (json_array_size(revisions) == 0) {
+    table_show(table_of(revision_columns, document, "revisions"), out);
+    if (json_array_size(json_object_get(document, "revisions")) == 0) {
         (void)fprintf(out, "No spec yet. Next: %s\n", ADVICE(spec_apply));
     }
 }

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "render.h"
+#include "columns.h"
 
 typedef void (*view_function)(const json_t *document, FILE *out);
 
@@ -32,8 +32,8 @@ void view_run_warnings(const json_t *run, FILE *out);
 void view_runbooks(const json_t *document, FILE *out);
 /* The same with the results of its runs; the caller finishes the table. */
 struct table table_of_runbooks(const json_t *document);
-/* [{gate, value, limit, result}], likewise. */
-struct table table_of_gates(const json_t *gates);
+/* The `gates` of a decision; the caller finishes the table. */
+struct table table_of_gates(const json_t *decision);
 /* explain/report.h. A post-mortem is Markdown, too. */
 void view_report(const json_t *document, FILE *out);
 void view_report_markdown(const json_t *document, FILE *out);
@@ -49,11 +49,26 @@ void view_evacuation(const json_t *document, FILE *out);
 void view_evacuation_rows(const json_t *document, size_t room, FILE *out);
 void view_nodes(const json_t *document, FILE *out);
 void view_version(const json_t *document, FILE *out);
-/* One event as a line: time, kind, words. */
 /* Of a row of history, or an execution: "undone" and its like, else the result. */
 const char *view_result(const json_t *move);
+/* One event as a line: time, kind, words. */
 void view_event(const json_t *event, FILE *out);
 void view_ready(const json_t *document, FILE *out);
 void view_revisions(const json_t *document, FILE *out);
+
+/* Parts that several views print. */
+
+/* The text document[key] as a line of its own, unless it is empty. */
+void view_line(const json_t *document, const char *key, FILE *out);
+/* The texts of an array, one on each line. `head` stands before the first; the others are indented.
+ */
+void view_list(const json_t *array, const char *head, FILE *out);
+/* The share of failed probes in each region of document["errors"]. */
+void view_errors(const json_t *document, FILE *out);
+/* An open or ended move with its steps. With has_concerns, the service's concerns were printed
+ * before and already say why the move is held. */
+void view_execution(const json_t *execution, bool has_concerns, FILE *out);
+/* Why a step of a move or of a run isn't done, or else how it ended. */
+const char *view_step_detail(const json_t *step);
 
 #endif

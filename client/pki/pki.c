@@ -360,9 +360,9 @@ static enum error_code check_owners(const char *role, const char *const *owners,
 
 static void format_user_uri(char *uri, size_t size, const char *cluster, const char *name,
                             const char *role, const char *const *owners, size_t count) {
-    int used = snprintf(uri, size, "noctua://%s/user/%s?role=%s", cluster, name, role);
-    for (size_t i = 0; i < count && used > 0 && (size_t)used < size; i++) {
-        used += snprintf(uri + used, size - (size_t)used, "&owner=%s", owners[i]);
+    (void)snprintf(uri, size, "noctua://%s/user/%s?role=%s", cluster, name, role);
+    for (size_t i = 0; i < count; i++) {
+        (void)text_append(uri, size, "&owner=%s", owners[i]);
     }
 }
 
@@ -446,7 +446,7 @@ static void look_at_issued(const char *line, const char *what, struct issued *re
     }
     size_t used = strlen(ret->of_name);
     if (is_of_name(end, what) && used + length + 2 < sizeof ret->of_name) {
-        (void)snprintf(ret->of_name + used, sizeof ret->of_name - used, " %s", serial);
+        (void)TEXT_APPEND(ret->of_name, " %s", serial);
     }
 }
 
