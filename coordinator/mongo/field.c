@@ -98,3 +98,12 @@ bool field_inner(const bson_t *document, const char *path, bson_t *ret) {
     }
     return bytes != NULL && bson_init_static(ret, bytes, size);
 }
+
+bool field_document(const bson_iter_t *iter, bson_t *ret) {
+    const uint8_t *bytes = NULL;
+    uint32_t size = 0;
+    if (BSON_ITER_HOLDS_DOCUMENT(iter)) {
+        bson_iter_document(iter, &size, &bytes);
+    }
+    return bytes != NULL && bson_init_static(ret, bytes, size);
+}

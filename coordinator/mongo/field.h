@@ -19,6 +19,8 @@ uint64_t field_date(const bson_t *document, const char *path);
 /* A document or array inside, which lives as long as the outer one. */
 bool field_inner(const bson_t *document, const char *path, bson_t *ret);
 
+/* The document that an iterator points at. False if it points at another kind of value. */
+bool field_document(const bson_iter_t *iter, bson_t *ret);
 /* Texts of an iterator that holds one, likewise. */
 void field_copy_text(const bson_iter_t *iter, char *to, size_t to_size);
 

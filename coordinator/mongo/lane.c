@@ -382,8 +382,8 @@ static void ask_once(struct mongo_lane *lane, const char *database, const bson_t
     }
 }
 
-static void ask(struct mongo_lane *lane, const char *database, const bson_t *command,
-                enum mongo_manner manner, uint32_t timeout_ms, struct mongo_outcome *ret) {
+static void run_on_lane(struct mongo_lane *lane, const char *database, const bson_t *command,
+                        enum mongo_manner manner, uint32_t timeout_ms, struct mongo_outcome *ret) {
     uint32_t answer_ms = manner == MONGO_ONCE ? timeout_ms : lane->target.timeout_ms;
     uint64_t begin_ms = now_ms();
     bool kept = lane->client != NULL && manner == MONGO_REPEATABLE;
@@ -429,7 +429,7 @@ static bool ask_without_login(struct mongo_lane *lane, const char *database, con
     struct mongo_outcome outcome = {0};
     bool was_anonymous = lane->is_anonymous;
     set_anonymous(lane, true);
-    ask(lane, database, command, MONGO_REPEATABLE, 0, &outcome);
+    run_on_lane(lane, database, command, MONGO_REPEATABLE, 0, &outcome);
     bool answered = outcome.result == MONGO_RESULT_OK;
     bool is_too_old = outcome.result == MONGO_RESULT_SERVER; /* for hello: isMaster follows */
     if (answered ? holds_users(outcome.document) : !was_anonymous && !is_too_old) {
@@ -459,7 +459,7 @@ static void ask_hello(struct mongo_lane *lane, const char *database, const bson_
                       struct mongo_outcome *ret) {
     bool was_anonymous = lane->is_anonymous;
     if (!was_anonymous || !ask_without_login(lane, database, command, ret)) {
-        ask(lane, database, command, MONGO_REPEATABLE, 0, ret);
+        run_on_lane(lane, database, command, MONGO_REPEATABLE, 0, ret);
     }
     if (!was_anonymous && ret->result == MONGO_RESULT_AUTH) {
         (void)ask_without_login(lane, database, command, ret);
@@ -481,7 +481,7 @@ void mongo_lane_ask(struct mongo_lane *lane, const char *database, const bson_t 
         return;
     }
     set_anonymous(lane, false);
-    ask(lane, database, command, manner, timeout_ms, ret);
+    run_on_lane(lane, database, command, manner, timeout_ms, ret);
 }
 
 /* --- where to begin --- */

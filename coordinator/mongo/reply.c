@@ -150,14 +150,8 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret) {
         return;
     }
     while (bson_iter_next(&iter) && ret->member_count < MONGO_SET_MEMBER_MAX) {
-        const uint8_t *bytes;
-        uint32_t size;
         bson_t member;
-        if (!BSON_ITER_HOLDS_DOCUMENT(&iter)) {
-            continue;
-        }
-        bson_iter_document(&iter, &size, &bytes);
-        if (bson_init_static(&member, bytes, size)) {
+        if (field_document(&iter, &member)) {
             read_status_member(&member, date_ms, &ret->members[ret->member_count++]);
         }
     }
@@ -295,14 +289,8 @@ bool mongo_read_config(const bson_t *reply, const char *tag, struct mongo_config
         ret->heartbeat_ms = (uint32_t)number;
     }
     while (bson_iter_next(&iter) && ret->member_count < MONGO_SET_MEMBER_MAX) {
-        const uint8_t *bytes;
-        uint32_t size;
         bson_t member;
-        if (!BSON_ITER_HOLDS_DOCUMENT(&iter)) {
-            continue;
-        }
-        bson_iter_document(&iter, &size, &bytes);
-        if (bson_init_static(&member, bytes, size) &&
+        if (field_document(&iter, &member) &&
             mongo_read_config_member(&member, tag, &ret->members[ret->member_count])) {
             uint64_t epoch = read_fence_epoch(&member);
             ret->fence_epoch = epoch > ret->fence_epoch ? epoch : ret->fence_epoch;

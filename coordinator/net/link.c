@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "peers_private.h"
@@ -47,10 +48,8 @@ static void wait_before_dialling(struct link *link, bool long_wait) {
         link->backoff_ms = PEERS_BACKOFF_MAX_MS;
     }
     uint64_t wait_ms = entropy_between(peers->entropy, link->backoff_ms / 2, link->backoff_ms);
-    link->backoff_ms *= 2;
-    if (link->backoff_ms > PEERS_BACKOFF_MAX_MS) {
-        link->backoff_ms = PEERS_BACKOFF_MAX_MS;
-    }
+    link->backoff_ms =
+        backoff_next_ms(link->backoff_ms, PEERS_BACKOFF_MIN_MS, PEERS_BACKOFF_MAX_MS);
     link->phase = DIAL_BACKOFF;
     uv_timer_start(&link->timer, on_timer, wait_ms, 0);
 }

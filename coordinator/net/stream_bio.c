@@ -1,4 +1,5 @@
-#include "stream_bio.h"
+/* The OpenSSL BIO through which a TLS stream reads and writes its bytes (stream_private.h). */
+#include "stream_private.h"
 
 #include <pthread.h>
 #include <string.h>

@@ -3,11 +3,25 @@
 #ifndef NET_STREAM_PRIVATE_H
 #define NET_STREAM_PRIVATE_H
 
+#include <openssl/bio.h>
+
 #include "net/stream.h"
-#include "stream_bio.h"
+#include "base/buffer.h"
 #include "tls_private.h"
 
 enum { STREAM_READ_BYTES = 32 * 1024 };
+
+/* stream_bio.c: the two ends between OpenSSL and a stream, in memory. OpenSSL reads straight from
+ * the bytes that libuv has just read, and writes into a buffer that libuv then sends. This saves
+ * one copy in each direction, compared with OpenSSL's own memory BIO. */
+struct stream_bio {
+    const uint8_t *input; /* not consumed yet */
+    size_t input_bytes;
+    struct buffer output;
+};
+
+/* `ends` must outlive the BIO. NULL: out of memory. */
+BIO *stream_bio_create(struct stream_bio *ends);
 
 /*  CONNECTING -> HANDSHAKE -> READY -> LINGERING -> CLOSING; each may fall to CLOSING at once.
  *  A handshake that we refuse goes to LINGERING, so that the other side hears why. */

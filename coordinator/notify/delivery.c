@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/backoff.h"
+#include "base/json.h"
 #include "base/text.h"
 
 #define PAGE_BEGINS_WITHIN 1024 /* bytes */
@@ -55,10 +57,9 @@ static bool is_web_page(const char *body, size_t size) {
 
 /* Services that stand in for Slack or PagerDuty say so in JSON. */
 static bool says_success(const json_t *answer) {
-    const char *status = json_string_value(json_object_get(answer, "status"));
     return json_is_true(json_object_get(answer, "ok")) ||
            json_is_true(json_object_get(answer, "success")) ||
-           (status != NULL && text_equal(status, "success"));
+           text_equal(json_member_text(answer, "status"), "success");
 }
 
 /* NULL: the answer has the proof. */
@@ -101,9 +102,7 @@ enum delivery_result delivery_prove(const struct http_response *response, enum d
 }
 
 uint32_t delivery_longer_ms(uint32_t last_ms, const struct http_response *response) {
-    uint32_t delay_ms = last_ms == 0                      ? FIRST_DELAY_MS
-                        : last_ms >= LONGEST_DELAY_MS / 2 ? LONGEST_DELAY_MS
-                                                          : last_ms * 2;
+    uint32_t delay_ms = (uint32_t)backoff_next_ms(last_ms, FIRST_DELAY_MS, LONGEST_DELAY_MS);
     return response->retry_after_ms > delay_ms ? response->retry_after_ms : delay_ms;
 }
 

@@ -3,9 +3,12 @@
 #ifndef NOTIFY_LETTER_H
 #define NOTIFY_LETTER_H
 
+#include <jansson.h>
+
 #include "http/client.h"
 #include "notify/messenger.h"
 #include "yaml/config.h"
+#include "base/buffer.h"
 #include "delivery.h"
 
 struct letter {
@@ -64,5 +67,21 @@ bool letter_send_to_statuspage(struct letter *letter, const char *key);
 bool letter_send_mail(struct letter *letter, char *login);
 /* Bits of the addresses that lack this mail, and wait for no older one. */
 uint32_t letter_free_addresses(const struct letter *letter);
+
+/* messenger_body.c: how a message looks to each kind of receiver. A result of NULL, or a failed
+ * buffer, means that memory ran out. */
+json_t *message_for_slack(const struct message *message);
+json_t *message_for_webhook(const struct message *message, uint64_t wall_ms);
+/* The incident as it is to be from now on. shared: bits of the receiver's components whose status
+ * stays when the incident is closed. */
+json_t *message_for_statuspage(const struct message *message,
+                               const struct notify_receiver *receiver, uint64_t shared);
+/* Among the open incidents, the one of this message's service, which has an `id`; and whether it
+ * has been told this message already. NULL: there is none. */
+const json_t *message_find_incident(const struct message *message, const json_t *incidents,
+                                    bool *ret_told);
+/* With its headers. */
+void message_for_mail(const struct message *message, const struct notify_receiver *receiver,
+                      uint64_t wall_ms, struct buffer *out);
 
 #endif

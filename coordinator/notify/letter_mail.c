@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "letter.h"
 #include "mail.h"
-#include "messenger_body.h"
 
 #define MAIL_TIMEOUT_MS (11 * 60 * 1000) /* the answer to the last dot may take ten minutes */
 

@@ -3,17 +3,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/text.h"
 #include "letter.h"
-#include "messenger_body.h"
 
 #define SETTLE_MS 10000       /* a new incident isn't listed at once */
 #define COMPONENTS_A_PAGE 100 /* of the API's list */
 
 static bool has_id(const json_t *list, const char *id) {
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *found = json_string_value(json_object_get(json_array_get(list, i), "id"));
-        if (found != NULL && text_equal(found, id)) {
+        if (text_equal(json_member_text(json_array_get(list, i), "id"), id)) {
             return true;
         }
     }
@@ -88,8 +87,7 @@ static void on_incidents(void *context, const struct http_response *response) {
     }
     bool is_told = false;
     const json_t *ours = message_find_incident(message, incidents, &is_told);
-    bool is_open = ours != NULL &&
-                   TEXT_COPY(letter->page.incident, json_string_value(json_object_get(ours, "id")));
+    bool is_open = ours != NULL && TEXT_COPY(letter->page.incident, json_member_text(ours, "id"));
     letter->page.shared = shared_components(&letter->receiver, incidents, ours);
     json_decref(incidents);
     bool may_be_new = clock_boottime_ms(&letter->messenger->clock) < letter->begun_ms + SETTLE_MS;
@@ -127,8 +125,8 @@ static void on_written(void *context, const struct http_response *response) {
     letter_fail(letter, result, response, words);
 }
 
-static bool ask(struct letter *letter, const char *key, const char *method, const char *path,
-                json_t *body, http_response_cb on_response) {
+static bool send_to_statuspage(struct letter *letter, const char *key, const char *method,
+                               const char *path, json_t *body, http_response_cb on_response) {
     char authorization[MESSENGER_SECRET_SIZE + 32];
     char url[2 * URL_SIZE];
     (void)snprintf(authorization, sizeof authorization, "Authorization: OAuth %s", key);
@@ -142,15 +140,16 @@ static bool ask(struct letter *letter, const char *key, const char *method, cons
 
 bool letter_send_to_statuspage(struct letter *letter, const char *key) {
     if (!letter->page.has_looked) {
-        return ask(letter, key, "GET", "incidents/unresolved", NULL, on_incidents);
+        return send_to_statuspage(letter, key, "GET", "incidents/unresolved", NULL, on_incidents);
     }
     if (letter->message.test) {
-        return ask(letter, key, "GET", "components", NULL, on_components);
+        return send_to_statuspage(letter, key, "GET", "components", NULL, on_components);
     }
     char path[NAME_SIZE + 16];
     bool is_new = letter->page.incident[0] == '\0';
     (void)snprintf(path, sizeof path, "incidents%s%s", is_new ? "" : "/", letter->page.incident);
-    return ask(letter, key, is_new ? "POST" : "PATCH", path,
-               message_for_statuspage(&letter->message, &letter->receiver, letter->page.shared),
-               on_written);
+    return send_to_statuspage(
+        letter, key, is_new ? "POST" : "PATCH", path,
+        message_for_statuspage(&letter->message, &letter->receiver, letter->page.shared),
+        on_written);
 }

@@ -10,7 +10,6 @@
 #include "yaml/secret.h"
 #include "letter.h"
 #include "mail.h"
-#include "messenger_body.h"
 
 #define LOOK_EVERY_MS 100
 #define GAP_MS 1000 /* between two requests with one secret */

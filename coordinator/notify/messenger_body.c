@@ -1,4 +1,5 @@
-#include "messenger_body.h"
+/* Writes a message in the form that each kind of receiver expects (letter.h). */
+#include "letter.h"
 
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -6,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/json.h"
 #include "base/text.h"
 
 #define MAIL_LINE_BYTES 57 /* 76 characters of base64 */
@@ -137,11 +139,9 @@ const json_t *message_find_incident(const struct message *message, const json_t 
     for (size_t i = 0; i < json_array_size(incidents); i++) {
         const json_t *incident = json_array_get(incidents, i);
         const json_t *ours = json_object_get(json_object_get(incident, "metadata"), "noctua");
-        const char *found = json_string_value(json_object_get(ours, "incident"));
-        const char *told = json_string_value(json_object_get(ours, "told"));
-        const char *id = json_string_value(json_object_get(incident, "id"));
-        if (found != NULL && id != NULL && text_equal(found, key)) {
-            *ret_told = told != NULL && text_equal(told, message->id);
+        if (json_is_string(json_object_get(incident, "id")) &&
+            text_equal(json_member_text(ours, "incident"), key)) {
+            *ret_told = text_equal(json_member_text(ours, "told"), message->id);
             return incident;
         }
     }

@@ -170,19 +170,16 @@ static void say_no_target(const struct facts *facts, uint32_t service, char *tex
     struct policy_input nothing;
     enum gate why_not[REGION_MAX];
     (void)policy_choose_target(facts->state, document_policy(facts, &nothing), service, why_not);
-    int used = snprintf(text, size, "no region can take %s", spec->services[service].name);
+    (void)snprintf(text, size, "no region can take %s", spec->services[service].name);
     const char *before = ": ";
-    for (uint32_t r = 0; r < spec->region_count && used > 0 && (size_t)used < size; r++) {
+    for (uint32_t r = 0; r < spec->region_count; r++) {
         if (why_not[r] != GATE_COUNT) {
-            used += snprintf(text + used, size - (size_t)used, "%s%s fails %s", before,
-                             spec->regions[r].name, gate_word(why_not[r]));
+            (void)text_append(text, size, "%s%s fails %s", before, spec->regions[r].name,
+                              gate_word(why_not[r]));
             before = ", ";
         }
     }
-    if (used > 0 && (size_t)used < size) {
-        (void)snprintf(text + used, size - (size_t)used,
-                       ". Name one with --to REGION; --skip GATE accepts a risk");
-    }
+    (void)text_append(text, size, ". Name one with --to REGION; --skip GATE accepts a risk");
 }
 
 static void refuse_move(struct operator_request *request, const struct facts *facts,

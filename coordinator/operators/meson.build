@@ -8,7 +8,6 @@ operators_dep = declare_dependency(
     'outcome.c',
     'output.c',
     'pass.c',
-    'pass_page.c',
     'prepare.c',
     'query.c',
     'result.c',

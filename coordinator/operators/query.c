@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "explain/preview.h"
+#include "base/json.h"
 #include "base/advice.h"
 #include "base/guess.h"
 #include "base/text.h"
@@ -186,8 +187,7 @@ static void answer_ready(struct operator_request *request, const struct facts *f
                             .stale = stale};
     answer.exit_code = ready ? EXIT_CODE_DONE : EXIT_CODE_REFUSED;
     answer.error_code = ready ? "" : "NOT_READY";
-    const char *summary = json_string_value(json_object_get(answer.document, "summary"));
-    (void)TEXT_COPY(answer.message, summary == NULL ? "" : summary);
+    (void)TEXT_COPY(answer.message, json_member_text(answer.document, "summary"));
     request_answer(request, &answer);
 }
 

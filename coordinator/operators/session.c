@@ -146,8 +146,7 @@ void request_fail(struct operator_request *request, enum exit_code exit_code,
     (void)vsnprintf(answer.message, sizeof answer.message, format, arguments);
     va_end(arguments);
     if (request->age[0] != '\0') { /* what this node lacks may well exist */
-        size_t used = strlen(answer.message);
-        (void)snprintf(answer.message + used, sizeof answer.message - used, " (%s)", request->age);
+        (void)TEXT_APPEND(answer.message, " (%s)", request->age);
         answer.exit_code = request->lacks_quorum ? EXIT_CODE_UNREACHABLE : exit_code;
         answer.stale = true;
     }

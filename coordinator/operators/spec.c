@@ -81,8 +81,9 @@ static void fill_command(const struct operator_request *request, const struct fa
 }
 
 /* A good text may yet be refused, as the group stands: by the rules of apply. */
-static void judge(const struct operator_request *request, const struct facts *facts,
-                  uint32_t warning_count, struct answer *answer) {
+static void judge_spec_against_state(const struct operator_request *request,
+                                     const struct facts *facts, uint32_t warning_count,
+                                     struct answer *answer) {
     struct command_spec c;
     fill_command(request, facts, &c);
     if (!operator_spec_is_readable(facts, &c, answer)) {
@@ -140,7 +141,7 @@ static bool parse(struct operator_request *request, const struct facts *facts, b
             findings_add(findings, FINDING_WARNING, 0, 0, "%s: %s", facts->node, warning);
         }
         answer.document = findings_document(facts, request->spec, findings);
-        judge(request, facts, findings->warning_count, &answer);
+        judge_spec_against_state(request, facts, findings->warning_count, &answer);
     }
     free(findings);
     if (code != ERROR_OK || only_check) {

@@ -9,7 +9,6 @@
 #include "core/pace.h"
 #include "http.h"
 #include "prometheus.h"
-#include "tcp.h"
 
 enum {
     START_GRID_MS = 10,

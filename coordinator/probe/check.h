@@ -113,4 +113,10 @@ void probe_check_close(struct probe_check *check);
 void probe_check_finish(struct probe_check *check, enum probe_result_code code,
                         uint32_t http_status);
 
+/* tcp.c: a TCP check connects to all addresses of the target at once, and passes as soon as one
+ * of them answers. */
+/* PROBE_OK: under way, probe_check_finish follows. Else it ended at once with that code. */
+enum probe_result_code probe_tcp_start(struct probe_check *check);
+void probe_tcp_stop(struct probe_check *check);
+
 #endif

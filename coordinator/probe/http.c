@@ -1,5 +1,7 @@
 #include "http.h"
 
+#include <time.h>
+#include <openssl/ssl.h>
 #include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
@@ -11,9 +13,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "yaml/secret.h"
-#include "certificate.h"
 #include "prometheus.h"
-#include "shard.h"
 
 enum {
     CA_CACHE_S = 300,
@@ -54,6 +54,37 @@ static size_t on_header(char *data, size_t size, size_t count, void *context) {
     return size_bytes;
 }
 
+static void keep_earliest_end(const X509 *certificate, bool is_own,
+                              struct probe_certificate *first) {
+    struct tm end;
+    if (certificate == NULL || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1) {
+        return;
+    }
+    time_t end_s = timegm(&end);
+    uint64_t end_wall_ms = end_s > 0 ? (uint64_t)end_s * 1000 : 1;
+    if (first->end_wall_ms == 0 || end_wall_ms < first->end_wall_ms) {
+        *first = (struct probe_certificate){end_wall_ms, is_own};
+    }
+}
+
+/* Finds the certificate of a connected transfer that ends first. It considers the client's own and,
+ * if the server was verified, the server's with its chain. */
+static struct probe_certificate find_certificate(CURL *easy, bool was_verified) {
+    struct probe_certificate first = {0};
+    struct curl_tlssessioninfo *session = NULL;
+    if (curl_easy_getinfo(easy, CURLINFO_TLS_SSL_PTR, &session) != CURLE_OK ||
+        session->backend != CURLSSLBACKEND_OPENSSL || session->internals == NULL) {
+        return first;
+    }
+    const SSL *tls = session->internals;
+    STACK_OF(X509) *chain = was_verified ? SSL_get0_verified_chain(tls) : NULL;
+    for (int i = 0; chain != NULL && i < sk_X509_num(chain); i++) {
+        keep_earliest_end(sk_X509_value(chain, i), false, &first);
+    }
+    keep_earliest_end(SSL_get_certificate(tls), true, &first);
+    return first;
+}
+
 /* CURLOPT_PREREQFUNCTION: connected, handshake done, or a kept connection taken. */
 static int on_ready(void *context, char *remote_ip, char *local_ip, int remote_port,
                     int local_port) {
@@ -64,7 +95,7 @@ static int on_ready(void *context, char *remote_ip, char *local_ip, int remote_p
     struct probe_check *check = context;
     check->http.connected = true;
     if (check->target.type == PROBE_TYPE_HTTPS) {
-        check->http.certificate = probe_find_certificate(check->http.easy, !check->target.insecure);
+        check->http.certificate = find_certificate(check->http.easy, !check->target.insecure);
     }
     return CURL_PREREQFUNC_OK;
 }
@@ -411,7 +442,8 @@ static bool is_tls_alert(const struct probe_check *check) {
            strstr(check->http.message, "error:") != NULL;
 }
 
-static enum probe_result_code judge(const struct probe_check *check, CURLcode rc, long status) {
+static enum probe_result_code judge_transfer(const struct probe_check *check, CURLcode rc,
+                                             long status) {
     switch (rc) {
     case CURLE_OK:
         return judge_answer(check, status);
@@ -454,7 +486,7 @@ void probe_http_done(struct probe_check *check, CURLcode rc) {
     assert(check->phase == PROBE_RUNNING);
     long status = 0;
     (void)curl_easy_getinfo(check->http.easy, CURLINFO_RESPONSE_CODE, &status);
-    enum probe_result_code code = judge(check, rc, status);
+    enum probe_result_code code = judge_transfer(check, rc, status);
     buffer_finish(&check->http.body);
     probe_check_finish(check, code, status > 0 ? (uint32_t)status : 0);
 }

@@ -4,6 +4,8 @@
 #ifndef PROBE_HTTP_H
 #define PROBE_HTTP_H
 
+#include "files.h"
+#include "http/multi.h"
 #include "check.h"
 
 /* Makes the check's handle, with all that is the same in every probe, and finds it a shard. False:
@@ -21,5 +23,26 @@ void probe_http_stop(struct probe_check *check);
 /* What a timeout now would be called. */
 enum probe_result_code probe_http_timeout_code(const struct probe_check *check);
 uint32_t probe_http_shard_count(const struct probe_engine *engine);
+
+/* shard.c: the multi handles. */
+struct probe_shard {
+    struct probe_engine *engine;
+    struct probe_shard *next;
+    struct http_multi multi;
+    uint32_t check_count;
+    char ca_file[PROBE_FILE_SIZE], cert_file[PROBE_FILE_SIZE], key_file[PROBE_FILE_SIZE];
+    struct probe_files files;
+};
+
+/* A shard with room, of the target's files: libcurl takes up a connection that another check left,
+ * and doesn't know whom that one trusts and what it has shown. Made when there is none. NULL: no
+ * memory. */
+struct probe_shard *probe_shard_acquire(struct probe_engine *engine,
+                                        const struct probe_target *target);
+/* The last check's release closes it. */
+void probe_shard_release(struct probe_shard *shard);
+
+/* Of http.c: the transfer of this handle is over and out of its shard. */
+void probe_http_done(struct probe_check *check, CURLcode rc);
 
 #endif

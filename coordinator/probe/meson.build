@@ -1,7 +1,6 @@
 probe_dep = declare_dependency(
   link_with: static_library(
     'probe',
-    'certificate.c',
     'check.c',
     'control.c',
     'debounce.c',

@@ -311,7 +311,8 @@ static uint32_t time_left(const struct watched_set *set) {
     return spent_ms < set->spec.timeout_ms ? set->spec.timeout_ms - (uint32_t)spent_ms : 1;
 }
 
-static void ask(struct watched_link *link, const char *command, mongo_reply_cb callback) {
+static void send_admin_command(struct watched_link *link, const char *command,
+                               mongo_reply_cb callback) {
     bson_t question = BSON_INITIALIZER;
     BSON_APPEND_INT32(&question, command, 1);
     mongo_link_ask(link->link, "admin", &question, MONGO_REPEATABLE, time_left(link->set), callback,
@@ -392,7 +393,7 @@ static void on_config(void *context, const struct mongo_reply *reply) {
         link->answer.status_result = MONGO_RESULT_AUTH; /* it may see less than it must */
     }
     if (link->answer.has_config && knows_default_concern(&link->answer.hello)) {
-        ask(link, "getDefaultRWConcern", on_default_concern);
+        send_admin_command(link, "getDefaultRWConcern", on_default_concern);
     } else {
         after_config(link);
     }
@@ -427,7 +428,7 @@ static void on_status(void *context, const struct mongo_reply *reply) {
     if (reply->result == MONGO_RESULT_OK) {
         mongo_read_status(reply->document, &answer->status);
         if (wants_config(link)) {
-            ask(link, "replSetGetConfig", on_config);
+            send_admin_command(link, "replSetGetConfig", on_config);
         } else {
             after_config(link);
         }
@@ -448,7 +449,7 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
     if (reply->result == MONGO_RESULT_SERVER && reply->server_code == CODE_COMMAND_NOT_FOUND &&
         !link->is_legacy) {
         link->is_legacy = true;
-        ask(link, "isMaster", on_hello);
+        send_admin_command(link, "isMaster", on_hello);
         return;
     }
     answer->result = reply->result;
@@ -459,7 +460,7 @@ static void on_hello(void *context, const struct mongo_reply *reply) {
         return;
     }
     if (set_answer_take_hello(answer, reply->document, reply->is_anonymous)) {
-        ask(link, "replSetGetStatus", on_status);
+        send_admin_command(link, "replSetGetStatus", on_status);
     } else {
         finish_member(link);
     }
@@ -484,7 +485,7 @@ static void ask_members(struct watched_set *set) {
     /* An answer may come from inside the question (no memory): count first, then ask; and the round
      * holds one part itself until all are asked. */
     for (struct watched_link *link = set->links; link != NULL; link = link->next) {
-        ask(link, link->is_legacy ? "isMaster" : "hello", on_hello);
+        send_admin_command(link, link->is_legacy ? "isMaster" : "hello", on_hello);
     }
     finish_part(set);
 }

@@ -4,11 +4,11 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/json.h"
 #include "base/text.h"
 
 static bool has_text(const json_t *object, const char *key, const char *text) {
-    const char *value = json_string_value(json_object_get(object, key));
-    return value != NULL && text_equal(value, text);
+    return text_equal(json_member_text(object, key), text);
 }
 
 /* [TIME, "VALUE"] */

@@ -1,4 +1,4 @@
-#include "shard.h"
+#include "http.h"
 
 #include <assert.h>
 #include <stdlib.h>

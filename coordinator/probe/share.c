@@ -89,7 +89,7 @@ void probe_share_forget(struct probe_share *share) {
 
 /* Errors end at half of the limit, or a share near the limit would come and go by chance. They also
  * end when no probe has failed for half of the window, however many failed before. */
-static void judge(struct probe_share *share) {
+static void judge_error_share(struct probe_share *share) {
     if (share->errors != ERRORS_FEW && share->ok_run * 2 >= share->window) {
         forget_failures(share);
     }
@@ -126,7 +126,7 @@ void probe_share_feed(struct probe_share *share, bool failed, uint64_t now_ms) {
     share->count += share->count < share->window;
     share->fail_run = failed ? share->fail_run + 1 : 0;
     share->ok_run = failed ? 0 : share->ok_run + 1;
-    judge(share);
+    judge_error_share(share);
     note_worst(share, now_ms / HOUR_MS);
 }
 

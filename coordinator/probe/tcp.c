@@ -1,4 +1,4 @@
-#include "tcp.h"
+#include "check.h"
 
 #include <assert.h>
 #include <netinet/in.h>

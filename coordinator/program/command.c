@@ -1,6 +1,6 @@
 /* Who may write a program decides what the node does. So nobody but root and the node's user may:
  * neither the file, nor a directory in which it could be replaced. */
-#include "command.h"
+#include "program_private.h"
 
 #include <errno.h>
 #include <fcntl.h>

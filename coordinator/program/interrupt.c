@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "program/program.h"
-#include "runner.h"
+#include "program_private.h"
 
 /* /proc/PID/stat begins "PID (NAME) STATE PARENT". */
 static bool is_own_runner(pid_t pid) {

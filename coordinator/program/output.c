@@ -1,4 +1,4 @@
-#include "output.h"
+/* Keeps what a program prints in a file of limited size. */
 
 #include <assert.h>
 #include <dirent.h>
@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "record.h"
+#include "program_private.h"
 
 #define FOLDER "output"
 

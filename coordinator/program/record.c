@@ -1,4 +1,5 @@
-#include "record.h"
+/* Reads and writes the record of a program, which survives a restart of the daemon. */
+#include "program_private.h"
 
 #include <assert.h>
 #include <dirent.h>

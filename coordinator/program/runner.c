@@ -1,6 +1,6 @@
 /* The process beside noctuad that a program is a child of. It begins with descriptors 0 to 2 on
  * /dev/null, its record as 3 and no others, and with the program's environment. */
-#include "runner.h"
+#include "program_private.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -16,8 +16,6 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "output.h"
-#include "record.h"
 
 enum {
     CHUNK_BYTES = 65536,  /* what a pipe holds */
@@ -41,7 +39,7 @@ struct runner {
     uint64_t timeout_ms, deadline_ms, kill_ms, saved_ms;
 };
 
-static void judge(struct runner *r, enum program_end end, int32_t number) {
+static void record_first_ending(struct runner *r, enum program_end end, int32_t number) {
     if (!r->is_judged) {
         r->record.report.end = end;
         r->record.report.number = number;
@@ -151,8 +149,8 @@ static void reap(struct runner *r) {
     for (pid_t pid = waitpid(-1, &status, WNOHANG); pid > 0; pid = waitpid(-1, &status, WNOHANG)) {
         if (pid == r->program) {
             r->has_left = true;
-            judge(r, WIFSIGNALED(status) ? PROGRAM_KILLED : PROGRAM_EXITED,
-                  WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+            record_first_ending(r, WIFSIGNALED(status) ? PROGRAM_KILLED : PROGRAM_EXITED,
+                                WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
         }
     }
 }
@@ -162,7 +160,7 @@ static void read_signals(struct runner *r, uint64_t now_ms) {
     while (read(r->signals, &signal_info, sizeof signal_info) == (ssize_t)sizeof signal_info) {
         if (signal_info.ssi_signo != SIGCHLD) {
             bool is_interrupted = signal_info.ssi_signo == RUNNER_INTERRUPT_SIGNAL;
-            judge(r, is_interrupted ? PROGRAM_INTERRUPTED : PROGRAM_STOPPED, 0);
+            record_first_ending(r, is_interrupted ? PROGRAM_INTERRUPTED : PROGRAM_STOPPED, 0);
             end_all(r, now_ms);
         }
     }
@@ -194,7 +192,7 @@ static void watch(struct runner *r) {
             read_signals(r, now_ms);
         }
         if (now_ms >= r->deadline_ms && !r->has_left) {
-            judge(r, PROGRAM_TIMED_OUT, 0);
+            record_first_ending(r, PROGRAM_TIMED_OUT, 0);
             end_all(r, now_ms);
         }
         if (r->has_left) {
@@ -244,7 +242,7 @@ static int run(struct runner *r, char **arguments) {
     uint64_t now_ms = clock_boottime_ms(&clock_system);
     read_signals(r, now_ms);
     if (now_ms >= r->deadline_ms) {
-        judge(r, PROGRAM_TIMED_OUT, 0);
+        record_first_ending(r, PROGRAM_TIMED_OUT, 0);
     }
     failure = r->is_judged ? 0 : start_program(r, arguments);
     if (failure == 0 && r->program > 0) {
@@ -270,7 +268,7 @@ int program_run(int argc, char **argv) {
     r.record.report.begin_ms = clock_wall_ms(&clock_system);
     int failure = run(&r, &argv[RUNNER_PROGRAM]);
     if (failure != 0) {
-        judge(&r, PROGRAM_NO_START, failure);
+        record_first_ending(&r, PROGRAM_NO_START, failure);
     }
     r.record.report.state = PROGRAM_ENDED;
     r.record.report.end_ms = clock_wall_ms(&clock_system);

@@ -12,10 +12,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "command.h"
+#include "program_private.h"
 #include "core/limits.h"
-#include "record.h"
-#include "runner.h"
 
 /* --- what the program gets --- */
 

@@ -77,6 +77,14 @@ static void apply_command(struct replica *replica, const struct command *command
     }
 }
 
+static enum error_code decode_next_batch(struct entry_reader *reader,
+                                         struct command_batch *ret_commands, struct error *error) {
+    const void *bytes = NULL;
+    size_t size_bytes = 0;
+    enum error_code code = entry_read_command(reader, &bytes, &size_bytes, error);
+    return code != ERROR_OK ? code : codec_decode_batch(bytes, size_bytes, ret_commands, error);
+}
+
 static enum error_code apply_entry(struct replica *replica, const struct raft_buffer *entry,
                                    struct error *error) {
     struct entry_reader reader;
@@ -87,13 +95,8 @@ static enum error_code apply_entry(struct replica *replica, const struct raft_bu
     struct batch *batch = replica_find_batch(replica, reader.head.proposer, reader.head.batch);
     struct proposal *proposal = batch != NULL ? TAILQ_FIRST(&batch->proposals) : NULL;
     for (uint32_t i = 0; code == ERROR_OK && i < reader.head.count; i++) {
-        const void *bytes = NULL;
-        size_t size_bytes = 0;
         struct command_batch commands = {0};
-        code = entry_read_command(&reader, &bytes, &size_bytes, error);
-        if (code == ERROR_OK) {
-            code = codec_decode_batch(bytes, size_bytes, &commands, error);
-        }
+        code = decode_next_batch(&reader, &commands, error);
         for (uint32_t j = 0; code == ERROR_OK && j < commands.count; j++) {
             code = check_level(replica, commands.commands[j], error);
             if (code == ERROR_OK) {
@@ -114,13 +117,8 @@ enum error_code replica_each_command(const struct raft_buffer *entry,
     struct entry_reader reader;
     enum error_code code = entry_read_head(&reader, entry->base, entry->len, error);
     for (uint32_t i = 0; code == ERROR_OK && i < reader.head.count; i++) {
-        const void *bytes = NULL;
-        size_t size_bytes = 0;
         struct command_batch commands = {0};
-        code = entry_read_command(&reader, &bytes, &size_bytes, error);
-        if (code == ERROR_OK) {
-            code = codec_decode_batch(bytes, size_bytes, &commands, error);
-        }
+        code = decode_next_batch(&reader, &commands, error);
         for (uint32_t j = 0; code == ERROR_OK && j < commands.count; j++) {
             visit(context, commands.commands[j]);
         }

@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
-#include "record.h"
+#include "program_private.h"
 #include "scene.h"
 
 #define COUNT_STARTS "echo started >>$0.starts\n"
