@@ -18,108 +18,24 @@ isn't listed differs, and when one that is listed agrees. --write writes the lis
 import argparse
 import collections
 import copy
-import datetime
 import json
 import lzma
 import re
-import subprocess
 import sys
 
-from bson import json_util
+from mongo_console import Console
+from mongo_replies import difference, instant, plain, succeeded
 
 BASE = ["127.0.0.1:27117", "127.0.0.1:27118", "127.0.0.1:27119"]
 STATES = {0: "STARTUP", 1: "PRIMARY", 2: "SECONDARY", 3: "RECOVERING", 5: "STARTUP2", 7: "ARBITER",
           8: "ECONNREFUSED", 9: "ROLLBACK", 10: "InvalidReplicaSetConfig"}
 # A reply that took a second and more must take as long, within this factor.
 LONG_MS, FACTOR = 1000, 2.0
+# Of these every outcome that was recorded will do: a process that wakes up races with itself.
+UNSURE = "^stale primary just woken"
 # How long a request waits for its member's state.
 PATIENCE_MS = 20000
 SLACK_MS = 30000
-
-
-class Console:
-    """The set on virtual time, in a process of its own."""
-
-    def __init__(self, path):
-        self.process = subprocess.Popen([path], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.events = []
-
-    def do(self, verb, **fields):
-        self.process.stdin.write(json.dumps({"do": verb, **fields}) + "\n")
-        self.process.stdin.flush()
-        line = self.process.stdout.readline()
-        if not line:
-            raise SystemExit(f"mongo-console ended at {verb} {str(fields)[:300]}")
-        answer = json.loads(line)
-        self.events += answer["replies"]
-        return answer
-
-    def end(self):
-        self.process.stdin.close()
-        self.process.wait()
-
-
-def plain(number):
-    if isinstance(number, dict):
-        return float(next(iter(number.values())))
-    return number
-
-
-def succeeded(entry):
-    reply = entry.get("reply")
-    return isinstance(reply, dict) and plain(reply.get("ok", 0)) == 1
-
-
-def shape(value):
-    if isinstance(value, dict):
-        return {key: shape(inner) for key, inner in value.items()}
-    if isinstance(value, list):
-        return [shape(inner) for inner in value]
-    return type(value).__name__
-
-
-def essence(reply):
-    trouble = reply.get("writeConcernError") or {}
-    errors = reply.get("writeErrors") or []
-    return [reply.get("ok"), reply.get("code"), reply.get("codeName"), trouble.get("code"),
-            [error.get("code") for error in errors]]
-
-
-# Of these every outcome that was recorded will do: a process that wakes up races with itself.
-UNSURE = "^stale primary just woken"
-RACY = {"replSetInitiate": ["$clusterTime", "operationTime"]}
-
-
-def difference(command, expected, reply):
-    """Why the replies differ, or None. What is racy in the recording itself isn't looked at."""
-    expected, reply = (json_util.loads(json.dumps(x)) for x in (expected, reply))
-    for key in RACY.get(command, []):
-        expected.pop(key, None)
-        reply.pop(key, None)
-    if essence(expected) != essence(reply):
-        return f"{essence(reply)}, not {essence(expected)}"
-    return shape_difference(shape(expected), shape(reply), "")
-
-
-def shape_difference(expected, reply, path):
-    if type(expected) is not type(reply):
-        return f"{path}: {reply}, not {expected}"
-    if isinstance(expected, dict):
-        missing = sorted(set(expected) - set(reply))
-        extra = sorted(set(reply) - set(expected))
-        if missing or extra:
-            return f"{path}: without {missing}, with {extra}"
-        inner = (shape_difference(expected[k], reply[k], f"{path}.{k}") for k in expected)
-        return next(filter(None, inner), None)
-    if isinstance(expected, list):
-        pairs = zip(expected, reply)
-        return next(filter(None, (shape_difference(a, b, f"{path}[]") for a, b in pairs)), None)
-    return None if expected == reply else f"{path}: {reply}, not {expected}"
-
-
-def instant(entry):
-    text = entry["time"].replace("Z", "+00:00")
-    return int(datetime.datetime.fromisoformat(text).timestamp() * 1000)
 
 
 class Scenario:
