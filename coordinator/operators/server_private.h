@@ -133,7 +133,7 @@ void pass_send_reply(struct operator_client *client, const uint8_t *bytes, size_
 /* Gives up what nobody waits for, and what hangs at a leader that was one. */
 void pass_sweep(struct operator_server *server);
 void pass_end(struct operator_server *server);
-/* pass_page.c: on the leader; another node gives no answer. */
+/* Only the leader answers a request for the documents of the web page. */
 void pass_answer_page(struct operator_server *server, uint64_t from,
                       const Noctua__PassedPage *asked);
 
