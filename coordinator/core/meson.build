@@ -22,6 +22,8 @@ core_sources = files(
   'schedule.c',
   'spec.c',
   'spec_equal.c',
+  'spec_levels.c',
+  'spec_rules.c',
   'state.c',
   'apply/apply.c',
   'apply/decide.c',

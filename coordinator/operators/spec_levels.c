@@ -1,61 +1,14 @@
-/* A group takes only a spec that every member can read: any member may lead next. */
+/* Words the refusal of a spec that some member of the group can't read, and names the nodes that
+ * must be upgraded. yaml/spec/levels.c decides what each feature level can read. */
 #include "spec_levels.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/buffer.h"
 #include "base/text.h"
-#include "yaml/notify.h"
 #include "yaml/spec_levels.h"
 
 #define NODES_NAMED_MAX 3
-
-/* Forms of a URI that level 2 added. A node parses the stored URI itself. */
-static const char *find_uri_of_level_2(const struct spec *spec) {
-    for (uint32_t i = 0; i < spec->service_count; i++) {
-        const char *uri = spec->services[i].mongo.uri;
-        if (text_starts_with(uri, "mongodb+srv://") && strcasestr(uri, "replicaSet=") == NULL) {
-            return "a `mongodb+srv://` URI without `replicaSet`";
-        }
-        if (strcasestr(uri, "authMechanism=DEFAULT") != NULL) {
-            return "`authMechanism=DEFAULT` in a URI";
-        }
-    }
-    return NULL;
-}
-
-/* Forms of the values of `notify`, which stands in the text alone (yaml/notify.h). */
-static enum error_code check_notify(const struct command_spec *c, struct error *error) {
-    struct notify *notify = calloc(1, sizeof *notify);
-    enum error_code code =
-        notify == NULL ? ERROR_NO_MEMORY : notify_parse(c->text, c->text_size, notify);
-    if (code != ERROR_OK) {
-        (void)error_set(error, code, "%s", error_text(code));
-    } else if (notify->of_level_3 != NULL) {
-        code = error_set(error, ERROR_UNSUPPORTED, "%s", notify->of_level_3);
-    }
-    free(notify);
-    return code;
-}
-
-/* First the keys, by the general rule; then new forms of the values of old keys. */
-static enum error_code check_level(const struct command_spec *c, uint32_t level,
-                                   struct error *error) {
-    enum error_code code = spec_check_keys_of_level(c->text, c->text_size, level, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
-    const char *form = spec_beyond_level(c->spec, level);
-    if (form == NULL && level < 2) {
-        form = find_uri_of_level_2(c->spec);
-    }
-    if (form != NULL) {
-        return error_set(error, ERROR_UNSUPPORTED, "%s", form);
-    }
-    return level < 3 ? check_notify(c, error) : ERROR_OK;
-}
 
 /* Lists the other nodes that keep the group's level from rising: those that report an older
  * version, or with `silent` those that have reported none. Only the leader knows them. */
@@ -102,7 +55,8 @@ static void word_refusal(const struct facts *facts, const char *what, char *text
 bool operator_spec_is_readable(const struct facts *facts, const struct command_spec *c,
                                struct answer *answer) {
     struct error error = {ERROR_OK, ""};
-    enum error_code code = check_level(c, facts->state->feature_level, &error);
+    enum error_code code =
+        spec_check_level(c->text, c->text_size, c->spec, facts->state->feature_level, &error);
     if (code == ERROR_OK) {
         return true;
     }

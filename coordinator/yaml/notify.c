@@ -198,7 +198,7 @@ static void read_receiver(const struct yaml_node *node, struct notify *notify,
     }
     check_keys(node, receiver->kind, findings);
     check_values(node, receiver, findings);
-    read_addresses(node, notify, receiver, findings);
+    read_addresses(node, receiver, findings);
     read_components(node, notify, receiver, findings);
     read_severity(node, receiver, findings);
     check_delays(node, receiver, findings);

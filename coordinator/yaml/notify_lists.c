@@ -85,22 +85,6 @@ static bool take_address(struct list_reader *reader, const struct yaml_node *nod
     return false;
 }
 
-/* Feature level 2 reads one text of up to 511 bytes, with one comma between two addresses. */
-static bool is_of_level_2(const struct yaml_node *node, uint32_t count) {
-    if (node->kind != YAML_SCALAR || strlen(node->text) > 511 ||
-        strpbrk(node->text, ";\t\n") != NULL) {
-        return false;
-    }
-    uint32_t parts = 0;
-    for (const char *at = node->text; at != NULL; at = strchr(at + 1, ',')) {
-        const char *part = at + (parts++ > 0);
-        if (memchr(part, '@', strcspn(part, ",")) == NULL) {
-            return false;
-        }
-    }
-    return parts == count;
-}
-
 static void check_sender(const struct yaml_node *node, const char *from,
                          struct spec_findings *findings) {
     from += strspn(from, " ");
@@ -116,15 +100,12 @@ static void check_sender(const struct yaml_node *node, const char *from,
     }
 }
 
-void read_addresses(const struct yaml_node *node, struct notify *notify,
-                    struct notify_receiver *receiver, struct spec_findings *findings) {
+void read_addresses(const struct yaml_node *node, struct notify_receiver *receiver,
+                    struct spec_findings *findings) {
     struct list_reader reader = {receiver, findings, "email", .take = take_address};
     const struct yaml_node *list = yaml_find(node, "email");
     if (list != NULL) {
         read_list(&reader, list);
-    }
-    if (list != NULL && !is_of_level_2(list, reader.count)) {
-        notify->of_level_3 = "`email` with anything but commas between its addresses";
     }
     if (receiver->from[0] != '\0') {
         check_sender(yaml_find(node, "from"), receiver->from, findings);

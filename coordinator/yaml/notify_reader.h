@@ -15,8 +15,8 @@ void read_service_notify(const char *service, const struct yaml_node *node, stru
                          struct spec_findings *findings);
 
 /* notify_lists.c: the keys of a receiver that hold several values. `node` is the receiver. */
-void read_addresses(const struct yaml_node *node, struct notify *notify,
-                    struct notify_receiver *receiver, struct spec_findings *findings);
+void read_addresses(const struct yaml_node *node, struct notify_receiver *receiver,
+                    struct spec_findings *findings);
 void read_components(const struct yaml_node *node, struct notify *notify,
                      struct notify_receiver *receiver, struct spec_findings *findings);
 

@@ -5,9 +5,10 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "spec_rules.h"
 
-/* Only what is used is copied: the arrays are large and mostly never touched. Behind their counts
- * they are zero. */
+/* Copies the used elements of a list, and zeroes the elements that are no longer used. The lists
+ * are large, and most of their memory is never touched. */
 static void copy_array(void *to, uint32_t *to_count, const void *from, uint32_t count,
                        size_t size) {
     memcpy(to, from, count * size);
@@ -17,19 +18,21 @@ static void copy_array(void *to, uint32_t *to_count, const void *from, uint32_t 
     *to_count = count;
 }
 
-/* The arrays and their counts stand next to each other; all else is before or behind them. */
+/* Copies the large lists with copy_array, and all members between them as they are. */
 static void copy_service(struct spec_service *to, const struct spec_service *from) {
-    const size_t behind = offsetof(struct spec_service, runbooks) + sizeof to->runbooks;
-    memcpy(to, from, offsetof(struct spec_service, checks));
-    copy_array(to->checks, &to->check_count, from->checks, from->check_count, sizeof *to->checks);
-    copy_array(to->zones, &to->zone_count, from->zones, from->zone_count, sizeof *to->zones);
-    copy_array(to->records, &to->record_count, from->records, from->record_count,
-               sizeof *to->records);
-    copy_array(to->capacity, &to->capacity_count, from->capacity, from->capacity_count,
-               sizeof *to->capacity);
-    copy_array(to->runbooks, &to->runbook_count, from->runbooks, from->runbook_count,
-               sizeof *to->runbooks);
-    memcpy((char *)to + behind, (const char *)from + behind, sizeof *to - behind);
+    size_t done = 0; /* the offset up to which the service is copied */
+#define COPY_THROUGH(list, count)                                                                  \
+    memcpy((char *)to + done, (const char *)from + done,                                           \
+           offsetof(struct spec_service, list) - done);                                            \
+    copy_array(to->list, &to->count, from->list, from->count, sizeof *to->list);                   \
+    done = offsetof(struct spec_service, count) + sizeof to->count
+    COPY_THROUGH(checks, check_count);
+    COPY_THROUGH(zones, zone_count);
+    COPY_THROUGH(records, record_count);
+    COPY_THROUGH(capacity, capacity_count);
+    COPY_THROUGH(runbooks, runbook_count);
+#undef COPY_THROUGH
+    memcpy((char *)to + done, (const char *)from + done, sizeof *to - done);
 }
 
 static void copy_spec(struct spec *to, const struct spec *from) {
@@ -139,11 +142,8 @@ static void move_records(struct service *service, const struct spec *from, const
         if (!spec_runbook_follows_moves(&new->runbooks[i])) {
             kept[i].moved_wall_ms = 0;
         }
-        const size_t numbers_size = offsetof(struct spec_schedule, zone.name);
-        _Static_assert(offsetof(struct spec_schedule, zone.name) == 16 * 4 + 8,
-                       "no padding to compare");
-        if (memcmp(&old->runbooks[before].schedule, &new->runbooks[i].schedule, numbers_size) !=
-            0) {
+        if (!spec_schedules_are_alike(&old->runbooks[before].schedule,
+                                      &new->runbooks[i].schedule)) {
             kept[i].missed_ms = 0;
             kept[i].slot_ms = 0;
             kept[i].since_ms = 0;

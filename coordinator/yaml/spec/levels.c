@@ -1,6 +1,12 @@
-/* The keys that each release could read. The table is closed: a key or a word that it lacks counts
- * as new, so whoever adds one to the spec has nothing to add here. The table grows only when the
- * next feature level begins (tests/released/README.md). */
+/* Decides whether the release of an older feature level can read a spec. A group accepts only a
+ * spec that all its members can read, because any member may be the next leader.
+ *
+ * The keys of the text are compared with a table of the keys that each release knew. A key or a
+ * word that the table lacks counts as new, so a new key needs nothing here. The table grows only
+ * when the next feature level begins (tests/released/README.md).
+ *
+ * Then the values are checked. A new form of a value needs a condition in find_new_form, or in
+ * core/spec_levels.c if apply must refuse it too. */
 #include "yaml/spec_levels.h"
 
 #include <stdio.h>
@@ -151,11 +157,64 @@ static enum error_code check_children(const struct yaml_node *node, const struct
     return code;
 }
 
-enum error_code spec_check_keys_of_level(const char *text, size_t size_bytes, uint32_t level,
-                                         struct error *error) {
-    if (level > LEVELS_RELEASED) {
-        return ERROR_OK;
+/* Each node parses the stored URI itself, so an older node must understand its form. */
+static const char *find_uri_of_level_2(const struct spec *spec) {
+    for (uint32_t i = 0; i < spec->service_count; i++) {
+        const char *uri = spec->services[i].mongo.uri;
+        if (text_starts_with(uri, "mongodb+srv://") && strcasestr(uri, "replicaSet=") == NULL) {
+            return "a `mongodb+srv://` URI without `replicaSet`";
+        }
+        if (strcasestr(uri, "authMechanism=DEFAULT") != NULL) {
+            return "`authMechanism=DEFAULT` in a URI";
+        }
     }
+    return NULL;
+}
+
+/* Feature level 2 reads one text of up to 511 bytes, with one comma between two addresses. */
+static bool is_email_of_level_2(const struct yaml_node *email) {
+    if (email->kind != YAML_SCALAR || strlen(email->text) > 511 ||
+        strpbrk(email->text, ";\t\n") != NULL) {
+        return false;
+    }
+    for (const char *at = email->text;; at++) {
+        at += strspn(at, " ");
+        size_t length = strcspn(at, ", ");
+        at += length + strspn(at + length, " ");
+        if (length == 0 || *at != ',') {
+            return length > 0 && *at == '\0';
+        }
+    }
+}
+
+/* Receivers exist only in the text. A leader that can't parse them would send no messages. */
+static const char *find_receiver_of_level_3(const struct yaml_node *root) {
+    const struct yaml_node *receivers = yaml_find(root, "notify");
+    for (const struct yaml_node *receiver = receivers == NULL ? NULL : receivers->first;
+         receiver != NULL; receiver = receiver->next) {
+        const struct yaml_node *email = yaml_find(receiver, "email");
+        if (email != NULL && !is_email_of_level_2(email)) {
+            return "`email` with anything but commas between its addresses";
+        }
+    }
+    return NULL;
+}
+
+/* Names a value whose form the level doesn't know, or returns NULL. */
+static const char *find_new_form(const struct yaml_node *root, const struct spec *spec,
+                                 uint32_t level) {
+    const char *form = spec_beyond_level(spec, level);
+    if (form == NULL && level < 2) {
+        form = find_uri_of_level_2(spec);
+    }
+    if (form == NULL && level < 3) {
+        form = find_receiver_of_level_3(root);
+    }
+    return form;
+}
+
+enum error_code spec_check_level(const char *text, size_t size_bytes, const struct spec *spec,
+                                 uint32_t level, struct error *error) {
     struct yaml_tree tree;
     struct spec_findings *findings = calloc(1, sizeof *findings);
     enum error_code code = findings == NULL
@@ -165,7 +224,10 @@ enum error_code spec_check_keys_of_level(const char *text, size_t size_bytes, ui
     if (code != ERROR_OK) {
         return error_set(error, code, "%s", error_text(code));
     }
-    code = check_children(tree.root, &(const struct place){.pattern = "spec"}, level, error);
+    if (level <= LEVELS_RELEASED) {
+        code = check_children(tree.root, &(const struct place){.pattern = "spec"}, level, error);
+    }
+    const char *form = code == ERROR_OK ? find_new_form(tree.root, spec, level) : NULL;
     yaml_tree_finish(&tree);
-    return code;
+    return form != NULL ? error_set(error, ERROR_UNSUPPORTED, "%s", form) : code;
 }

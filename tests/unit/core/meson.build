@@ -40,6 +40,7 @@ foreach name : [
   'run_programs',
   'runs',
   'schedule',
+  'spec_equal',
   'spec_rules',
   'stages',
   'steady',

@@ -6,7 +6,8 @@
 #define SERVICE(keys) "services: {shop: {" keys "}}"
 
 static enum error_code check(const char *text, uint32_t level, struct error *error) {
-    return spec_check_keys_of_level(text, strlen(text), level, error);
+    static struct spec without_values; /* so that only the text decides */
+    return spec_check_level(text, strlen(text), &without_values, level, error);
 }
 
 TEST(new_keys_and_words_are_named) {

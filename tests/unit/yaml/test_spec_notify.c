@@ -2,6 +2,7 @@
 #include "spec_scene.h"
 
 #include "yaml/notify.h"
+#include "yaml/spec_levels.h"
 
 #define MAIL(addresses) "notify:\n  a: {from: d@e, server: 'smtps://f', email: " addresses "}\n"
 #define PAGE(components) "notify:\n  a: {statuspage: file:a, page: b, components: " components "}\n"
@@ -16,6 +17,14 @@ static const struct notify *read_notify(const char *added) {
     return &notify;
 }
 
+static enum error_code check_level(const char *added, uint32_t level) {
+    char *text = change(&(const struct row){.from = "", .to = added});
+    assert_int_equal(parse(text), ERROR_OK);
+    enum error_code code = spec_check_level(text, strlen(text), spec, level, NULL);
+    free(text);
+    return code;
+}
+
 /* A leader of feature level 2 would tell nobody under a spec that it can't read. */
 TEST(addresses_are_read_as_people_write_them) {
     static const char *const old[] = {MAIL("'a@b, c@d'"), MAIL("'a@b,c@d'"), MAIL("' a@b , c@d '")};
@@ -24,9 +33,10 @@ TEST(addresses_are_read_as_people_write_them) {
                                       MAIL("a@b c@d")};
     for (size_t i = 0; i < ARRAY_LENGTH(old) + ARRAY_LENGTH(new); i++) {
         bool is_new = i >= ARRAY_LENGTH(old);
-        const struct notify *notify = read_notify(is_new ? new[i - ARRAY_LENGTH(old)] : old[i]);
-        assert_string_equal(notify->receivers[0].email, "a@b, c@d");
-        assert_int_equal(notify->of_level_3 != NULL, is_new);
+        const char *mail = is_new ? new[i - ARRAY_LENGTH(old)] : old[i];
+        assert_string_equal(read_notify(mail)->receivers[0].email, "a@b, c@d");
+        assert_int_equal(check_level(mail, 2), is_new ? ERROR_UNSUPPORTED : ERROR_OK);
+        assert_int_equal(check_level(mail, 3), ERROR_OK);
     }
 }
 

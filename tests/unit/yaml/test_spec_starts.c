@@ -85,11 +85,11 @@ TEST(test_rules_of_time_zones) {
                                         "A0B,M1.1.0,M2.1.0/168"};
     struct spec_time_zone zone = {.name = "a"};
     assert_true(time_zone_parse_rule("<-02>2<-01>,M3.5.0/-1,M10.4.6", &zone));
-    const struct spec_time_zone nuuk = {ZONE_MINUTES_ZERO - 120,
-                                        ZONE_MINUTES_ZERO - 60,
-                                        {3, 5, 0, ZONE_MINUTES_ZERO - 60},
-                                        {10, 4, 6, ZONE_MINUTES_ZERO + 120},
-                                        "a"};
+    const struct spec_time_zone nuuk = {.name = "a",
+                                        .standard_minutes = ZONE_MINUTES_ZERO - 120,
+                                        .summer_minutes = ZONE_MINUTES_ZERO - 60,
+                                        .to_summer = {3, 5, 0, ZONE_MINUTES_ZERO - 60},
+                                        .to_standard = {10, 4, 6, ZONE_MINUTES_ZERO + 120}};
     assert_memory_equal(&zone, &nuuk, sizeof zone);
     assert_true(time_zone_parse_rule("<+1030>-10:30<+11>-11,M10.1.0,M4.1.0", &zone));
     assert_int_equal(zone.standard_minutes, ZONE_MINUTES_ZERO + 630);

@@ -61,9 +61,6 @@ struct notify {
     uint32_t receiver_count;
     struct notify_service services[SERVICE_MAX];
     uint32_t service_count;
-    /* What nodes below feature level 3 can't read: such a leader would tell nobody. NULL: nothing.
-     */
-    const char *of_level_3;
 };
 
 /* From the text of a good spec. `ret` (large: on the heap) is empty on failure. ERROR_INVALID,

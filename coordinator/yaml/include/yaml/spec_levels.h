@@ -1,4 +1,4 @@
-/* Whether the release of an earlier feature level can read a spec's text. */
+/* Whether the release of an earlier feature level can read a spec. */
 #ifndef YAML_SPEC_LEVELS_H
 #define YAML_SPEC_LEVELS_H
 
@@ -6,11 +6,12 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "core/spec.h"
 
-/* `text` is a spec that spec_parse has accepted. ERROR_UNSUPPORTED: the release of `level` doesn't
- * know a key, or a key's word; the message is the first such key, as in
- * "`services.shop.checks.api.errors`". ERROR_NO_MEMORY. */
-enum error_code spec_check_keys_of_level(const char *text, size_t size_bytes, uint32_t level,
-                                         struct error *error);
+/* Checks that nodes of this feature level can read the spec. `spec` is what spec_parse made of
+ * `text`. Returns ERROR_UNSUPPORTED if they can't, with a message that names the first key or value
+ * that is too new, as in "`services.shop.checks.api.errors`". May also return ERROR_NO_MEMORY. */
+enum error_code spec_check_level(const char *text, size_t size_bytes, const struct spec *spec,
+                                 uint32_t level, struct error *error);
 
 #endif

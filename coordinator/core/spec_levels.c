@@ -1,0 +1,98 @@
+/* Finds what a parsed spec uses that an older feature level doesn't know (spec_beyond_level in
+ * core/spec.h). Apply refuses such a spec, so the rules for a released level must never change.
+ *
+ * A new field states its level in core/spec_fields.def, and needs nothing here. A new value of an
+ * old field needs a condition in find_new_value. */
+#include "core/spec.h"
+
+#include <string.h>
+
+#include "core/state.h"
+
+/* The words for features that consist of several fields. */
+#define RUNBOOK_DETAILS "`inputs`, `on` or `by` of a runbook"
+#define RUNBOOK_OF_MOVES "`before_switch`, or `after` of a runbook"
+#define RUNBOOK_CALENDAR "`time_zone` of a runbook, or `last`, `day` or months in its `at`"
+
+/* Keeps an earlier finding. Otherwise returns `feature` if the spec uses it. */
+static const char *keep_first(const char *found, bool is_used, const char *feature) {
+    return found == NULL && is_used ? feature : found;
+}
+
+/* The table's column LEVEL becomes the feature's name if `level` added the field, and else NULL. */
+#define ANY_LEVEL NULL
+#define SET_WITH(other) NULL
+#define FROM_LEVEL(first, feature) (level == (first) ? (feature) : NULL)
+
+/* Each struct TAG gets a function TAG_find_new_field(s, level), which names a field that is set and
+ * that exactly this level added, or returns NULL. */
+#define ON_BEGIN(Message)                                                                          \
+    static const char *SPEC_JOIN(SPEC_STRUCT, _find_new_field)(const struct SPEC_STRUCT *s,        \
+                                                               uint32_t level) {                   \
+        (void)level;                                                                               \
+        const char *found = NULL;
+#define ON_SCALAR(name, kind, type, highest, feature)                                              \
+    found = keep_first(found, s->name != 0, feature);
+#define ON_TEXT(name, kind, size, feature) found = keep_first(found, s->name[0] != '\0', feature);
+#define ON_STRUCT(name, tag) found = keep_first(found, true, tag##_find_new_field(&s->name, level));
+#define ON_LIST(name, tag, max, count, is_compared, feature)                                       \
+    found = keep_first(found, s->count > 0, feature);                                              \
+    FOR_EACH(s->count, ON_STRUCT(name[i], tag))
+#define ON_REGION_LIST(name, count, feature) found = keep_first(found, s->count > 0, feature);
+#define ON_STRUCT_BY_REGION(name, tag) FOR_EACH(REGION_MAX, ON_STRUCT(name[i], tag))
+#define ON_TEXT_BY_REGION(name, size, feature)                                                     \
+    FOR_EACH(REGION_MAX, ON_TEXT(name[i], TEXT, size, feature))
+#define ON_END                                                                                     \
+    return found;                                                                                  \
+    }
+#define FOR_EACH(count, search)                                                                    \
+    for (uint32_t i = 0; i < (count); i++) {                                                       \
+        search                                                                                     \
+    }
+#include "core/spec_fields.def"
+
+static const char *find_new_value_of_check(const struct spec_service *service,
+                                           const struct spec_check *check, uint32_t level) {
+    if (level == 3 && check->type == CHECK_CLOUDWATCH) {
+        return "`cloudwatch` of a check";
+    }
+    if (level == 4 && check->timeout_ms >= check->interval_ms) {
+        return "a check's `timeout` that isn't shorter than its `interval`";
+    }
+    if (level == 4 && service->mode != MODE_OBSERVE && check->critical &&
+        check->interval_ms > QUICK_INTERVAL_MAX_MS) {
+        return "a critical check's `interval` over 5s";
+    }
+    return NULL;
+}
+
+/* Names a value that exactly this level added to an older field, or returns NULL. */
+static const char *find_new_value(const struct spec_service *service, uint32_t level) {
+    const char *found = level == 2 && spec_has_latch(service) ? "`latch`" : NULL;
+    for (uint32_t i = 0; found == NULL && i < service->check_count; i++) {
+        found = find_new_value_of_check(service, &service->checks[i], level);
+    }
+    for (uint32_t i = 0; level == 3 && i < service->capacity_count; i++) {
+        /* The driver of an older leader refuses settings with a key that it doesn't know. */
+        const struct spec_capacity *capacity = &service->capacity[i];
+        bool has_role = strstr(capacity->settings, "\nrole ") != NULL;
+        found = keep_first(found, capacity->kind == KIND_KUBERNETES && has_role,
+                           "`role` of `kubernetes`");
+    }
+    for (uint32_t i = 0; level == 3 && i < service->runbook_count; i++) {
+        found =
+            keep_first(found, service->runbooks[i].schedule.week == LAST_WEEK, RUNBOOK_CALENDAR);
+    }
+    return found;
+}
+
+const char *spec_beyond_level(const struct spec *spec, uint32_t level) {
+    const char *found = NULL;
+    for (uint32_t newer = FEATURE_LEVEL_NEWEST; found == NULL && newer > level; newer--) {
+        found = spec_find_new_field(spec, newer);
+        for (uint32_t i = 0; found == NULL && i < spec->service_count; i++) {
+            found = find_new_value(&spec->services[i], newer);
+        }
+    }
+    return found;
+}

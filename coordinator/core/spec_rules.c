@@ -1,0 +1,417 @@
+/* The rules that every committed spec keeps (spec_broken_rule in core/spec.h). The YAML reader
+ * reports mistakes to people first, with their line numbers. These rules are checked again when
+ * the spec is applied, so that the rest of core can rely on them whichever node parsed the spec.
+ * Each function returns a sentence about the first broken rule, or NULL. */
+#include "core/spec.h"
+
+#include "base/text.h"
+#include "core/run.h"
+#include "core/schedule.h"
+
+static const char *check_rule(const struct spec_check *check) {
+    if (!text_is_name(check->name, NAME_SIZE - 1)) {
+        return "a check's name is not a name";
+    }
+    if ((unsigned)check->type >= CHECK_TYPE_COUNT ||
+        (unsigned)check->standby >= CHECK_STANDBY_COUNT) {
+        return "a check's type or standby is unknown";
+    }
+    if (check->expect_count > STATUS_RANGE_MAX) {
+        return "a check expects too many ranges of statuses";
+    }
+    for (uint32_t i = 0; i < check->expect_count; i++) {
+        if (check->expect[i].low > check->expect[i].high) {
+            return "a check's range of statuses is empty";
+        }
+    }
+    if (check->fall == 0 || check->rise == 0 || check->fall > CHECK_RUN_MAX ||
+        check->rise > CHECK_RUN_MAX) {
+        return "a check's fall or rise is out of range";
+    }
+    if (check->interval_ms == 0 || check->timeout_ms == 0) {
+        return "a check's interval or timeout is zero";
+    }
+    if (check->errors_percent > 100 || check->errors_window_ms > ERRORS_WINDOW_MAX_MS ||
+        (check->errors_percent == 0) != (check->errors_window_ms == 0)) {
+        return "a check's errors is out of range";
+    }
+    return NULL;
+}
+
+static const char *dns_rule(const struct spec *spec, const struct spec_service *service) {
+    if (service->zone_count > ZONE_MAX || service->record_count > RECORD_MAX) {
+        return "a service has too many zones or records";
+    }
+    for (uint32_t i = 0; i < service->zone_count; i++) {
+        if (service->zones[i].id[0] == '\0' || service->zones[i].fence_name[0] == '\0') {
+            return "a zone has no id or no fence";
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (text_equal(service->zones[i].id, service->zones[j].id)) {
+                return "a service names a zone twice"; /* two batches would not be atomic */
+            }
+        }
+        if (spec_record_set_count(spec, (uint32_t)(service - spec->services), i) > ZONE_SET_MAX) {
+            return "a zone has more record sets than one batch holds";
+        }
+    }
+    for (uint32_t i = 0; i < service->record_count; i++) {
+        const struct spec_record *record = &service->records[i];
+        if (record->zone >= service->zone_count || record->name[0] == '\0') {
+            return "a record is in no zone";
+        }
+        if ((unsigned)record->kind >= RECORD_KIND_COUNT ||
+            (unsigned)record->routing >= RECORD_ROUTING_COUNT) {
+            return "a record's kind or routing is unknown";
+        }
+        for (uint32_t r = 0; r < spec->region_count; r++) {
+            uint32_t index = (uint32_t)(service - spec->services);
+            if (spec_may_serve(spec, index, r) && record->value[r].text[0] == '\0') {
+                return "a record has no value for a region that may serve";
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Noctua makes a failover pair of each record behind a latch, so the records must be simple. */
+static const char *latch_rule(const struct spec *spec, const struct spec_service *service) {
+    const struct spec_latch *latch = &service->latch;
+    if (!spec_has_latch(service)) {
+        return NULL;
+    }
+    if (latch->bucket.fence_name[0] == '\0' || latch->region == service->home ||
+        !spec_may_serve(spec, (uint32_t)(service - spec->services), latch->region)) {
+        return "a latch has no host, or its region is no target";
+    }
+    for (uint32_t i = 0; i < service->record_count; i++) {
+        if (service->records[i].routing != ROUTING_SIMPLE) {
+            return "a service with a latch has a weighted or failover record";
+        }
+    }
+    return service->record_count == 0 ? "a service has a latch and no records" : NULL;
+}
+
+static const char *targets_rule(const struct spec *spec, const struct spec_service *service) {
+    if (service->home >= spec->region_count || spec->regions[service->home].role != REGION_SERVE) {
+        return "a service's home is no region that serves";
+    }
+    if (service->target_count > REGION_MAX) {
+        return "a service has too many targets";
+    }
+    for (uint32_t i = 0; i < service->target_count; i++) {
+        uint32_t target = service->targets[i];
+        if (target >= spec->region_count || target == service->home ||
+            spec->regions[target].role != REGION_SERVE) {
+            return "a target is the home, or no region that serves";
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (service->targets[j] == target) {
+                return "a target is named twice";
+            }
+        }
+    }
+    return NULL;
+}
+
+static const char *policy_rule(const struct spec_policy *policy) {
+    if ((unsigned)policy->failback >= FAILBACK_COUNT ||
+        (unsigned)policy->foreign_change >= FOREIGN_CHANGE_COUNT) {
+        return "a policy's failback or foreign_change is unknown";
+    }
+    if (policy->max_moves > RECENT_MOVE_MAX) {
+        return "max_moves is over its limit";
+    }
+    if (policy->confirm_ms > TIME_MAX_MS || policy->cooldown_ms > TIME_MAX_MS ||
+        policy->max_moves_window_ms > TIME_MAX_MS) {
+        return "a time in a policy is over its limit";
+    }
+    if (policy->lease_ms > LEASE_MAX_MS) {
+        return "a lease is over its limit";
+    }
+    return NULL;
+}
+
+static const char *mongo_rule(const struct spec_service *service) {
+    const struct spec_mongo *mongo = &service->mongo;
+    if ((unsigned)mongo->on_majority_lost >= MONGO_LOST_COUNT ||
+        (unsigned)mongo->on_own_election >= MONGO_ELECTION_COUNT ||
+        (unsigned)mongo->steer >= MONGO_STEER_COUNT) {
+        return "a replica set's on_majority_lost, on_own_election or steer is unknown";
+    }
+    if (!mongo->used) {
+        return NULL;
+    }
+    if (mongo->uri[0] == '\0' || mongo->region_tag[0] == '\0') {
+        return "a replica set has no uri or no region_tag";
+    }
+    if (mongo->max_lag_ms > TIME_MAX_MS || mongo->max_lag_age_ms > TIME_MAX_MS) {
+        return "a replica set's max_lag or max_lag_age is over its limit";
+    }
+    if (mongo->fall == 0 || mongo->rise == 0 || mongo->fall > CHECK_RUN_MAX ||
+        mongo->rise > CHECK_RUN_MAX) {
+        return "a replica set's fall or rise is out of range";
+    }
+    if (mongo->timeout_ms == 0 || mongo->interval_ms <= mongo->timeout_ms) {
+        return "a replica set's timeout is zero, or not below its interval";
+    }
+    if (service->mode != MODE_OBSERVE && mongo->interval_ms > QUICK_INTERVAL_MAX_MS) {
+        return "a replica set is asked too rarely to decide on: its interval is over 5s";
+    }
+    for (uint32_t i = 0; i < service->check_count; i++) {
+        if (text_equal(service->checks[i].name, MONGO_CHECK_NAME)) {
+            return "a check has the name of the replica set's own";
+        }
+    }
+    return NULL;
+}
+
+static const char *capacity_rule(const struct spec_service *service) {
+    static const bool scales[TARGET_KIND_COUNT] = {
+#define CAPACITY_KINDS_ONLY
+#define X(number, ...) [number] = true,
+#include "core/target_kinds.def"
+#undef CAPACITY_KINDS_ONLY
+    };
+    if (service->capacity_count > CAPACITY_MAX) {
+        return "a service has too many capacities";
+    }
+    for (uint32_t i = 0; i < service->capacity_count; i++) {
+        const struct spec_capacity *capacity = &service->capacity[i];
+        if (!text_is_name(capacity->name, NAME_SIZE - 1 - CAPACITY_STEP_PREFIX) ||
+            (unsigned)capacity->kind >= TARGET_KIND_COUNT || !scales[capacity->kind] ||
+            capacity->settings[0] == '\0') {
+            return "a capacity has no right name, kind or settings";
+        }
+        if (capacity->minimum == 0 || capacity->minimum > COPIES_MAX ||
+            capacity->replicas > COPIES_MAX || capacity->standby > COPIES_MAX ||
+            capacity->enough_percent > 100 || capacity->ready_within_ms > TIME_MAX_MS) {
+            return "a number of a capacity is out of range";
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (text_equal(capacity->name, service->capacity[j].name)) {
+                return "two capacities of a service have one name";
+            }
+        }
+    }
+    return NULL;
+}
+
+/* A move must never wait for a person, and must never start another move. */
+static const char *runbook_of_moves_rule(const struct spec_service *service,
+                                         const struct spec_runbook *runbook) {
+    bool is_before = text_equal(runbook->name, service->before_switch);
+    if (is_before != (runbook->timeout_ms != 0) || runbook->timeout_ms > DAY_MS) {
+        return "a runbook's timeout is out of range, or the runbook isn't before_switch";
+    }
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        const struct spec_run_step *step = &runbook->steps[i];
+        if (spec_runbook_is_of_moves(runbook) && run_step_moves(step->kind)) {
+            return "a runbook of moves has a step that moves";
+        }
+        if (is_before && (step->kind == RUN_APPROVE || step->on_failure == FAILURE_ASK ||
+                          runbook->moves == MOVES_HOLD)) {
+            return "before_switch asks a person, or holds moves";
+        }
+    }
+    return NULL;
+}
+
+/* A run that holds moves must end, and can't move the service itself. */
+static const char *runbook_rule(const struct spec *spec, const struct spec_service *service,
+                                const struct spec_runbook *runbook) {
+    uint32_t place = (uint32_t)(service - spec->services);
+    if (!schedule_is_right(&runbook->schedule)) {
+        return "a runbook's schedule is none";
+    }
+    if ((unsigned)runbook->counts_as >= RUN_PURPOSE_COUNT ||
+        (unsigned)runbook->moves >= RUN_MOVES_COUNT || runbook->expect_ms > TIME_MAX_MS / 4) {
+        return "a runbook's counts_as, moves or expect is out of range";
+    }
+    if (runbook->moves == MOVES_HOLD && runbook->expect_ms == 0) {
+        return "a runbook holds moves for ever";
+    }
+    struct run trial;
+    if (runbook->input_count > RUN_INPUT_MAX ||
+        (spec_runbook_begins_by_itself(runbook) && !run_fill(&trial, runbook, NULL, 0))) {
+        return "a runbook has too many inputs, or begins by itself and lacks a default";
+    }
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        const struct spec_run_step *step = &runbook->steps[i];
+        if (run_step_moves(step->kind) &&
+            (runbook->moves == MOVES_HOLD ||
+             !spec_may_serve(spec, place, spec_find_region(spec, step->text)))) {
+            return "a runbook's step can't move its service there";
+        }
+    }
+    return runbook_of_moves_rule(service, runbook);
+}
+
+static const char *run_step_rule(const struct spec_service *service,
+                                 const struct spec_run_step *step) {
+    bool of_capacity = step->kind == RUN_SCALE || step->kind == RUN_RESTART;
+    if ((unsigned)step->kind >= RUN_STEP_KIND_COUNT ||
+        (unsigned)step->on_failure >= RUN_FAILURE_COUNT ||
+        (step->kind != RUN_WAIT && step->text[0] == '\0')) {
+        return "a runbook's step has no right kind, text or on_failure";
+    }
+    if (of_capacity && spec_find_capacity(service, step->text) == NONE_INDEX) {
+        return "a runbook's step names no capacity of its service";
+    }
+    if (step->expect_count > STATUS_RANGE_MAX || step->copies > COPIES_MAX ||
+        step->for_ms > TIME_MAX_MS || step->timeout_ms > TIME_MAX_MS) {
+        return "a number of a runbook's step is out of range";
+    }
+    return NULL;
+}
+
+static const char *runbooks_rule(const struct spec *spec, const struct spec_service *service) {
+    if (service->runbook_count > RUNBOOK_MAX) {
+        return "a service has too many runbooks";
+    }
+    if (service->before_switch[0] != '\0' &&
+        spec_find_runbook(service, service->before_switch) == NONE_INDEX) {
+        return "before_switch names no runbook";
+    }
+    for (uint32_t i = 0; i < service->runbook_count; i++) {
+        const struct spec_runbook *runbook = &service->runbooks[i];
+        if (!text_is_name(runbook->name, NAME_SIZE - 1) || runbook->step_count == 0 ||
+            runbook->step_count > RUN_STEP_MAX) {
+            return "a runbook has no right name, or no right number of steps";
+        }
+        for (uint32_t s = 0; s < runbook->step_count; s++) {
+            const char *broken = run_step_rule(service, &runbook->steps[s]);
+            if (broken != NULL) {
+                return broken;
+            }
+        }
+        if (spec_find_runbook(service, runbook->name) != i) {
+            return "two runbooks of a service have one name";
+        }
+        const char *broken = runbook_rule(spec, service, runbook);
+        if (broken != NULL) {
+            return broken;
+        }
+    }
+    return NULL;
+}
+
+static const char *backups_rule(const struct spec_service *service) {
+    if (service->backup_count > BACKUP_MAX) {
+        return "a service has too many backups";
+    }
+    for (uint32_t i = 0; i < service->backup_count; i++) {
+        const struct spec_backup *backup = &service->backups[i];
+        if (!text_is_name(backup->name, NAME_SIZE - 1) ||
+            !text_is_name(backup->bucket, NAME_SIZE - 1) || backup->every_ms == 0) {
+            return "a backup has no right name, bucket or period";
+        }
+    }
+    return NULL;
+}
+
+/* If two capacities were the same target, their moves would undo each other's scaling. */
+static bool capacity_is_shared(const struct spec_service *a, const struct spec_service *b) {
+    for (uint32_t i = 0; i < a->capacity_count; i++) {
+        for (uint32_t j = 0; j < b->capacity_count; j++) {
+            if ((a != b || i != j) && a->capacity[i].kind == b->capacity[j].kind &&
+                text_equal(a->capacity[i].settings, b->capacity[j].settings)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Two services can't share a fence, because each would take the other's writes for foreign changes.
+ */
+static bool fences_are_shared(const struct spec_service *a, const struct spec_service *b) {
+    for (uint32_t i = 0; i < a->zone_count; i++) {
+        for (uint32_t j = 0; j < b->zone_count; j++) {
+            if (text_equal(a->zones[i].id, b->zones[j].id) &&
+                text_equal(a->zones[i].fence_name, b->zones[j].fence_name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static const char *service_rule(const struct spec *spec, const struct spec_service *service) {
+    if (!text_is_name(service->name, NAME_SIZE - 1)) {
+        return "a service's name is not a name";
+    }
+    if ((unsigned)service->mode >= SERVICE_MODE_COUNT) {
+        return "a service's mode is unknown";
+    }
+    if (service->check_count > CHECK_MAX) {
+        return "a service has too many checks";
+    }
+    bool critical = service->mongo.used;
+    for (uint32_t i = 0; i < service->check_count; i++) {
+        const char *broken = check_rule(&service->checks[i]);
+        if (broken != NULL) {
+            return broken;
+        }
+        critical = critical || spec_check_vouches(&service->checks[i]);
+        if (service->mode != MODE_OBSERVE && service->checks[i].critical &&
+            service->checks[i].interval_ms > CRITICAL_INTERVAL_MAX_MS) {
+            return "a critical check is too slow to decide on: its interval is over 30s";
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (text_equal(service->checks[i].name, service->checks[j].name)) {
+                return "two checks of a service have one name";
+            }
+        }
+    }
+    if (!critical) {
+        return "a service has no critical check";
+    }
+    const char *broken = targets_rule(spec, service);
+    broken = broken != NULL ? broken : dns_rule(spec, service);
+    broken = broken != NULL ? broken : latch_rule(spec, service);
+    broken = broken != NULL ? broken : mongo_rule(service);
+    broken = broken != NULL ? broken : capacity_rule(service);
+    broken = broken != NULL ? broken : backups_rule(service);
+    broken = broken != NULL ? broken : runbooks_rule(spec, service);
+    if (broken == NULL && capacity_is_shared(service, service)) {
+        broken = "two capacities of a service are the same target";
+    }
+    return broken != NULL ? broken : policy_rule(&service->policy);
+}
+
+const char *spec_broken_rule(const struct spec *spec) {
+    if (spec->region_count == 0 || spec->region_count > REGION_MAX ||
+        spec->service_count > SERVICE_MAX) {
+        return "there are too few or too many regions or services";
+    }
+    for (uint32_t i = 0; i < spec->region_count; i++) {
+        if (!text_is_name(spec->regions[i].name, NAME_SIZE - 1) ||
+            (unsigned)spec->regions[i].role >= REGION_ROLE_COUNT) {
+            return "a region's name or role is wrong";
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (text_equal(spec->regions[i].name, spec->regions[j].name)) {
+                return "two regions have one name";
+            }
+        }
+    }
+    for (uint32_t i = 0; i < spec->service_count; i++) {
+        const char *broken = service_rule(spec, &spec->services[i]);
+        if (broken != NULL) {
+            return broken;
+        }
+        for (uint32_t j = 0; j < i; j++) {
+            if (text_equal(spec->services[i].name, spec->services[j].name)) {
+                return "two services have one name";
+            }
+            if (fences_are_shared(&spec->services[i], &spec->services[j])) {
+                return "two services share a fence";
+            }
+            if (capacity_is_shared(&spec->services[i], &spec->services[j])) {
+                return "two services share a capacity";
+            }
+        }
+    }
+    return NULL;
+}
