@@ -45,7 +45,7 @@ static const struct value_row receiver_rows[] = {
     {"severity", VALUE_OTHER,
      .doc = "the receiver gets messages of this severity or worse, `P0` to `P3`; default: `P3`, "
             "and `P2` for `statuspage`",
-     .schema = "{\"enum\": [\"P0\", \"P1\", \"P2\", \"P3\"]}"},
+     .words = severity_words},
     DELAY_ROW(P0, "the receiver hears of a `P0` incident only after it has lasted this long"),
     DELAY_ROW(P1, "likewise for `P1`"),
     DELAY_ROW(P2, "likewise for `P2`"),
@@ -173,12 +173,7 @@ static void read_receiver(const struct yaml_node *node, struct notify *notify,
     struct notify_receiver *receiver = &notify->receivers[notify->receiver_count++];
     uint32_t kinds = 0;
     uint32_t errors = findings->error_count;
-    if (!text_is_name(node->key->text, NAME_SIZE - 1) ||
-        !TEXT_COPY(receiver->name, node->key->text)) {
-        find_error_at_key(findings, node,
-                          "'%.64s' is not a receiver's name: a-z, 0-9 and inside - _ .",
-                          node->key->text);
-    }
+    value_read_name(node, "a receiver", receiver->name, findings);
     if (!value_table_read(&notify_receiver_keys, node, node, receiver, findings)) {
         return;
     }

@@ -4,8 +4,7 @@
 static const struct value_row rows[] = {
     {"group", VALUE_OTHER, .required = true,
      .doc = "the name of the Auto Scaling group. `$region` and `$service` may stand in every value "
-            "here",
-     .schema = AWS_TEXT},
+            "here"},
     AWS_ROLE_ROWS,
 };
 const struct value_table autoscaling_keys = {rows, ARRAY_LENGTH(rows), "an Auto Scaling group"};

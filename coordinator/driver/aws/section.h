@@ -4,12 +4,10 @@
 
 #include "spec/settings.h"
 
-#define AWS_TEXT "{\"type\": \"string\"}"
-
 /* The last rows of each. */
 #define AWS_ROLE_ROWS                                                                              \
-    {"role", VALUE_OTHER, .doc = "the IAM role to assume", .schema = AWS_TEXT}, {                  \
-        "external_id", VALUE_OTHER, .doc = "the external ID for that role", .schema = AWS_TEXT     \
+    {"role", VALUE_OTHER, .doc = "the IAM role to assume"}, {                                      \
+        "external_id", VALUE_OTHER, .doc = "the external ID for that role"                         \
     }
 
 /* ... and their rows among the settings, which are read into a `type` with these two members. */

@@ -4,10 +4,8 @@
 static const struct value_row rows[] = {
     {"cluster", VALUE_OTHER, .required = true,
      .doc = "the name of the service's ECS cluster. `$region` and `$service` may stand in every "
-            "value here",
-     .schema = AWS_TEXT},
-    {"service", VALUE_OTHER, .required = true, .doc = "the name of the ECS service",
-     .schema = AWS_TEXT},
+            "value here"},
+    {"service", VALUE_OTHER, .required = true, .doc = "the name of the ECS service"},
     AWS_ROLE_ROWS,
 };
 const struct value_table ecs_keys = {rows, ARRAY_LENGTH(rows), "an ECS service"};

@@ -3,28 +3,22 @@
 
 #include "spec/settings.h"
 
-#define SCHEMA_STRING "{\"type\": \"string\"}"
-
 /* In the order of the settings, which hold a line for each. */
 static const struct value_row rows[] = {
     {"cluster", VALUE_OTHER,
      .doc = "`eks/NAME`: the EKS cluster of that name in each region; or an EKS cluster's ARN; or "
-            "`in-cluster`: the one that Noctua's own nodes run in, where it spans all regions",
-     .schema = SCHEMA_STRING},
+            "`in-cluster`: the one that Noctua's own nodes run in, where it spans all regions"},
     {"kubeconfig", VALUE_OTHER,
      .doc = "for any other cluster: `file:NAME`, a kubeconfig in the secrets directory",
-     .schema = "{\"type\": \"string\", \"pattern\": \"^file:\"}"},
-    {"context", VALUE_OTHER, .doc = "the kubeconfig's context; default: its current context",
-     .schema = SCHEMA_STRING},
-    {"namespace", VALUE_OTHER, .standard = "default", .doc = "the object's namespace",
-     .schema = SCHEMA_STRING},
+     .pattern = "^file:"},
+    {"context", VALUE_OTHER, .doc = "the kubeconfig's context; default: its current context"},
+    {"namespace", VALUE_OTHER, .standard = "default", .doc = "the object's namespace"},
     {"deployment", VALUE_OTHER,
-     .doc = "the Deployment that is scaled. `$region` and `$service` may stand in every value here",
-     .schema = SCHEMA_STRING},
-    {"statefulset", VALUE_OTHER, .doc = "the StatefulSet that is scaled", .schema = SCHEMA_STRING},
-    {"role", VALUE_OTHER, .doc = "for an EKS cluster in another account: the IAM role to assume",
-     .schema = SCHEMA_STRING},
-    {"external_id", VALUE_OTHER, .doc = "the external ID for that role", .schema = SCHEMA_STRING},
+     .doc =
+         "the Deployment that is scaled. `$region` and `$service` may stand in every value here"},
+    {"statefulset", VALUE_OTHER, .doc = "the StatefulSet that is scaled"},
+    {"role", VALUE_OTHER, .doc = "for an EKS cluster in another account: the IAM role to assume"},
+    {"external_id", VALUE_OTHER, .doc = "the external ID for that role"},
 };
 const struct value_table kubernetes_keys = {rows, ARRAY_LENGTH(rows), "a Kubernetes object"};
 extern const struct settings_table kubernetes_settings; /* settings.c */

@@ -9,23 +9,20 @@
 
 #define EVERY_MIN_MS (UINT64_C(60) * 1000)
 #define EVERY_MAX_MS (UINT64_C(366) * 24 * 3600 * 1000)
-#define MIN_SIZE_PERCENT 50
 #define BUCKET_MIN 3 /* S3 user guide, "Bucket naming rules" */
 
 #define AT(member) VALUE_AT(struct spec_backup, member)
 
 static const struct value_row backup_rows[] = {
     {"s3", VALUE_OTHER, .required = true,
-     .doc = "`BUCKET/PREFIX`: each object whose key begins with the prefix is one backup",
-     .schema = AWS_TEXT},
+     .doc = "`BUCKET/PREFIX`: each object whose key begins with the prefix is one backup"},
     {"region", VALUE_NAME, AT(region), .required = true, .doc = "the bucket's AWS region"},
     {"every", VALUE_DURATION, AT(every_ms), .required = true, .low = EVERY_MIN_MS,
      .high = EVERY_MAX_MS, .doc = "how often a new backup is due"},
     {"grace", VALUE_DURATION, AT(grace_ms), .low = 1000, .high = EVERY_MAX_MS,
      .doc = "how much later a backup may come; default: half of `every`"},
-    {"min_size", VALUE_OTHER, .standard = "50%",
-     .doc = "the minimum size of the newest backup, as a share of the median of the 9 before it",
-     .schema = "{\"type\": \"string\", \"pattern\": \"^[0-9]+%$\"}"},
+    {"min_size", VALUE_PERCENT, AT(min_size_percent), .standard = "50%",
+     .doc = "the minimum size of the newest backup, as a share of the median of the 9 before it"},
     {"suffix", VALUE_TEXT, AT(suffix),
      .doc = "only keys with this suffix count, such as `.tar.gz`"},
     AWS_ROLE_ROWS,
@@ -63,17 +60,11 @@ static void read_place(const struct service_reader *s, const struct yaml_node *n
 static void read_one(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_findings *findings = s->reader->findings;
     struct spec_backup *backup = &s->service->backups[s->service->backup_count++];
-    if (!text_is_name(node->key->text, NAME_SIZE - 1) ||
-        !TEXT_COPY(backup->name, node->key->text)) {
-        find_error_at_key(findings, node,
-                          "'%.64s' is not a backup's name: a-z, 0-9 and inside - _ .",
-                          node->key->text);
-    }
+    value_read_name(node, "a backup", backup->name, findings);
     if (!value_table_read(&spec_backup_keys, node, node, backup, findings)) {
         return;
     }
     const struct yaml_node *place = yaml_find(node, "s3");
-    const struct yaml_node *min_size = yaml_find(node, "min_size");
     if (place != NULL) {
         read_place(s, place, backup);
     }
@@ -83,10 +74,6 @@ static void read_one(const struct service_reader *s, const struct yaml_node *nod
                    backup->region);
     }
     backup->grace_ms = backup->grace_ms == 0 ? backup->every_ms / 2 : backup->grace_ms;
-    backup->min_size_percent = MIN_SIZE_PERCENT;
-    if (min_size != NULL && !yaml_is_null(min_size)) {
-        (void)read_count(s, min_size, "%", 0, 100, &backup->min_size_percent);
-    }
     read_aws_role(s, node, backup->role, backup->external_id);
 }
 

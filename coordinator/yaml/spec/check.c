@@ -21,19 +21,19 @@ static const char *const standby_words[] = {"up", "skip", NULL};
 
 static const struct value_row check_rows[] = {
     {"url", VALUE_OTHER, .doc = URL_DOC ". Required, except with `cloudwatch`",
-     .schema = "{\"type\": [\"string\", \"object\"]}"},
+     .schema = SCHEMA_STRING_OR_MAPPING},
     {"prometheus", VALUE_OTHER, .doc = "queries the Prometheus at `url` instead of the service",
      .table = &spec_prometheus_keys},
     {"cloudwatch", VALUE_OTHER, .doc = "fails while a CloudWatch alarm is in the state ALARM",
      .table = &spec_cloudwatch_keys},
     {"expect", VALUE_OTHER, .doc = "accepted status: one, a range, or a list; default: 200-399",
-     .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
+     .schema = SCHEMA_STATUSES},
     {"match", VALUE_TEXT, AT(match),
      .doc = "text that the response body must contain; the probe asks for an uncompressed body"},
     {"headers", VALUE_OTHER,
      .doc = "`NAME: VALUE`, sent with each request, as in `{Host: shop.example.com}`; a secret by "
             "its `file:NAME` or `env:NAME`",
-     .schema = "{\"type\": \"object\", \"additionalProperties\": " SCHEMA_TEXT "}"},
+     .by_name = true, .schema = SCHEMA_TEXT},
     {"interval", VALUE_DURATION, AT(interval_ms), .low = INTERVAL_MIN_MS, .high = INTERVAL_MAX_MS,
      .standard = "2s",
      .doc = "time between the starts of two probes. For Prometheus and CloudWatch the default is "
@@ -49,8 +49,7 @@ static const struct value_row check_rows[] = {
      .doc = "up after this many successes in a row"},
     {"errors", VALUE_OTHER,
      .doc = "as in `20% in 2m`: this share of failed probes moves the service to a region that is "
-            "clearly better; without the key, 20% in 2m only raises an alarm",
-     .schema = "{\"type\": \"string\"}"},
+            "clearly better; without the key, 20% in 2m only raises an alarm"},
     {"critical", VALUE_BOOL, AT(critical), .standard = "true",
      .doc = "when the check fails, the region is down (`true`) or only degraded (`false`)"},
     {"standby", VALUE_WORD, AT(standby), .words = standby_words, .standard = "up",
@@ -72,9 +71,7 @@ const struct value_table spec_check_keys = {check_rows, ARRAY_LENGTH(check_rows)
 struct url_reader {
     const struct service_reader *s;
     struct spec_check *check;
-    const struct yaml_node *node; /* of the check */
     bool has_type;
-    bool has_wrong; /* told already */
 };
 
 static bool find_type(const char *scheme, enum check_type *ret) {
@@ -88,10 +85,16 @@ static bool find_type(const char *scheme, enum check_type *ret) {
     return false;
 }
 
-/* One URL, expanded, for one region. */
-static void take_url(struct url_reader *u, uint32_t region, const struct yaml_node *node,
-                     const char *text) {
+/* Expands, checks and stores the URL for one region. */
+static bool take_url(void *context, uint32_t region, const struct yaml_node *node) {
+    struct url_reader *u = context;
     struct spec_findings *findings = u->s->reader->findings;
+    char text[URL_SIZE];
+    if (!reader_expand(node->text, u->s->reader->spec->regions[region].name, u->s->service->name,
+                       text, sizeof text)) {
+        find_error(findings, node, "url: over %d characters", URL_SIZE - 1);
+        return false;
+    }
     struct url url;
     enum check_type type;
     const char *wrong = url_parse(text, &url);
@@ -118,53 +121,20 @@ static void take_url(struct url_reader *u, uint32_t region, const struct yaml_no
         u->check->type = type;
         u->has_type = true;
         (void)TEXT_COPY(u->check->url[region], text);
-        return;
+        return true;
     }
-    u->has_wrong = true;
-}
-
-static void on_region_url(void *context, uint32_t region, const struct yaml_node *node) {
-    struct url_reader *u = context;
-    const struct spec_reader *reader = u->s->reader;
-    const char *text = reader_text(reader, node, "url");
-    if (text == NULL || !reader_check_variables(reader, node, text, "url")) {
-        u->has_wrong = true;
-        return;
-    }
-    char url[URL_SIZE];
-    if (!reader_expand(text, reader->spec->regions[region].name, u->s->service->name, url,
-                       sizeof url)) {
-        find_error(reader->findings, node, "url: over %d characters", URL_SIZE - 1);
-        u->has_wrong = true;
-        return;
-    }
-    take_url(u, region, node, url);
-}
-
-static void read_template(struct url_reader *u, const struct yaml_node *node) {
-    const struct spec_reader *reader = u->s->reader;
-    uint32_t used = 0;
-    for (uint32_t region = 0; region < reader->spec->region_count && !u->has_wrong; region++) {
-        if (reader_may_serve(u->s, region)) {
-            on_region_url(u, region, node);
-            used++;
-        }
-    }
-    if (used > 1 && !u->has_wrong && strstr(node->text, "$region") == NULL &&
-        strstr(u->check->source.query, "$region") == NULL) {
-        find_warning(reader->findings, node,
-                     "url: it is the same for every region, so it can't tell them apart; use "
-                     "$region, or a mapping region: URL");
-    }
+    return false;
 }
 
 static void read_url(struct url_reader *u, const struct yaml_node *node) {
-    if (node->kind == YAML_MAPPING) {
-        reader_by_region(u->s, node, "url", on_region_url, u);
-    } else if (reader_text(u->s->reader, node, "url") != NULL) {
-        read_template(u, node);
-    } else {
-        u->has_wrong = true;
+    if (node->kind != YAML_MAPPING && reader_text(u->s->reader, node, "url") == NULL) {
+        return;
+    }
+    bool is_same_everywhere = reader_text_by_region(u->s, node, take_url, u);
+    if (is_same_everywhere && strstr(u->check->source.query, "$region") == NULL) {
+        find_warning(u->s->reader->findings, node,
+                     "url: it is the same for every region, so it can't tell them apart; use "
+                     "$region, or a mapping region: URL");
     }
 }
 
@@ -211,14 +181,12 @@ void read_expect(const struct service_reader *s, const struct yaml_node *node,
     if (node == NULL) {
         expect[0] = (struct status_range){200, 399};
         *count = 1;
-    } else if (node->kind == YAML_SEQUENCE && node->first != NULL) {
-        uint32_t tried = 0;
-        for (const struct yaml_node *item = node->first; item != NULL && tried <= STATUS_RANGE_MAX;
-             item = item->next, tried++) {
-            add_range(s, item, expect, count);
-        }
-    } else {
-        add_range(s, node, expect, count);
+        return;
+    }
+    uint32_t tried = 0;
+    for (const struct yaml_node *item = yaml_first_item(node);
+         item != NULL && tried <= STATUS_RANGE_MAX; item = yaml_next_item(node, item), tried++) {
+        add_range(s, item, expect, count);
     }
 }
 
@@ -284,7 +252,7 @@ static void check_values(const struct service_reader *s, const struct spec_check
 /* Of a check that has a URL. */
 static void read_request(const struct service_reader *s, struct spec_check *check,
                          const struct yaml_node *node) {
-    struct url_reader u = {.s = s, .check = check, .node = node};
+    struct url_reader u = {.s = s, .check = check};
     const struct yaml_node *url = node->kind == YAML_MAPPING ? yaml_find(node, "url") : NULL;
     if (url == NULL) {
         find_error_at_key(s->reader->findings, node, "a check needs 'url': " URL_DOC);

@@ -13,23 +13,22 @@
 #define SET_IDENTIFIER_MAX 128 /* Route 53 API reference, ResourceRecordSet */
 #define TXT_STRING_MAX 255     /* RFC 1035, section 3.3 */
 
+static const char *const type_words[] = {"A", "AAAA", "TXT", NULL};
 static const char *const routing_words[] = {"simple", "weighted", "failover", NULL};
 
 static const struct value_row zone_rows[] = {
-    {"zone", VALUE_OTHER, .required = true, .doc = "the hosted zone's id, as in Z1234567890ABC",
-     .schema = "{\"type\": \"string\"}"},
+    {"zone", VALUE_OTHER, .required = true, .doc = "the hosted zone's id, as in Z1234567890ABC"},
     {"role", VALUE_TEXT, VALUE_AT(struct spec_zone, role),
      .doc = "the IAM role to assume for this zone"},
     {"external_id", VALUE_TEXT, VALUE_AT(struct spec_zone, external_id),
      .doc = "the external ID for that role"},
     {"fence", VALUE_OTHER,
-     .doc =
-         "name of the fence's TXT record; default: `_noctua-SERVICE.` and the shortest record name",
-     .schema = "{\"type\": \"string\"}"},
+     .doc = "name of the fence's TXT record; default: `_noctua-SERVICE.` and the shortest record "
+            "name"},
     {"latch", VALUE_OTHER,
      .doc = "as {REGION: BUCKET}: moves traffic to that region even while Route 53 takes no "
             "changes (see the [latch](../topics/dns.md#the-latch))",
-     .schema = SCHEMA_BY_REGION("{\"type\": \"string\"}")},
+     .by_name = true},
     {"mode", VALUE_OTHER, .unlisted = true, .doc = "leave it out: it can only be [records]",
      .schema = "{\"type\": \"array\", \"items\": {\"const\": \"records\"}}"},
     {"records", VALUE_OTHER, .required = true, .doc = "as NAME: {alias: {REGION: target}}",
@@ -45,13 +44,11 @@ struct record_text {
 
 static const struct value_row record_rows[] = {
     {"alias", VALUE_OTHER, .doc = "the target for each region: a DNS name or {name, zone_id}",
-     .schema = SCHEMA_BY_REGION("{\"type\": [\"string\", \"object\"]}")},
-    {"cname", VALUE_OTHER, .doc = "the target for each region",
-     .schema = SCHEMA_BY_REGION("{\"type\": \"string\"}")},
-    {"values", VALUE_OTHER, .doc = "the values for each region",
-     .schema = SCHEMA_BY_REGION("{\"type\": [\"string\", \"number\", \"array\"]}")},
-    {"type", VALUE_OTHER, .doc = "A, AAAA or TXT",
-     .schema = "{\"enum\": [\"A\", \"AAAA\", \"TXT\"]}"},
+     .by_name = true, .schema = SCHEMA_STRING_OR_MAPPING},
+    {"cname", VALUE_OTHER, .doc = "the target for each region", .by_name = true},
+    {"values", VALUE_OTHER, .doc = "the values for each region", .by_name = true,
+     .schema = "{\"type\": [\"string\", \"number\", \"array\"]}"},
+    {"type", VALUE_OTHER, .doc = "A, AAAA or TXT", .words = type_words},
     {"types", VALUE_OTHER,
      .doc = "[A, AAAA], for a name with records of both types; each of `values` goes to the type "
             "that it fits",
@@ -63,8 +60,8 @@ static const struct value_row record_rows[] = {
      .standard = "simple",
      .doc = "the record's Route 53 routing policy; both records of a failover pair need a health "
             "check, unless they are aliases"},
-    {"sets", VALUE_OTHER, .doc = "the set identifier for each region",
-     .schema = SCHEMA_BY_REGION(SCHEMA_TEXT)},
+    {"sets", VALUE_OTHER, .doc = "the set identifier for each region", .by_name = true,
+     .schema = SCHEMA_TEXT},
 };
 const struct value_table spec_record_keys = {record_rows, ARRAY_LENGTH(record_rows), "a record"};
 
@@ -324,21 +321,20 @@ static void read_sets(struct record_reader *r) {
 }
 
 static void add_type(struct record_reader *r, const struct yaml_node *node) {
-    static const char *const known[] = {"A", "AAAA", "TXT"};
     uint32_t allowed = r->record.kind == RECORD_ALIAS ? 2 : 3;
     const char *text = reader_text(r->s->reader, node, "type");
     for (uint32_t i = 0; text != NULL && i < allowed; i++) {
-        if (!text_equal(text, known[i])) {
+        if (!text_equal(text, type_words[i])) {
             continue;
         }
-        bool is_alone =
-            text_equal(known[i], "TXT") || (r->type_count > 0 && text_equal(r->types[0], "TXT"));
+        bool is_alone = text_equal(type_words[i], "TXT") ||
+                        (r->type_count > 0 && text_equal(r->types[0], "TXT"));
         if (r->type_count == TYPE_MAX ||
-            (r->type_count > 0 && (is_alone || r->types[0] == known[i]))) {
+            (r->type_count > 0 && (is_alone || r->types[0] == type_words[i]))) {
             find_error(findings_of(r), node, "types: %s is one too many", text);
             return;
         }
-        r->types[r->type_count++] = known[i];
+        r->types[r->type_count++] = type_words[i];
         return;
     }
     if (text != NULL && text_equal(text, "CNAME")) {
@@ -374,12 +370,9 @@ static bool read_types(struct record_reader *r) {
         find_error_at_key(findings_of(r), r->node, "values need 'type': A, AAAA or TXT");
         return false;
     }
-    if (given->kind == YAML_SEQUENCE && given->first != NULL) {
-        for (const struct yaml_node *item = given->first; item != NULL; item = item->next) {
-            add_type(r, item);
-        }
-    } else {
-        add_type(r, given);
+    for (const struct yaml_node *item = yaml_first_item(given); item != NULL;
+         item = yaml_next_item(given, item)) {
+        add_type(r, item);
     }
     return r->type_count > 0;
 }
@@ -618,8 +611,7 @@ static void read_zone(const struct service_reader *s, const struct yaml_node *no
 }
 
 void read_dns(const struct service_reader *s, const struct yaml_node *node) {
-    if (node == NULL || yaml_is_null(node) ||
-        (node->kind == YAML_SCALAR && text_equal(node->text, "none"))) {
+    if (yaml_is_none(node)) {
         return;
     }
     bool list = node->kind == YAML_SEQUENCE;

@@ -24,10 +24,9 @@ static const struct value_row mongo_rows[] = {
     {"uri", VALUE_OTHER, .required = true,
      .doc = "mongodb://HOST,HOST/?replicaSet=NAME or mongodb+srv://NAME/?replicaSet=NAME, without "
             "user and password",
-     .schema = "{\"type\": \"string\", \"pattern\": \"^mongodb([+]srv)?://\"}"},
+     .pattern = "^mongodb([+]srv)?://"},
     {"credentials", VALUE_OTHER, .standard = "none",
-     .doc = "`file:NAME` or `env:NAME` that holds user:password",
-     .schema = "{\"type\": \"string\"}"},
+     .doc = "`file:NAME` or `env:NAME` that holds user:password"},
     {"region_tag", VALUE_TEXT, AT(region_tag), .standard = "region",
      .doc = "the member tag that names a member's region"},
     {"steer", VALUE_WORD, AT(steer), .words = steer_words, .standard = "config",
@@ -42,8 +41,7 @@ static const struct value_row mongo_rows[] = {
      .standard = "30s", .doc = "how old the measured lag may be"},
     {"write_check", VALUE_OTHER, .standard = "none",
      .doc = "`database.collection`: each node writes one document there with w:majority, to see "
-            "whether writes succeed",
-     .schema = "{\"type\": \"string\"}"},
+            "whether writes succeed"},
     {"on_majority_lost", VALUE_WORD, AT(on_majority_lost), .words = lost_words, .standard = "ask",
      .doc = "what happens when the set has lost the majority of its voters. `ask`: Noctua pages, "
             "and forces a reconfiguration only after a person declares the silent members dead "
@@ -96,15 +94,10 @@ static void read_uri(const struct service_reader *s, const struct yaml_node *nod
     s->places->mongo_x509 = wrong == NULL && uri.login == MONGO_LOGIN_X509;
 }
 
-static bool is_none(const struct yaml_node *node) {
-    return node == NULL || yaml_is_null(node) ||
-           (node->kind == YAML_SCALAR && text_equal(node->text, "none"));
-}
-
 static void read_credentials(const struct service_reader *s, const struct yaml_node *node) {
     struct secret_reference reference;
     struct error error = {ERROR_OK, ""};
-    if (is_none(node)) {
+    if (yaml_is_none(node)) {
         return;
     }
     const char *text = reader_text(s->reader, node, "credentials");
@@ -133,7 +126,7 @@ static bool is_namespace(const char *text) {
 static void read_write_check(const struct service_reader *s, const struct yaml_node *node,
                              const struct yaml_node *mongo) {
     struct spec_findings *findings = s->reader->findings;
-    if (is_none(node)) {
+    if (yaml_is_none(node)) {
         find_warning(findings, node != NULL ? node : mongo->key,
                      "write_check: none, so only a move shows whether a majority takes writes");
         return;

@@ -22,7 +22,7 @@ static const struct value_row policy_rows[] = {
      .doc = "shortest time from the end of one automatic move to the next"},
     {"max_moves", VALUE_OTHER,
      .doc = "most automatic moves allowed in a time window; default: 2/24h",
-     .schema = "{\"type\": \"string\", \"pattern\": \"^[0-9]+/" TEXT_DURATION_PATTERN "$\"}"},
+     .pattern = "^[0-9]+/" TEXT_DURATION_PATTERN "$"},
     {"failback", VALUE_OTHER, .unlisted = true,
      .doc = "leave it out: a person moves the service back home",
      .schema = "{\"enum\": [\"manual\", null]}"},
@@ -31,7 +31,7 @@ static const struct value_row policy_rows[] = {
             "again and raises an alarm. `page`: the alarm only"},
     {"lease", VALUE_OTHER, .standard = "none",
      .doc = "how long a region may write after its last answer from /lease: 1s to 10m, or none",
-     .schema = "{\"type\": \"string\", \"pattern\": \"^(none|" TEXT_DURATION_PATTERN ")$\"}"},
+     .pattern = "^(none|" TEXT_DURATION_PATTERN ")$"},
     {"switchover_needs_dns", VALUE_BOOL, AT(switchover_needs_dns), .standard = "false",
      .doc = "refuse a switchover that the DNS records could not follow (gate `target_ready`); "
             "otherwise its preview only warns"},
@@ -76,8 +76,7 @@ static void read_max_moves(const struct service_reader *s, const struct yaml_nod
 
 static void read_lease(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_policy *policy = &s->service->policy;
-    if (node == NULL || yaml_is_null(node) ||
-        (node->kind == YAML_SCALAR && text_equal(node->text, "none"))) {
+    if (yaml_is_none(node)) {
         return;
     }
     if (node->kind != YAML_SCALAR || !text_to_duration_ms(node->text, &policy->lease_ms) ||

@@ -1,3 +1,5 @@
+/* Helpers that the parts of the spec's reader share (reader.h): regions, variables, DNS names and
+ * URLs. */
 #include "reader.h"
 
 #include <arpa/inet.h>
@@ -75,6 +77,41 @@ void reader_by_region(const struct service_reader *s, const struct yaml_node *ma
                                                          : "to which this service may move");
         }
     }
+}
+
+struct text_by_region {
+    const struct spec_reader *reader;
+    const char *key;
+    bool (*take)(void *context, uint32_t region, const struct yaml_node *text);
+    void *context;
+    bool has_failed;
+};
+
+static void on_region_text(void *context, uint32_t region, const struct yaml_node *node) {
+    struct text_by_region *t = context;
+    const char *text = reader_text(t->reader, node, t->key);
+    t->has_failed = text == NULL || !reader_check_variables(t->reader, node, text, t->key) ||
+                    !t->take(t->context, region, node);
+}
+
+bool reader_text_by_region(const struct service_reader *s, const struct yaml_node *node,
+                           bool (*take)(void *context, uint32_t region,
+                                        const struct yaml_node *text),
+                           void *context) {
+    struct text_by_region t = {s->reader, node->key->text, take, context, false};
+    if (node->kind == YAML_MAPPING) {
+        reader_by_region(s, node, t.key, on_region_text, &t);
+        return false;
+    }
+    /* A mistake in a text for all regions is reported only once. */
+    uint32_t used = 0;
+    for (uint32_t region = 0; region < s->reader->spec->region_count && !t.has_failed; region++) {
+        if (reader_may_serve(s, region)) {
+            on_region_text(&t, region, node);
+            used++;
+        }
+    }
+    return used > 1 && !t.has_failed && strstr(node->text, "$region") == NULL;
 }
 
 const char *reader_text(const struct spec_reader *reader, const struct yaml_node *node,

@@ -60,6 +60,15 @@ void reader_by_region(const struct service_reader *s, const struct yaml_node *ma
                                         const struct yaml_node *value),
                       void *context);
 
+/* Reads a text for each region that may serve. `node` is a mapping from regions to texts, or one
+ * text for all regions. `take` gets each text with its variables checked but not yet expanded, and
+ * returns false after it has added a finding. Returns true if one text was accepted for several
+ * regions and has no $region in it. */
+bool reader_text_by_region(const struct service_reader *s, const struct yaml_node *node,
+                           bool (*take)(void *context, uint32_t region,
+                                        const struct yaml_node *text),
+                           void *context);
+
 /* The scalar text of a node; NULL, with a finding, where it is something else or empty. */
 const char *reader_text(const struct spec_reader *reader, const struct yaml_node *node,
                         const char *what);
@@ -132,10 +141,6 @@ struct capacity_section {
 #include "core/target_kinds.def"
 #undef CAPACITY_KINDS_ONLY
 void read_capacity(const struct service_reader *s, const struct yaml_node *node);
-
-/* A whole number, perhaps with `unit` behind it; false, with a finding. */
-bool read_count(const struct service_reader *s, const struct yaml_node *node, const char *unit,
-                uint32_t low, uint32_t high, uint32_t *ret);
 
 /* backups.c */
 void read_backups(const struct service_reader *s, const struct yaml_node *node);

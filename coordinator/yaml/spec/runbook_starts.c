@@ -40,27 +40,19 @@ static void read_time_zone(const struct service_reader *s, const struct yaml_nod
     }
 }
 
-static void read_move(const struct service_reader *s, const struct yaml_node *node,
-                      struct spec_runbook *runbook) {
-    const char *word = node->kind == YAML_SCALAR ? node->text : "";
-    if (text_equal(word, "failover")) {
-        runbook->after_failover = true;
-    } else if (text_equal(word, "switchover")) {
-        runbook->after_switchover = true;
-    } else {
-        find_error(s->reader->findings, node,
-                   "after: write failover, switchover or [failover, switchover]");
-    }
-}
-
 static void read_after(const struct service_reader *s, const struct yaml_node *node,
                        struct spec_runbook *runbook) {
-    if (node->kind != YAML_SEQUENCE || node->first == NULL) {
-        read_move(s, node, runbook);
-        return;
-    }
-    for (const struct yaml_node *move = node->first; move != NULL; move = move->next) {
-        read_move(s, move, runbook);
+    for (const struct yaml_node *item = yaml_first_item(node); item != NULL;
+         item = yaml_next_item(node, item)) {
+        const char *word = item->kind == YAML_SCALAR ? item->text : "";
+        if (text_equal(word, "failover")) {
+            runbook->after_failover = true;
+        } else if (text_equal(word, "switchover")) {
+            runbook->after_switchover = true;
+        } else {
+            find_error(s->reader->findings, item,
+                       "after: write failover, switchover or [failover, switchover]");
+        }
     }
 }
 

@@ -19,9 +19,8 @@ static const char *const outage_words[] = {"refuse", "accept", NULL};
 static const struct value_row step_rows[] = {
     {"approve", VALUE_OTHER, .doc = "asks a person this question, and waits for the answer",
      .schema = SCHEMA_TEXT},
-    {"wait", VALUE_OTHER, .doc = "waits for this time: `10m`", .schema = "{\"type\": \"string\"}"},
-    {"http", VALUE_OTHER, .doc = "requests this URL until the response matches",
-     .schema = "{\"type\": \"string\"}"},
+    {"wait", VALUE_OTHER, .doc = "waits for this time: `10m`"},
+    {"http", VALUE_OTHER, .doc = "requests this URL until the response matches"},
     {"scale", VALUE_OTHER,
      .doc = "scales up this `capacity` in the active region; never scales down",
      .schema = SCHEMA_NAME},
@@ -30,8 +29,7 @@ static const struct value_row step_rows[] = {
      .schema = SCHEMA_NAME},
     {"run", VALUE_OTHER,
      .doc = "name and arguments of a program in the node's directory `programs`; the program runs "
-            "once",
-     .schema = "{\"type\": \"string\"}"},
+            "once"},
     {"notify", VALUE_OTHER,
      .doc = "sends the service's message `initial`, `progress` or `resolution`, or this text, to "
             "the receivers whose `severity` and `delay` admit it",
@@ -47,7 +45,7 @@ static const struct value_row step_rows[] = {
     {"for", VALUE_DURATION, AT(for_ms), .low = 0, .high = DAY_MS, .standard = "0s",
      .doc = "`http`: how long the responses must keep matching"},
     {"expect", VALUE_OTHER, .doc = "`http`: accepted status, as in a check; default: 200-399",
-     .schema = "{\"type\": [\"integer\", \"string\", \"array\"]}"},
+     .schema = SCHEMA_STATUSES},
     {"match", VALUE_TEXT, AT(match), .doc = "`http`: text that the response body must contain"},
     {"on", VALUE_NAME, AT(on),
      .doc = "`run`: the node that runs the program, or the region of that node; default: the "
@@ -84,19 +82,16 @@ static const struct value_row runbook_rows[] = {
     {"at", VALUE_OTHER,
      .doc = "starts a run at this time: `03:00` each day, `sun 04:00` each week, `2nd tue 03:00`, "
             "`last fri 03:00` or `day 15 03:00` each month, `2nd tue of jan,apr,jul,oct 03:00` in "
-            "these months",
-     .schema = "{\"type\": \"string\"}"},
+            "these months"},
     {"time_zone", VALUE_OTHER,
-     .doc = "the time zone of `at`, such as `America/New_York`; default: UTC",
-     .schema = "{\"type\": \"string\"}"},
+     .doc = "the time zone of `at`, such as `America/New_York`; default: UTC"},
     {"after", VALUE_OTHER,
      .doc =
          "starts a run after each move of this kind: `failover`, `switchover`, or a list of both",
      .schema = "{\"type\": [\"string\", \"array\"]}"},
     {"timeout", VALUE_OTHER,
      .doc = "only for the service's `before_switch`: how long a move waits for the whole run, 1s "
-            "to 24h; default: 10m",
-     .schema = "{\"type\": \"string\"}"},
+            "to 24h; default: 10m"},
     {"expect", VALUE_DURATION, OF(expect_ms), .low = 1000, .high = 31 * DAY_MS,
      .doc = "a run that lasts longer raises an alarm"},
     {"moves", VALUE_WORD, OF(moves), .words = moves_words, .standard = "allow",
@@ -302,12 +297,7 @@ static void read_runbook(const struct service_reader *s, const struct yaml_node 
         return;
     }
     struct spec_runbook *runbook = &service->runbooks[service->runbook_count++];
-    if (!text_is_name(node->key->text, NAME_SIZE - 1) ||
-        !TEXT_COPY(runbook->name, node->key->text)) {
-        find_error_at_key(findings, node,
-                          "'%.64s' is not a runbook's name: a-z, 0-9 and inside - _ .",
-                          node->key->text);
-    }
+    value_read_name(node, "a runbook", runbook->name, findings);
     if (service->before_switch[0] != '\0' && text_equal(runbook->name, service->before_switch)) {
         runbook->timeout_ms = BEFORE_SWITCH_TIMEOUT_MS;
     }
@@ -333,9 +323,7 @@ static void read_runbook(const struct service_reader *s, const struct yaml_node 
 }
 
 void read_runbooks(const struct service_reader *s, const struct yaml_node *node) {
-    bool is_none = node != NULL && node->kind == YAML_SCALAR && text_equal(node->text, "none");
-    if (node == NULL || yaml_is_null(node) || is_none ||
-        !reader_is_mapping(s->reader, node, "runbooks")) {
+    if (yaml_is_none(node) || !reader_is_mapping(s->reader, node, "runbooks")) {
         return;
     }
     for (const struct yaml_node *runbook = node->first; runbook != NULL; runbook = runbook->next) {

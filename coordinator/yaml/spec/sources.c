@@ -30,7 +30,7 @@ static const struct value_row cloudwatch_rows[] = {
     {"alarm", VALUE_OTHER, .required = true,
      .doc = "the alarm's name in each region, or a mapping region: name; an ARN names an alarm in "
             "another region",
-     .schema = "{\"type\": [\"string\", \"object\"]}"},
+     .schema = SCHEMA_STRING_OR_MAPPING},
     AWS_ROLE_ROWS,
 };
 const struct value_table spec_cloudwatch_keys = {cloudwatch_rows, ARRAY_LENGTH(cloudwatch_rows),
@@ -146,60 +146,34 @@ void read_prometheus(const struct service_reader *s, struct spec_check *check,
 struct alarm_reader {
     const struct service_reader *s;
     struct spec_check *check;
-    bool has_wrong; /* told already */
 };
 
-/* NULL, or what is wrong. */
-static const char *take_alarm(const struct alarm_reader *a, uint32_t region, const char *text) {
+/* Expands, checks and stores the alarm for one region. */
+static bool take_alarm(void *context, uint32_t region, const struct yaml_node *node) {
+    const struct alarm_reader *a = context;
     const char *region_name = a->s->reader->spec->regions[region].name;
     char expanded[URL_SIZE];
     struct source_alarm alarm;
-    if (!reader_expand(text, region_name, a->s->service->name, expanded, sizeof expanded) ||
+    const char *wrong;
+    if (!reader_expand(node->text, region_name, a->s->service->name, expanded, sizeof expanded) ||
         !text_is_line(expanded)) {
-        return "one line of at most 255 characters is wanted here";
+        wrong = "one line of at most 255 characters is wanted here";
+    } else if (!source_parse_alarm(expanded, region_name, &alarm)) {
+        wrong = "not an alarm's ARN, as in arn:aws:cloudwatch:us-east-1:111122223333:alarm:NAME";
+    } else if (!control_is_aws_region(alarm.region)) {
+        wrong = "its region is not one of AWS; write the ARN of the alarm";
+    } else {
+        return TEXT_COPY(a->check->url[region], expanded);
     }
-    if (!source_parse_alarm(expanded, region_name, &alarm)) {
-        return "not an alarm's ARN, as in arn:aws:cloudwatch:us-east-1:111122223333:alarm:NAME";
-    }
-    if (!control_is_aws_region(alarm.region)) {
-        return "its region is not one of AWS; write the ARN of the alarm";
-    }
-    (void)TEXT_COPY(a->check->url[region], expanded);
-    return NULL;
-}
-
-static void on_region_alarm(void *context, uint32_t region, const struct yaml_node *node) {
-    struct alarm_reader *a = context;
-    const struct spec_reader *reader = a->s->reader;
-    const char *text = reader_text(reader, node, "alarm");
-    if (text == NULL || !reader_check_variables(reader, node, text, "alarm")) {
-        a->has_wrong = true;
-        return;
-    }
-    const char *wrong = take_alarm(a, region, text);
-    if (wrong != NULL) {
-        find_error(reader->findings, node, "alarm of %s: %s", reader->spec->regions[region].name,
-                   wrong);
-        a->has_wrong = true;
-    }
+    find_error(a->s->reader->findings, node, "alarm of %s: %s", region_name, wrong);
+    return false;
 }
 
 static void read_alarm(const struct service_reader *s, struct spec_check *check,
                        const struct yaml_node *node) {
-    struct alarm_reader a = {s, check, false};
-    uint32_t used = 0;
-    if (node->kind == YAML_MAPPING) {
-        reader_by_region(s, node, "alarm", on_region_alarm, &a);
-        return;
-    }
-    for (uint32_t r = 0; r < s->reader->spec->region_count && !a.has_wrong; r++) {
-        if (reader_may_serve(s, r)) {
-            on_region_alarm(&a, r, node);
-            used++;
-        }
-    }
-    if (used > 1 && !a.has_wrong && text_starts_with(node->text, "arn:") &&
-        strstr(node->text, "$region") == NULL) {
+    struct alarm_reader a = {s, check};
+    bool is_same_everywhere = reader_text_by_region(s, node, take_alarm, &a);
+    if (is_same_everywhere && text_starts_with(node->text, "arn:")) {
         find_warning(s->reader->findings, node,
                      "alarm: it is the same for every region, so it can't tell them apart; use "
                      "$region, or a mapping region: alarm");

@@ -78,7 +78,7 @@ void spec_print_schema(struct buffer *out) {
 static const struct value_row region_rows[] = {
     {"role", VALUE_WORD, VALUE_AT(struct spec_region, role), .words = role_words,
      .standard = "serve", .doc = "a witness region only has a node; no service moves there"},
-    {"risk_group", VALUE_NAME, VALUE_AT(struct spec_region, risk_group),
+    {"risk_group", VALUE_NAME, VALUE_AT(struct spec_region, risk_group), .zero_word = "none",
      .doc = "regions of one group may fail together"},
     {"max_active", VALUE_NUMBER, VALUE_AT(struct spec_region, max_active), .low = 1,
      .high = SERVICE_MAX, .doc = "how many services may be active there at once"},
@@ -86,7 +86,7 @@ static const struct value_row region_rows[] = {
 const struct value_table spec_region_keys = {region_rows, ARRAY_LENGTH(region_rows), "a region"};
 
 static const struct value_row service_rows[] = {
-    {"owner", VALUE_NAME, VALUE_AT(struct spec_service, owner),
+    {"owner", VALUE_NAME, VALUE_AT(struct spec_service, owner), .zero_word = "none",
      .doc = "an operator whose certificate names owners may act on their services only"},
     {"mode", VALUE_WORD, VALUE_AT(struct spec_service, mode), .words = mode_words,
      .standard = "observe",
@@ -145,9 +145,6 @@ static void read_region(struct spec_reader *reader, const struct yaml_node *node
     }
     spec->region_count++;
     (void)value_table_read(&spec_region_keys, node, node, region, reader->findings);
-    if (text_equal(region->risk_group, "none")) {
-        memset(region->risk_group, 0, sizeof region->risk_group);
-    }
 }
 
 static void read_regions(struct spec_reader *reader, const struct yaml_node *node) {
@@ -258,17 +255,9 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
     spec->service_count++;
     struct service_reader s = {reader, &spec->services[place], &reader->services[place]};
     s.places->node = node;
-    if (!text_is_name(node->key->text, NAME_SIZE - 1) ||
-        !TEXT_COPY(s.service->name, node->key->text)) {
-        find_error_at_key(reader->findings, node,
-                          "'%.64s' is not a service's name: a-z, 0-9 and inside - _ .",
-                          node->key->text);
-    }
+    value_read_name(node, "a service", s.service->name, reader->findings);
     if (!value_table_read(&spec_service_keys, node, node, s.service, reader->findings)) {
         return;
-    }
-    if (text_equal(s.service->owner, "none")) {
-        memset(s.service->owner, 0, sizeof s.service->owner);
     }
     read_home(&s, yaml_find(node, "home"));
     read_targets(&s, yaml_find(node, "targets"));

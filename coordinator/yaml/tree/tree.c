@@ -354,3 +354,17 @@ bool yaml_is_null(const struct yaml_node *node) {
 bool yaml_says_null(const struct yaml_node *node) {
     return yaml_is_null(node) && node->text[0] != '\0';
 }
+
+bool yaml_is_none(const struct yaml_node *node) {
+    return node == NULL || yaml_is_null(node) ||
+           (node->kind == YAML_SCALAR && text_equal(node->text, "none"));
+}
+
+const struct yaml_node *yaml_first_item(const struct yaml_node *value) {
+    return value->kind == YAML_SEQUENCE && value->first != NULL ? value->first : value;
+}
+
+const struct yaml_node *yaml_next_item(const struct yaml_node *value,
+                                       const struct yaml_node *item) {
+    return item == value ? NULL : item->next;
+}

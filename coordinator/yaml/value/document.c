@@ -18,8 +18,6 @@ static void append_form(const struct value_row *row, struct buffer *out) {
         buffer_append_text(out, "a file in `secrets`, or an absolute path");
     } else if (row->type == VALUE_TEXT) {
         buffer_append_text(out, "a text");
-    } else if (row->type == VALUE_BOOL) {
-        buffer_append_text(out, "true or false");
     } else {
         buffer_append_text(out, range);
     }
@@ -143,17 +141,30 @@ static void append_mapping(const struct value_row *row, struct buffer *out) {
     buffer_append_text(out, "}]}");
 }
 
-static void append_inner(const struct value_row *row, struct buffer *out) {
-    if (row->table == NULL) {
-        buffer_append_text(out, row->schema != NULL ? row->schema : "true");
-    } else if (row->by_name) {
+/* `pattern` may be NULL. It contains nothing that JSON would have to escape. */
+static void append_string(const char *pattern, struct buffer *out) {
+    buffer_append_text(out, "{\"type\": \"string\"");
+    if (pattern != NULL) {
+        buffer_append_format(out, ", \"pattern\": \"%s\"", pattern);
+    }
+    buffer_append_text(out, "}");
+}
+
+static void append_other(const struct value_row *row, struct buffer *out) {
+    if (row->by_name) {
         buffer_append_format(out, "{\"type\": %s, \"additionalProperties\": ",
                              row->may_be_null ? "[\"object\", \"null\"]" : "\"object\"");
-        append_mapping(row, out);
-        buffer_append_text(out, "}");
-    } else {
-        append_mapping(row, out);
     }
+    if (row->table != NULL) {
+        append_mapping(row, out);
+    } else if (row->words != NULL) {
+        append_words(row, out);
+    } else if (row->schema != NULL) {
+        buffer_append_text(out, row->schema);
+    } else {
+        append_string(row->pattern, out);
+    }
+    buffer_append_text(out, row->by_name ? "}" : "");
 }
 
 static void append_value(const struct value_row *row, struct buffer *out) {
@@ -162,8 +173,16 @@ static void append_value(const struct value_row *row, struct buffer *out) {
         buffer_append_text(out, SCHEMA_NAME);
         break;
     case VALUE_DURATION:
-        buffer_append_text(out,
-                           "{\"type\": \"string\", \"pattern\": \"^" TEXT_DURATION_PATTERN "$\"}");
+        append_string("^" TEXT_DURATION_PATTERN "$", out);
+        break;
+    case VALUE_PERCENT:
+        append_string("^[0-9]+%$", out);
+        break;
+    case VALUE_NUMBER_OR_WORD:
+        buffer_append_format(
+            out,
+            "{\"anyOf\": [{\"const\": \"%s\"}, {\"type\": \"integer\", \"minimum\": %" PRIu64 "}]}",
+            row->zero_word, row->low);
         break;
     case VALUE_NUMBER:
         buffer_append_format(
@@ -177,7 +196,7 @@ static void append_value(const struct value_row *row, struct buffer *out) {
         append_words(row, out);
         break;
     case VALUE_OTHER:
-        append_inner(row, out);
+        append_other(row, out);
         break;
     case VALUE_LATER:
         buffer_append_text(out, "{\"enum\": [\"none\", null]}");
@@ -188,7 +207,7 @@ static void append_value(const struct value_row *row, struct buffer *out) {
     case VALUE_PATH:
     case VALUE_FILE:
     case VALUE_ADDRESS:
-        buffer_append_text(out, "{\"type\": \"string\"}");
+        append_string(NULL, out);
         break;
     }
 }

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -42,6 +43,12 @@ void value_format_range(const struct value_row *row, char text[VALUE_MESSAGE_SIZ
         break;
     case VALUE_NUMBER:
         (void)say(text, "%" PRIu64 " to %" PRIu64, row->low, row->high);
+        break;
+    case VALUE_NUMBER_OR_WORD:
+        (void)say(text, "%" PRIu64 " to %" PRIu64 " or %s", row->low, row->high, row->zero_word);
+        break;
+    case VALUE_PERCENT:
+        (void)say(text, "0%% to 100%%");
         break;
     case VALUE_BOOL:
         (void)say(text, "true or false");
@@ -103,6 +110,20 @@ static const char *parse_number(const struct value_row *row, const char *text, v
     }
     assert(row->size == sizeof(uint32_t));
     memcpy(to, &(uint32_t){(uint32_t)number}, sizeof(uint32_t));
+    return NULL;
+}
+
+/* Parses a number of at most eight digits that is followed by `unit`. */
+static const char *parse_count(const char *text, const char *unit, uint64_t low, uint64_t high,
+                               void *to, char message[VALUE_MESSAGE_SIZE]) {
+    size_t digits = strspn(text, "0123456789");
+    uint32_t count = (uint32_t)strtoul(text, NULL, 10);
+    if (digits == 0 || digits > 8 || !text_equal(text + digits, unit) || count < low ||
+        count > high) {
+        return say(message, "'%.64s' is no number from %" PRIu64 "%s to %" PRIu64 "%s", text, low,
+                   unit, high, unit);
+    }
+    memcpy(to, &count, sizeof count);
     return NULL;
 }
 
@@ -218,6 +239,10 @@ const char *value_parse(const struct value_row *row, const char *text, void *int
                         char message[VALUE_MESSAGE_SIZE]) {
     void *to = (char *)into + row->offset;
     struct config_address address = {.host = ""};
+    if (row->zero_word != NULL && text_equal(text, row->zero_word)) {
+        memset(to, 0, row->size);
+        return NULL;
+    }
     switch (row->type) {
     case VALUE_TEXT:
     case VALUE_NAME:
@@ -228,6 +253,10 @@ const char *value_parse(const struct value_row *row, const char *text, void *int
         return parse_duration(row, text, to, message);
     case VALUE_NUMBER:
         return parse_number(row, text, to, message);
+    case VALUE_NUMBER_OR_WORD:
+        return parse_count(text, "", row->low, row->high, to, message);
+    case VALUE_PERCENT:
+        return parse_count(text, "%", 0, 100, to, message);
     case VALUE_BOOL:
         return parse_bool(text, to, message);
     case VALUE_WORD:

@@ -1,3 +1,4 @@
+/* Reads a YAML mapping by its value table (table.h), and reports unknown and missing keys. */
 #include "table.h"
 
 #include <assert.h>
@@ -123,8 +124,7 @@ static void read_value(const struct value_row *row, const struct yaml_node *node
         return;
     }
     if (row->type == VALUE_LATER) {
-        bool said_none = node->kind == YAML_SCALAR && text_equal(node->text, "none");
-        if (!said_none && !yaml_is_null(node)) {
+        if (!yaml_is_none(node)) {
             find_error_at_key(findings, node, "'%s' is not in this version of Noctua; %s", key,
                               row->doc);
         }
@@ -135,7 +135,12 @@ static void read_value(const struct value_row *row, const struct yaml_node *node
                    node->kind == YAML_MAPPING ? "mapping" : "list");
         return;
     }
-    if (yaml_is_null(node)) {
+    /* Released specs may leave a value of these two types empty, which keeps the default. */
+    bool is_count = row->type == VALUE_NUMBER_OR_WORD || row->type == VALUE_PERCENT;
+    if (is_count && yaml_is_null(node)) {
+        return;
+    }
+    if (yaml_is_null(node) || (is_count && node->text[0] == '\0')) {
         find_error_at_key(findings, node, "%s has no value", key);
         return;
     }
@@ -148,9 +153,7 @@ static void read_value(const struct value_row *row, const struct yaml_node *node
 static bool read_group(const struct value_table *table, const char *prefix,
                        const struct yaml_node *mapping, void *into,
                        struct spec_findings *findings) {
-    bool said_none = prefix[0] != '\0' && mapping != NULL && mapping->kind == YAML_SCALAR &&
-                     text_equal(mapping->text, "none");
-    if (mapping == NULL || yaml_is_null(mapping) || said_none) {
+    if (mapping == NULL || yaml_is_null(mapping) || (prefix[0] != '\0' && yaml_is_none(mapping))) {
         return true;
     }
     if (mapping->kind != YAML_MAPPING && prefix[0] != '\0') {
@@ -205,4 +208,13 @@ bool value_table_read(const struct value_table *table, const struct yaml_node *m
         }
     }
     return true;
+}
+
+void value_read_name(const struct yaml_node *entry, const char *what, char name[NAME_SIZE],
+                     struct spec_findings *findings) {
+    const char *key = entry->key->text;
+    if (!text_is_name(key, NAME_SIZE - 1) || !text_copy(name, NAME_SIZE, key)) {
+        find_error_at_key(findings, entry, "'%.64s' is not %s's name: a-z, 0-9 and inside - _ .",
+                          key, what);
+    }
 }

@@ -1,6 +1,7 @@
-/* One typed table for the keys of a mapping: it reads, checks, fills in defaults and documents. The
- * default is text, read by the same code as a person's value, so the page can't differ from what
- * happens. Used by the node's config and, a small table a mapping, by the spec. */
+/* A value table describes the keys of one YAML mapping, with a row for each key. The same rows read
+ * and check the values, fill in the defaults, and write the reference page and the JSON Schema. A
+ * default is a text that is parsed like a person's value, so the page can't differ from what the
+ * program does. The node's config has one table, and the spec has one for each kind of mapping. */
 #ifndef YAML_VALUE_TABLE_H
 #define YAML_VALUE_TABLE_H
 
@@ -15,37 +16,41 @@
 #include "yaml/tree.h"
 
 enum value_type {
-    VALUE_TEXT,     /* a char array */
-    VALUE_NAME,     /* text_is_name */
-    VALUE_PATH,     /* absolute */
-    VALUE_FILE,     /* absolute, or in the secrets directory */
-    VALUE_DURATION, /* ms, in uint32_t or uint64_t */
-    VALUE_NUMBER,   /* uint32_t */
+    VALUE_TEXT,           /* a char array */
+    VALUE_NAME,           /* a text that text_is_name accepts */
+    VALUE_PATH,           /* an absolute path */
+    VALUE_FILE,           /* an absolute path, or a file in the secrets directory */
+    VALUE_DURATION,       /* milliseconds, in a uint32_t or uint64_t */
+    VALUE_NUMBER,         /* a uint32_t */
+    VALUE_NUMBER_OR_WORD, /* a uint32_t, or the row's `zero_word` */
+    VALUE_PERCENT,        /* 0% to 100%, in a uint32_t */
     VALUE_BOOL,
-    VALUE_WORD,    /* an enum, by its words */
-    VALUE_ADDRESS, /* struct config_address; "none" where the row's low is 0 */
-    VALUE_OTHER,   /* known, read by the caller */
-    VALUE_LATER,   /* known, of a later version: refused in words */
+    VALUE_WORD,    /* an enum, written as one of the row's `words` */
+    VALUE_ADDRESS, /* a struct config_address; "none" is allowed if the row's `low` is 0 */
+    VALUE_OTHER,   /* a known key whose value the caller reads */
+    VALUE_LATER,   /* a key of a later version, which is refused with the row's `doc` as advice */
 };
 
 struct value_row {
-    const char *key; /* "listen.peer": inside the mapping `listen` */
+    const char *key; /* "listen.peer" is the key `peer` inside the mapping `listen` */
     enum value_type type;
     bool required, reloadable;
-    bool unlisted;    /* has one value: released specs may say it, and the manual leaves it out */
-    bool may_be_null; /* of a required key: it has to be written, but may hold nothing */
-    /* OTHER with a table: of names to such mappings; or a list of them, or none. Both: of names to
-     * lists. */
-    bool by_name, or_list;
-    size_t offset, size;
-    uint64_t low, high;       /* DURATION, NUMBER: both included */
-    const char *const *words; /* WORD: NULL-terminated, in the enum's order */
-    const char *standard;     /* the default; NULL: none, and it stays zero */
-    const char *doc; /* OTHER: may begin with its form in backquotes; LATER: what to do now */
-    /* OTHER: what it holds, for the pages and the schema: */
-    const struct value_table *table; /* a mapping with these keys (see by_name), */
-    const struct value_table *items; /* ... of a list's items, where they are others, */
-    const char *schema;              /* or JSON Schema of anything else */
+    bool unlisted;            /* released specs may have this key, but the manual leaves it out */
+    bool may_be_null;         /* a required key must be written, but may have no value */
+    bool by_name;             /* the value is a mapping from names to what the row describes */
+    bool or_list;             /* the value may also be a list of such mappings, or `none` */
+    size_t offset, size;      /* where the value is stored: VALUE_AT */
+    uint64_t low, high;       /* the range of a duration or number, with both ends included */
+    const char *const *words; /* the allowed words, in the enum's order and ending with NULL */
+    const char *zero_word;    /* a word that is stored as 0 or as the empty text, such as "none" */
+    const char *standard;     /* the default; without a default, the value stays zero */
+    const char *doc;
+    /* The remaining members, and `words`, describe a VALUE_OTHER for the reference page and the
+     * schema. If none of them is set, the value is a string. */
+    const struct value_table *table; /* a mapping with these keys */
+    const struct value_table *items; /* the keys of a list's items, if they differ from `table` */
+    const char *pattern;             /* a string that matches this regular expression */
+    const char *schema;              /* the JSON Schema of any other value */
 };
 
 struct value_table {
@@ -59,7 +64,8 @@ struct value_table {
     "{\"type\": \"string\", \"pattern\": \"^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$\", \"maxLength\": "   \
     "63}"
 #define SCHEMA_TEXT "{\"type\": [\"string\", \"number\", \"boolean\"]}"
-#define SCHEMA_BY_REGION(values) "{\"type\": \"object\", \"additionalProperties\": " values "}"
+#define SCHEMA_STRING_OR_MAPPING "{\"type\": [\"string\", \"object\"]}"
+#define SCHEMA_STATUSES "{\"type\": [\"integer\", \"string\", \"array\"]}"
 
 #define VALUE_AT(type, member) .offset = offsetof(type, member), .size = sizeof(((type *)0)->member)
 
@@ -72,7 +78,12 @@ void value_table_set_defaults(const struct value_table *table, void *into);
 bool value_table_read(const struct value_table *table, const struct yaml_node *mapping,
                       const struct yaml_node *place, void *into, struct spec_findings *findings);
 
-/* One value; NULL, or what is wrong with it, in `message`. */
+/* Copies the key of an entry in a named list to `name`, or adds a finding if the key is not a name.
+ * `what` is the kind of entry, such as "a backup". */
+void value_read_name(const struct yaml_node *entry, const char *what, char name[NAME_SIZE],
+                     struct spec_findings *findings);
+
+/* Parses one value. Returns NULL, or `message` with what is wrong. */
 #define VALUE_MESSAGE_SIZE 256
 const char *value_parse(const struct value_row *row, const char *text, void *into,
                         char message[VALUE_MESSAGE_SIZE]);

@@ -332,7 +332,9 @@ static char *widest_value(const struct value_row *row) {
     assert_non_null(text);
     if (row->type == VALUE_DURATION) {
         (void)text_from_duration_ms(row->high, text);
-    } else if (row->type == VALUE_NUMBER) {
+    } else if (row->type == VALUE_PERCENT) {
+        (void)text_copy(text, VALUE_MESSAGE_SIZE, "100%");
+    } else if (row->type == VALUE_NUMBER || row->type == VALUE_NUMBER_OR_WORD) {
         (void)snprintf(text, VALUE_MESSAGE_SIZE, "%llu", (unsigned long long)row->high);
     } else if (row->type == VALUE_BOOL || row->type == VALUE_WORD) {
         (void)text_copy(text, VALUE_MESSAGE_SIZE, row->type == VALUE_BOOL ? "true" : row->words[0]);

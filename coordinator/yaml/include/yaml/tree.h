@@ -52,5 +52,12 @@ struct yaml_node *yaml_find_entry(const struct yaml_node *mapping, const char *k
 bool yaml_is_null(const struct yaml_node *node);
 /* Not just empty, which may be an oversight. */
 bool yaml_says_null(const struct yaml_node *node);
+/* Whether an optional value is absent: the node is NULL, is null, or says `none`. */
+bool yaml_is_none(const struct yaml_node *node);
+
+/* These two iterate over a value that may be a single item or a list of items. An empty list is
+ * itself the only item, so that the caller reports it as a wrong value. */
+const struct yaml_node *yaml_first_item(const struct yaml_node *value);
+const struct yaml_node *yaml_next_item(const struct yaml_node *value, const struct yaml_node *item);
 
 #endif
