@@ -19,3 +19,14 @@ foreach name : ['command', 'lease', 'moves', 'report', 'state', 'tables']
     timeout: 120,
   )
 endforeach
+
+test(
+  'codec-spec-fields',
+  find_program('test_spec_fields.py'),
+  args: [
+    meson.project_build_root(),
+    files('../../../coordinator/core/include/core/spec_fields.def'),
+  ],
+  suite: 'unit',
+  timeout: 120,
+)

@@ -11,12 +11,12 @@ static const struct {
     const char *rule;
     struct spec_time_zone zone;
 } zones[] = {
-    {"UTC0", {0}},
+    {"UTC0", {.name = ""}},
     {"<+0545>-5:45", {.standard_minutes = AT(5.75), .name = "a"}},
     {"<+14>-14", {.standard_minutes = AT(14), .name = "b"}},
-    {"EST5EDT,M3.2.0,M11.1.0", {AT(-5), AT(-4), {3, 2, 0, AT(2)}, {11, 1, 0, AT(2)}, "c"}},
-    {"AEST-10AEDT,M10.1.0,M4.1.0/3", {AT(10), AT(11), {10, 1, 0, AT(2)}, {4, 1, 0, AT(3)}, "d"}},
-    {"IST-1GMT0,M10.5.0,M3.5.0/1", {AT(1), AT(0), {10, 5, 0, AT(2)}, {3, 5, 0, AT(1)}, "e"}},
+    {"EST5EDT,M3.2.0,M11.1.0", {"c", AT(-5), AT(-4), {3, 2, 0, AT(2)}, {11, 1, 0, AT(2)}}},
+    {"AEST-10AEDT,M10.1.0,M4.1.0/3", {"d", AT(10), AT(11), {10, 1, 0, AT(2)}, {4, 1, 0, AT(3)}}},
+    {"IST-1GMT0,M10.5.0,M3.5.0/1", {"e", AT(1), AT(0), {10, 5, 0, AT(2)}, {3, 5, 0, AT(1)}}},
 };
 
 static uint64_t utc_ms(const char *text) {
