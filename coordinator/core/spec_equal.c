@@ -6,6 +6,7 @@
 #include "spec_rules.h"
 
 /* Each struct TAG gets a function TAG_is_equal(a, b, region_count). */
+/* NOLINTBEGIN(bugprone-macro-parentheses): the name of a member can't stand in parentheses. */
 #define ON_BEGIN(Message)                                                                          \
     __attribute__((unused)) static bool SPEC_JOIN(SPEC_STRUCT, _is_equal)(                         \
         const struct SPEC_STRUCT *a, const struct SPEC_STRUCT *b, uint32_t region_count) {         \
@@ -29,6 +30,7 @@
     for (uint32_t i = 0; equal && i < (count); i++) {                                              \
         comparison                                                                                 \
     }
+/* NOLINTEND(bugprone-macro-parentheses) */
 #include "core/spec_fields.def"
 
 bool spec_service_is_unchanged(const struct spec *a, uint32_t ai, const struct spec *b,

@@ -26,6 +26,7 @@ static const char *keep_first(const char *found, bool is_used, const char *featu
 
 /* Each struct TAG gets a function TAG_find_new_field(s, level), which names a field that is set and
  * that exactly this level added, or returns NULL. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): the name of a member can't stand in parentheses. */
 #define ON_BEGIN(Message)                                                                          \
     static const char *SPEC_JOIN(SPEC_STRUCT, _find_new_field)(const struct SPEC_STRUCT *s,        \
                                                                uint32_t level) {                   \
@@ -49,6 +50,7 @@ static const char *keep_first(const char *found, bool is_used, const char *featu
     for (uint32_t i = 0; i < (count); i++) {                                                       \
         search                                                                                     \
     }
+/* NOLINTEND(bugprone-macro-parentheses) */
 #include "core/spec_fields.def"
 
 static const char *find_new_value_of_check(const struct spec_service *service,

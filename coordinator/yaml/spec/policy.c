@@ -76,7 +76,7 @@ static void read_max_moves(const struct service_reader *s, const struct yaml_nod
 
 static void read_lease(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_policy *policy = &s->service->policy;
-    if (yaml_is_none(node)) {
+    if (node == NULL || yaml_is_none(node)) {
         return;
     }
     if (node->kind != YAML_SCALAR || !text_to_duration_ms(node->text, &policy->lease_ms) ||

@@ -35,6 +35,14 @@ TEST(test_defaults_and_values) {
     assert_int_equal(files->min_size_percent, 80);
 }
 
+/* Released versions accept a percentage that is left empty, but not an empty text. */
+TEST(test_an_empty_percentage_keeps_its_default) {
+    assert_int_equal(parse_backups("{db: {s3: bucket, " WHEN ", min_size: }}"), ERROR_OK);
+    assert_int_equal(spec->services[0].backups[0].min_size_percent, 50);
+    assert_int_equal(parse_backups("{db: {s3: bucket, " WHEN ", min_size: ''}}"), ERROR_INVALID);
+    assert_string_equal(findings.items[0].message, "min_size has no value");
+}
+
 TEST(test_mistakes_are_named) {
     static const char *const rows[][2] = {
         {"{db: {" WHEN "}}", "s3"},
