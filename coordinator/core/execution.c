@@ -51,6 +51,7 @@ static bool is_before_switch(const struct step *step) {
 }
 
 static const struct step_guard of_runbook = {"before_switch", is_before_switch};
+static const struct step_guard of_latch = {"latch", step_is_latch};
 static const struct step_guard of_lease = {"lease", is_lease};
 static const struct step_guard of_capacity = {"capacity", is_capacity};
 static const struct step_guard unsent = {"nothing sent", nothing_sent};
@@ -97,6 +98,8 @@ const struct step_transition step_transitions[] = {
     {STEP_INTENDED, ON_RELEASE, STEP_RELEASED, ANY, &unsent, "released; nothing was sent"},
     {STEP_ATTEMPTED, ON_ATTEMPT, STEP_ATTEMPTED, NOT(CLASS_ONCE), NULL,
      "a read shows no change: one more request is sent"},
+    {STEP_ATTEMPTED, ON_INTENT, STEP_ATTEMPTED, CLASS_FENCED, &of_latch,
+     "a debt's request has arrived first: further requests expect the debt's fence"},
     {STEP_ATTEMPTED, ON_ACCEPTED, STEP_ACCEPTED, NOT(CLASS_REPEATABLE | CLASS_ONCE), NULL,
      "the target accepted the request"},
     {STEP_ATTEMPTED, ON_CLOSING, STEP_CLOSING, NOT(CLASS_REPEATABLE | CLASS_ONCE), NULL,

@@ -164,6 +164,12 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
     }
 }
 
+bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region) {
+    const struct execution *execution = &state->services[service].execution;
+    return is_judged(execution) && !standing_is_alive(standing_of(state, service, execution->to)) &&
+           standing_of(state, service, region) != STANDING_DEAD;
+}
+
 /* --- when the destination is dead --- */
 
 /* A person who orders a failover may know of a danger that no check sees, and so may one who moves

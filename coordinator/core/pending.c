@@ -230,6 +230,22 @@ bool step_is_obscured(const struct state *state, uint32_t service, uint32_t step
            !text_equal(fence, at->fence_before);
 }
 
+bool step_has_lost_to_debt(const struct state *state, uint32_t service, uint32_t step,
+                           const char *fence) {
+    const struct service *s = &state->services[service];
+    const struct step *at = &s->execution.steps[step];
+    struct fence there;
+    if (state->feature_level < 4 || !step_is_latch(at) || at->phase != STEP_ATTEMPTED ||
+        s->execution.phase == EXECUTION_CANCELLING || text_equal(fence, at->fence_before) ||
+        !fence_parse(fence, state->cluster, &there)) {
+        return false;
+    }
+    char eid[EID_SIZE];
+    eid_format(eid, there.service, there.incarnation, there.epoch, there.step);
+    const struct debt *debt = find_debt(s, eid);
+    return debt != NULL && debt->of_latch;
+}
+
 enum step_action step_after_look(const struct state *state, uint32_t service, uint32_t step,
                                  bool holds, const char **why) {
     const struct execution *execution = &state->services[service].execution;
@@ -302,6 +318,10 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         }
         *why = "a fence of a later epoch is there, which this group doesn't know";
         return ACTION_UNKNOWN;
+    }
+    if (step_has_lost_to_debt(state, service, step, fence)) {
+        *why = "an earlier move's request has arrived first: start over from its fence";
+        return attempt_is_held(state, service, at) ? ACTION_WAIT : ACTION_INTEND;
     }
     if (obscured) {
         *why = "somebody has put another fence there: nobody can know any more what had landed";

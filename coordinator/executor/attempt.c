@@ -2,7 +2,12 @@
  * is applied in this term. */
 #include "attempt.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "base/text.h"
+#include "core/move.h"
+#include "driver/route53_zone.h"
 #include "target.h"
 #include "test_point.h"
 
@@ -51,11 +56,40 @@ bool task_is_crowded_out(const struct task *task, uint32_t service) {
     return all >= ATTEMPTS_AT_ONCE || of_zone >= ATTEMPTS_OF_ZONE_AT_ONCE;
 }
 
+bool task_keeps_records(struct task *task, uint32_t service, const struct blob *records) {
+    const struct state *state = executor_state(task->executor);
+    const struct step *step = task_step(task, service);
+    if (step->kind != STEP_DNS || step_is_latch(step)) {
+        return false;
+    }
+    struct driver_target target;
+    struct driver_reading reading = {.state.size_bytes = records->size_bytes};
+    memcpy(reading.state.bytes, records->bytes, records->size_bytes);
+    target_of_zone(state, service, step->zone, &target);
+    uint32_t region = route53_zone_points_only_to(state, service, step->zone, &target, &reading);
+    if (region == NONE_INDEX || !move_keeps_users_in(state, service, region)) {
+        return false;
+    }
+    char why[REASON_SIZE];
+    (void)snprintf(why, sizeof why, "the records point to %s, and stay there while %s is down",
+                   state->spec.regions[region].name,
+                   state->spec.regions[state->services[service].execution.to].name);
+    task_end_in_trouble(task, why);
+    return true;
+}
+
 void task_attempt(struct task *task, uint32_t service, task_send_cb send) {
+    const struct step *step = task_step(task, service);
+    const struct blob *blobs = executor_state(task->executor)->blobs;
     struct command_step fields = task_fields(task, service);
-    fields.attempt = task_step(task, service)->attempts + 1;
+    fields.attempt = step->attempts + 1;
     if (!task->busy) {
         task_begin(task);
+    }
+    /* The request can replace only the records that INTENT has recorded. */
+    if (step->state_before < BLOB_MAX &&
+        task_keeps_records(task, service, &blobs[step->state_before])) {
+        return;
     }
     const struct spec_zone *zone = step_zone(executor_state(task->executor), service, task->step);
     (void)TEXT_COPY(task->zone, zone == NULL ? "" : zone->id);

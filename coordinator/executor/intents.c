@@ -10,6 +10,7 @@
 #include "driver/latch.h"
 #include "driver/mongo.h"
 #include "driver/route53_zone.h"
+#include "attempt.h"
 #include "set_steps.h"
 #include "target.h"
 #include "test_point.h"
@@ -245,8 +246,24 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         task_propose_outcome(task, service, STEP_REFUSED, error.message);
         return;
     }
+    if (task_keeps_records(task, service, &fields.before)) {
+        return;
+    }
     TEST_POINT("before-intent");
     task_propose(task, COMMAND_INTENT, &fields, task_on_proposed);
+}
+
+void task_intend_again(struct task *task, uint32_t service, const struct driver_reading *reading) {
+    struct error error = {ERROR_OK, ""};
+    struct driver_target target;
+    struct command_step fields = task_fields(task, service);
+    if (!target_of_step(executor_state(task->executor), service, task->step, &target)) {
+        task_end(task, 0);
+    } else if (prepare_intent(task, service, &target, reading, &fields, &error) != ERROR_OK) {
+        task_end_in_trouble(task, error.message);
+    } else {
+        task_propose(task, COMMAND_INTENT, &fields, task_on_proposed);
+    }
 }
 
 /* A lease has no target to read: what it will change is who gets grants, from DECIDE on. What a

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "attempt.h"
 #include "capacity_steps.h"
+#include "intents.h"
 #include "set_steps.h"
 #include "target.h"
 #include "test_point.h"
@@ -216,7 +217,8 @@ static const char *why_refused(const struct task *task, uint32_t service, const 
     return step->phase == STEP_CLOSING ? step->detail : why;
 }
 
-static void act(struct task *task, uint32_t service, enum step_action action, const char *why) {
+static void act(struct task *task, uint32_t service, const struct driver_reading *reading,
+                enum step_action action, const char *why) {
     struct command_step fields = task_fields(task, service);
     bool in_targets_words = task->refusals > 0 && !task_is_cancelled(task, service);
     switch (action) {
@@ -236,6 +238,9 @@ static void act(struct task *task, uint32_t service, enum step_action action, co
         break;
     case ACTION_ATTEMPT:
         task_attempt(task, service, send_attempt);
+        break;
+    case ACTION_INTEND:
+        task_intend_again(task, service, reading);
         break;
     case ACTION_CLOSE:
         (void)snprintf(fields.detail, sizeof fields.detail, "%s",
@@ -369,7 +374,7 @@ static void on_read_to_resolve(void *context, const struct error *error,
                   LOG_TEXT("step", step->name), LOG_TEXT("fence", task->fence_read),
                   LOG_U64("action", action), LOG_TEXT("why", why));
     }
-    act(task, service, action, why);
+    act(task, service, reading, action, why);
 }
 
 void task_resolve(struct task *task, uint32_t service) {

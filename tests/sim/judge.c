@@ -283,12 +283,7 @@ static void judge_steps(struct sim *sim, const struct state *state, uint32_t s) 
     if (switched_clean(execution)) {
         judged->services[s].switched_epoch = execution->epoch;
     }
-    judged->services[s].latch_debt_epoch = 0;
-    for (uint32_t i = state->services[s].debt_count; i-- > 0;) {
-        if (state->services[s].debts[i].of_latch) {
-            judged->services[s].latch_debt_epoch = state->services[s].debts[i].epoch;
-        }
-    }
+    judge_latch_debts(sim, state, s);
     judge_order(sim, execution, s);
     judge_capacity(sim, state, s);
     for (uint32_t i = 0; i < execution->step_count; i++) {

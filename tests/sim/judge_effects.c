@@ -52,6 +52,45 @@ static void judge_chain(struct sim *sim, uint32_t zone, const struct fence *fenc
     chain->known = true;
 }
 
+static bool is_latch_debt(const struct judged_service *kept, const struct fence *fence) {
+    for (uint32_t i = 0; i < kept->latch_debt_count; i++) {
+        if (kept->latch_debts[i].epoch == fence->epoch &&
+            kept->latch_debts[i].step == fence->step) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void judge_latch_debts(struct sim *sim, const struct state *state, uint32_t s) {
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    struct judged_service *kept = &sim->judged->services[s];
+    kept->latch_debt_count = 0;
+    for (uint32_t i = 0; i < service->debt_count; i++) {
+        if (service->debts[i].of_latch) {
+            kept->latch_debts[kept->latch_debt_count++] =
+                (struct fence){.epoch = service->debts[i].epoch, .step = service->debts[i].step};
+        }
+    }
+    if (state->feature_level < 4 || execution->cancelled || service->debt_count == DEBT_MAX) {
+        return;
+    }
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (!step_is_latch(step) || step->phase != STEP_UNKNOWN ||
+            kept->phases[i] != STEP_ATTEMPTED) {
+            continue;
+        }
+        const struct chain *chain = chain_of(sim->judged, PLACE_OF_OBJECT, service->name);
+        if (chain->known && is_latch_debt(kept, &chain->last)) {
+            sim_broken(sim, "nothing of an older epoch (13, 16)",
+                       "svc%u: %s was given up because a debt's request had arrived first", s + 1,
+                       step->name);
+        }
+    }
+}
+
 /* Invariants 13 and 16: a newer epoch has made sure of every older one, also of what was released,
  * before anything of its own could be seen. But a target that has forgotten the newer fence can't
  * refuse an old adoption, which expects that there is none, nor an old `unmark`, whose fence is
@@ -60,8 +99,7 @@ static void judge_age(struct sim *sim, uint32_t zone, const struct fence *fence,
                       bool on_nothing) {
     uint32_t s = (uint32_t)(fence->service[3] - '1'); /* svc1, svc2 */
     const struct judged_service *kept = &sim->judged->services[s];
-    bool is_owed = zone == PLACE_OF_OBJECT && kept->latch_debt_epoch != 0 &&
-                   fence->epoch >= kept->latch_debt_epoch;
+    bool is_owed = zone == PLACE_OF_OBJECT && is_latch_debt(kept, fence);
     if (!fence->burnt && !on_nothing && !is_owed && fence->epoch < kept->switched_epoch) {
         sim_broken(sim, "nothing of an older epoch (13, 16)", "%s after epoch %llu had switched",
                    text, (unsigned long long)kept->switched_epoch);

@@ -154,8 +154,9 @@ struct judged_service {
     uint64_t suspect_index, suspect_us; /* the last suspicion, and when it was applied first */
     uint64_t decide_leader_term;
     uint64_t last_epoch;
-    uint64_t switched_epoch;   /* newest one that has switched, all debts settled before */
-    uint64_t latch_debt_epoch; /* of the oldest debt at the latch; 0: there is none */
+    uint64_t switched_epoch;            /* newest one that has switched, all debts settled before */
+    struct fence latch_debts[DEBT_MAX]; /* the open debts at the latch */
+    uint32_t latch_debt_count;
     uint64_t opened_index, opened_epoch; /* of the last execution: its entry */
     uint64_t opened_us;                  /* when it was first seen */
     enum step_phase phases[STEP_MAX];    /* of its steps, as the last command left them */
@@ -315,6 +316,9 @@ bool judged_has_sent_promotion(const struct execution *execution);
 bool judged_may_have_promoted(const struct service *service);
 
 /* judge_effects.c: after each command. */
+/* Notes the open debts at the latch. Their requests may arrive after a later switch, but must not
+ * defeat the later move's own step at the latch. */
+void judge_latch_debts(struct sim *sim, const struct state *state, uint32_t s);
 void judge_dns_step(struct sim *sim, const struct state *state, uint32_t s, uint32_t i);
 /* The chain of fences there begins anew. */
 void judge_chain_ends(struct sim *sim, uint32_t place, const char *service);

@@ -174,14 +174,23 @@ static void judge_step_begun(const struct moment *m, const struct step *step) {
     }
 }
 
-/* Noctua judges by the region to which it has sent the users itself. */
+/* Route 53 refuses a request unless the records are still those that the step has read. */
+static bool has_read_address(const struct moment *m, const struct step *step, uint32_t region) {
+    const struct blob *records = &m->state->blobs[step->state_before];
+    const char *address = world_addresses[region];
+    return memmem(records->bytes, records->size_bytes, address, strlen(address)) != NULL;
+}
+
+/* The latch is written without a read of the zones, so its step can't know of an edit there. */
 static void judge_redirect(const struct moment *m, const struct step *step) {
     uint32_t zone = step_is_latch(step) ? 0 : step->zone;
     uint32_t users = truth_users_region(m->sim, m->s, zone);
-    if (users == m->sim->users.services[m->s].edited[zone] && users != m->execution->from &&
-        is_known_down(m, m->execution->to) && is_known_fine(m, users)) {
+    bool is_taken_from_edit = users == m->sim->users.services[m->s].edited[zone] &&
+                              users != m->execution->from && is_known_down(m, m->execution->to) &&
+                              is_known_fine(m, users);
+    if (is_taken_from_edit && step_is_latch(step)) {
         judge_users_excuse(m->sim, m->s, EXCUSE_FOREIGN_RECORDS);
-    } else {
+    } else if (!is_taken_from_edit || has_read_address(m, step, users)) {
         judge_direction(m, SENT, step, users);
     }
 }

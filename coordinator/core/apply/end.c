@@ -91,6 +91,9 @@ static void execution_end(struct apply *a, uint32_t service) {
     bool through = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
     s->promoted_away = s->promoted_away || promotes_away(s);
     s->armed = s->armed || has_armed(execution);
+    if (execution->has_stages && through) {
+        s->users_behind = 0; /* a person who releases a step `dns` takes care of the records */
+    }
     if (s->active == execution->to && lease_was_outlasted(execution)) {
         /* What stands now was granted by this spec. */
         s->longest_lease_ms = a->state->spec.services[service].policy.lease_ms;

@@ -253,7 +253,9 @@ static void take_left_out(struct service *service, const struct command_step *c)
 static enum core_error check_intent(const struct apply *a, const struct service *service,
                                     const struct step *step) {
     const struct command_step *c = &a->command->step;
-    if (step_transition_find(step, ON_INTENT) == NULL) {
+    bool is_first = step->phase == STEP_WAITING;
+    if (step_transition_find(step, ON_INTENT) == NULL ||
+        (!is_first && !step_has_lost_to_debt(a->state, c->service, c->step, c->fence))) {
         return CORE_PHASE;
     }
     if (move_hold_of(a->state, c->service, step->kind) != HOLD_NONE) {
@@ -276,10 +278,7 @@ static enum core_error check_intent(const struct apply *a, const struct service 
         return CORE_LIMIT;
     }
     error = check_left_out(service, step, c);
-    if (error != CORE_OK) {
-        return error;
-    }
-    return check_start(a, service, step);
+    return error == CORE_OK && is_first ? check_start(a, service, step) : error;
 }
 
 static bool adopts_set(const struct state *state, const struct step *step) {
@@ -297,9 +296,14 @@ enum core_error apply_intent(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
-    begin(a, service, step);
+    if (step->phase == STEP_WAITING) {
+        begin(a, service, step);
+        step->started_wall_ms = a->command->wall_ms;
+    } else {
+        blob_drop(a->state, &step->state_before);
+        blob_drop(a->state, &step->state_after);
+    }
     step->phase = step_transition_find(step, ON_INTENT)->to;
-    step->started_wall_ms = a->command->wall_ms;
     memcpy(step->fence_before, c->fence, sizeof step->fence_before);
     if (step_kinds[step->kind].has_states) {
         step->state_before = blob_take(a->state, &c->before);

@@ -366,3 +366,42 @@ TEST(test_the_second_zone_follows_the_first_out_of_a_dead_region, PLAY) {
     play_vote(group, EAST, OPINION_UP);
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
 }
+
+TEST(test_users_count_as_moved_after_a_person_has_released_the_records, PLAY) {
+    struct group *group = open_switched(WITH_MORE_REGIONS);
+    assert_int_equal(group_choice(group, COMMAND_RELEASE, play_step(group, STEP_DNS)->name),
+                     CORE_OK);
+    assert_int_equal(group_execution(group)->result, RESULT_RELEASED);
+    assert_int_equal(move_users_region(group_service(group)), WEST);
+    play_order(group, EXECUTION_FAILOVER, NORTH);
+    play_until(group, STEP_DNS);
+    assert_int_equal(move_users_region(group_service(group)), WEST);
+}
+
+/* The INTENT of a latch step that has been attempted, after a read that showed this fence. */
+static enum core_error intend_latch_again(struct group *group, const char *fence) {
+    struct command_step latch = {.step = group_execution(group)->step_count - 1,
+                                 .before = {.used = true, .size_bytes = 4, .bytes = "west"},
+                                 .after = {.used = true, .size_bytes = 4, .bytes = "east"}};
+    (void)TEXT_COPY(latch.fence, fence);
+    return group_step(group, COMMAND_INTENT, &latch);
+}
+
+TEST(test_only_the_fence_of_a_debt_allows_a_second_intent_at_the_latch, PLAY) {
+    struct group *group = open_switched(WITH_LATCH);
+    char of_latch[FENCE_SIZE];
+    (void)send_latch(group);
+    swap_health(group);
+    assert_takes_over(group, EAST);
+    play_until_sent(group, STEP_DNS);
+    (void)send_latch(group);
+    const struct service *service = group_service(group);
+    fence_format_void(of_latch, group->state->cluster, service->debts[service->debt_count - 1].eid);
+    assert_int_equal(intend_latch_again(group, "prod/nocturnal/5.1/0"), CORE_PHASE);
+    assert_int_equal(intend_latch_again(group, "prod/nocturnal/5.2/0"), CORE_PHASE);
+    group->state->feature_level = 3;
+    assert_int_equal(intend_latch_again(group, of_latch), CORE_PHASE);
+    group->state->feature_level = 4;
+    assert_int_equal(intend_latch_again(group, of_latch), CORE_OK);
+    assert_int_equal(intend_latch_again(group, of_latch), CORE_PHASE);
+}

@@ -18,6 +18,7 @@ foreach name : [
   'many',
   'move',
   'proof',
+  'redirect',
   'route_watch',
   'run_programs',
   'runs',

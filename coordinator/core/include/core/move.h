@@ -28,6 +28,11 @@ enum move_hold {
 /* The one question: given the standings now, may a step of this kind go ahead? */
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 
+/* Whether records that name this region must stay there for now, because the destination is down
+ * and this region isn't dead. move_hold_of knows only where Noctua has sent the users, so the
+ * leader also asks this question about the records that it has read. */
+bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region);
+
 /* What Noctua does with the open move instead of waiting. */
 enum move_way_out {
     WAY_NONE,

@@ -55,6 +55,7 @@ enum step_action {
     ACTION_TOUCH,   /* the right fence is there but nothing proves it durable: rewrite it as it is,
                        and ask for that change's INSYNC */
     ACTION_WAIT,    /* accepted, not INSYNC yet: read again */
+    ACTION_INTEND,  /* propose INTENT again, from what was read: see step_has_lost_to_debt */
     STEP_ACTION_COUNT
 };
 
@@ -80,6 +81,14 @@ bool step_is_overtaken(const struct state *state, uint32_t service, uint32_t ste
  * the step's; that of a debt might put an old fence behind a newer epoch's, which is below. */
 bool step_is_obscured(const struct state *state, uint32_t service, uint32_t step,
                       const char *fence);
+
+/* Whether a fence that was read at the latch shows that a debt's request has arrived before the
+ * step's own. A move doesn't settle the latch's request of the move that gives way to it, so the
+ * two requests may name the same object, and only the first takes effect. The step's requests so
+ * far can never match again, so the step may start over from this fence. From feature level 4 on.
+ */
+bool step_has_lost_to_debt(const struct state *state, uint32_t service, uint32_t step,
+                           const char *fence);
 
 /* Whose driver the step needs; TARGET_KIND_COUNT: none's, or the debt was settled. */
 enum target_kind step_target_kind(const struct state *state, uint32_t service, uint32_t step);
