@@ -286,6 +286,9 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     uint64_t from_ms = task_step(task, service)->started_wall_ms;
     uint64_t now_ms = clock_wall_ms(executor->options.clock);
     if (execution->start_ms > from_ms) {
+        if (state->tick_index < execution->decide_index) {
+            return own_ms; /* the step was dated by a wrong clock, and no TICK has dated the move */
+        }
         from_ms = execution->start_ms;
     }
     if (!execution_is_preparing(execution) && state->time_ms < now_ms) {

@@ -350,6 +350,18 @@ static void end_overrides(struct apply *a) {
 
 /* Committed time := max(itself, the highest time that the clocks of a majority of all configured
  * nodes have reached): no minority moves it, in either direction. */
+/* Committed time may have stood still for days when a person orders a move, so the first TICK after
+ * the order says when the move started. */
+static void date_ordered_moves(struct state *state) {
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        struct execution *execution = &state->services[s].execution;
+        if (execution->has_stages && !execution->automatic && execution_is_open(execution) &&
+            state->tick_index < execution->decide_index) {
+            execution->start_ms = state->time_ms;
+        }
+    }
+}
+
 enum core_error apply_tick(struct apply *a) {
     const struct command_tick *c = &a->command->tick;
     struct state *state = a->state;
@@ -371,6 +383,7 @@ enum core_error apply_tick(struct apply *a) {
     if (reached > state->time_ms) {
         state->time_ms = reached;
     }
+    date_ordered_moves(state);
     state->tick_index = a->index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (state->services[s].last_move_end_ms == MOVE_END_UNTIMED_MS) {

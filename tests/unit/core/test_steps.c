@@ -6,6 +6,7 @@
 #include "plan_rules.h"
 
 #define OLD_FENCE "prod/nocturnal/5.1/0"
+#define OLDER_FENCE "prod/nocturnal/4.1/0"
 
 struct bench {
     struct group *group;
@@ -26,7 +27,8 @@ static uint32_t place_step(struct service *service, enum step_kind kind, enum st
     step->needs = 0;
     step->attempts = phase >= STEP_ATTEMPTED && phase <= STEP_CLOSING && kind != STEP_SETTLE;
     bool none = kind == STEP_UNMARK && phase == STEP_INTENDED;
-    (void)TEXT_COPY(step->fence_before, none ? "" : OLD_FENCE);
+    const char *fence = step_is_latch(step) ? OLDER_FENCE : OLD_FENCE;
+    (void)TEXT_COPY(step->fence_before, none ? "" : fence);
     return at;
 }
 
@@ -168,6 +170,16 @@ static void try_cells_of_capacity(struct bench *bench, bool *reached) {
     }
 }
 
+/* A second INTENT needs the latch, and a fence there that is a debt's. */
+static void try_cell_of_latch(const struct bench *bench, bool *reached) {
+    struct service at_start = *bench->at_start;
+    struct bench latched = {bench->group, bench->service, &at_start};
+    uint32_t at = place_step(&at_start, STEP_DNS, STEP_ATTEMPTED);
+    at_start.execution.steps[at].zone = PLACE_OF_LATCH;
+    at_start.debts[0].of_latch = true;
+    try_cell(&latched, STEP_DNS, STEP_ATTEMPTED, ON_INTENT, reached);
+}
+
 static void end_the_run(struct group *group, enum run_step_phase end) {
     uint64_t number = state_find_before_switch(group->state, 0)->number;
     for (unsigned i = 0; i < 2; i++) {
@@ -233,6 +245,7 @@ TEST(test_every_cell) {
             }
         }
         if (kinds[k].leaves) {
+            try_cell_of_latch(&bench, reached);
             try_cells_of_capacity(&bench, reached);
             try_cells_of_before_switch(&bench, reached);
         }

@@ -97,6 +97,34 @@ TEST(test_a_persons_move_begins_when_it_is_asked_for, SCALED) {
     assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
 }
 
+/* The leader that begins the wait has a clock that is an hour behind, and the next leader's is
+ * right. Committed time has stood since yesterday. */
+TEST(test_a_clock_that_was_behind_does_not_shorten_a_failovers_wait, SCALED) {
+    struct scene *scene = *state;
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+    scene->group.wall_ms += 86400000;
+    scene_move(scene, 0);
+    begin(scene);
+    scene->group.wall_ms += 3600000;
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+    scene_pass_ms(scene, 1000);
+    scene_turn(scene);
+    assert_int_equal(scene->proposal_count, 0);
+}
+
+/* The same in a switchover, where the wrong clock is even behind committed time. */
+TEST(test_a_clock_that_was_behind_does_not_shorten_a_switchovers_wait, SCALED) {
+    struct scene *scene = *state;
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+    scene->group.wall_ms -= 3600000;
+    assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    begin(scene);
+    scene->group.wall_ms += 7200000;
+    scene_pass_ms(scene, 1000);
+    scene_turn(scene);
+    assert_int_equal(scene->proposal_count, 0);
+}
+
 /* The group lost its quorum before it had the move: nobody has raised anything meanwhile. */
 TEST(test_a_move_that_is_committed_late_waits_too, SCALED) {
     struct scene *scene = *state;
