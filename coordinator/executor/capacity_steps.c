@@ -283,6 +283,9 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     const struct state *state = executor_state(executor);
     const struct execution *execution = &state->services[service].execution;
     uint64_t own_ms = time_seen_ms(task, service);
+    if (task->proposed == COMMAND_INTENT) {
+        return own_ms; /* this leader began the wait, so its stopwatch has seen all of it */
+    }
     uint64_t from_ms = task_step(task, service)->started_wall_ms;
     uint64_t now_ms = clock_wall_ms(executor->options.clock);
     if (execution->start_ms > from_ms) {

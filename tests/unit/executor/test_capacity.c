@@ -41,9 +41,29 @@ static void begin_failover(struct scene *scene) {
     begin(scene);
 }
 
+/* The executor goes on in a new term, as a leader that didn't begin the wait. */
+static void change_leader(struct scene *scene) {
+    while (scene->proposal_count > 0) {
+        scene_tell(scene, scene->proposals[0], ERROR_CANCELLED);
+    }
+    assert_int_equal(group_leader(&scene->group, scene->group.state->leader_id), CORE_OK);
+    executor_lead(scene->executor, true, scene->group.term);
+}
+
+TEST(test_the_leader_that_began_the_wait_ignores_the_clocks, SCALED) {
+    struct scene *scene = *state;
+    begin_failover(scene);
+    scene->group.wall_ms += 3600000;
+    assert_int_equal(group_tick(&scene->group), CORE_OK);
+    scene_pass_ms(scene, 1000);
+    scene_turn(scene);
+    assert_int_equal(scene->proposal_count, 0);
+}
+
 TEST(test_an_earlier_leader_has_waited_too, SCALED) {
     struct scene *scene = *state;
     begin_failover(scene);
+    change_leader(scene);
     scene_pass_ms(scene, 1000);
     scene_turn(scene);
     assert_int_equal(scene->proposal_count, 0);
@@ -85,6 +105,7 @@ TEST(test_a_persons_move_begins_when_it_is_asked_for, SCALED) {
     scene->group.wall_ms += 86400000;
     scene_move(scene, 0);
     begin(scene);
+    change_leader(scene);
     scene->group.state->time_ms = scene->group.wall_ms + 1000;
     scene_pass_ms(scene, 1000);
     scene_turn(scene);
@@ -105,6 +126,7 @@ TEST(test_a_clock_that_was_behind_does_not_shorten_a_failovers_wait, SCALED) {
     scene->group.wall_ms += 86400000;
     scene_move(scene, 0);
     begin(scene);
+    change_leader(scene);
     scene->group.wall_ms += 3600000;
     assert_int_equal(group_tick(&scene->group), CORE_OK);
     scene_pass_ms(scene, 1000);
@@ -119,6 +141,7 @@ TEST(test_a_clock_that_was_behind_does_not_shorten_a_switchovers_wait, SCALED) {
     scene->group.wall_ms -= 3600000;
     assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     begin(scene);
+    change_leader(scene);
     scene->group.wall_ms += 7200000;
     scene_pass_ms(scene, 1000);
     scene_turn(scene);
@@ -131,6 +154,7 @@ TEST(test_a_move_that_is_committed_late_waits_too, SCALED) {
     scene_move(scene, 0);
     scene->group.wall_ms += 2 * READY_WITHIN_MS;
     begin(scene);
+    change_leader(scene);
     scene->group.state->time_ms = scene->group.wall_ms;
     scene_pass_ms(scene, 1000);
     scene_turn(scene);
