@@ -1,10 +1,10 @@
-# Each row of target_kinds.def has a folder below driver/, and aws/ has what several kinds share. A folder's
+# Each row of target_kinds.def has a folder below driver/, and aws/ and zone/ have what several kinds share. A folder's
 # meson.build adds its files to these lists.
 driver_sources = []
 driver_needs_sources = []
 driver_by_hand_sources = [] # into noctuactl, for `plan --shell`
 driver_section_sources = []
-driver_folders = ['aws']
+driver_folders = ['aws', 'zone']
 foreach line : import('fs').read('core/include/core/target_kinds.def').split('\n')
   if line.startswith('X(')
     driver_folders += line.split(',')[2].strip()

@@ -115,7 +115,7 @@ enum target_kind step_target_kind(const struct state *state, uint32_t service, u
     return debt == NULL     ? TARGET_KIND_COUNT
            : debt->of_set   ? KIND_MONGO
            : debt->of_latch ? KIND_LATCH
-                            : KIND_ROUTE53;
+                            : spec_zone_kind(&debt->zone);
 }
 
 bool step_is_of_set(const struct state *state, uint32_t service, uint32_t step) {
@@ -332,9 +332,9 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     bool fence_alone = !step_kinds[at->kind].has_states;
     bool as_before =
         text_equal(fence, at->fence_before) && (reading->state_as_before || fence_alone);
-    if (!closing && !cancelled && reading->late && reading->against != NULL) {
+    if (!closing && !cancelled && reading->late && reading->obstacle != NULL) {
         /* Only a person can help, and a failover mustn't wait for him. */
-        *why = reading->against;
+        *why = reading->obstacle;
         return ACTION_CLOSE;
     }
     if (!closing && !cancelled && as_before && attempt_is_held(state, service, at)) {

@@ -53,9 +53,19 @@ bool spec_may_serve(const struct spec *spec, uint32_t service, uint32_t region) 
     return found;
 }
 
+const struct target_kind_row target_kinds[TARGET_KIND_COUNT + 1] = {
+#define X(number, NAME, word, what, family, ...) [number] = {#word, FAMILY_##family, __VA_ARGS__},
+#include "core/target_kinds.def"
+};
+
+enum target_kind spec_zone_kind(const struct spec_zone *zone) {
+    (void)zone; /* so far there is one kind */
+    return KIND_ROUTE53;
+}
+
 enum target_kind spec_target_kind(const struct spec_service *service, uint32_t place) {
     if (place < service->zone_count) {
-        return KIND_ROUTE53;
+        return spec_zone_kind(&service->zones[place]);
     }
     if (place == PLACE_OF_SET) {
         return service->mongo.used ? KIND_MONGO : TARGET_KIND_COUNT;

@@ -167,19 +167,14 @@ static const char *mongo_rule(const struct spec_service *service) {
 }
 
 static const char *capacity_rule(const struct spec_service *service) {
-    static const bool scales[TARGET_KIND_COUNT] = {
-#define CAPACITY_KINDS_ONLY
-#define X(number, ...) [number] = true,
-#include "core/target_kinds.def"
-#undef CAPACITY_KINDS_ONLY
-    };
     if (service->capacity_count > CAPACITY_MAX) {
         return "a service has too many capacities";
     }
     for (uint32_t i = 0; i < service->capacity_count; i++) {
         const struct spec_capacity *capacity = &service->capacity[i];
         if (!text_is_name(capacity->name, NAME_SIZE - 1 - CAPACITY_STEP_PREFIX) ||
-            (unsigned)capacity->kind >= TARGET_KIND_COUNT || !scales[capacity->kind] ||
+            (unsigned)capacity->kind >= TARGET_KIND_COUNT ||
+            target_kinds[capacity->kind].family != FAMILY_CAPACITY ||
             capacity->settings[0] == '\0') {
             return "a capacity has no right name, kind or settings";
         }

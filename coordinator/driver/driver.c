@@ -1,4 +1,5 @@
-#include "driver/driver.h"
+/* Helpers that several drivers share: fences, errors, and the wording of what capacity shows. */
+#include "driver/capacity.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -32,7 +33,7 @@ void driver_copy_words(char *to, size_t size, const char *words) {
     (void)text_make_line(text_clean(to));
 }
 
-void driver_describe_copies(struct driver_seen *seen, const char *more) {
+void driver_describe_copies(struct capacity_seen *seen, const char *more) {
     const struct driver_copies *copies = &seen->copies;
     char floor[64] = "";
     char ready[16] = "?";
@@ -44,26 +45,23 @@ void driver_describe_copies(struct driver_seen *seen, const char *more) {
                        copies->floor);
     }
     (void)snprintf(seen->words, sizeof seen->words, "%" PRIu32 " asked for, %s ready%s%s%s%.140s",
-                   copies->asked, ready, floor, more, copies->against[0] == '\0' ? "" : ": ",
-                   copies->against);
+                   copies->asked, ready, floor, more, copies->obstacle[0] == '\0' ? "" : ": ",
+                   copies->obstacle);
     (void)text_clean(seen->words);
 }
 
-void driver_caution(struct driver_seen *seen, const char *format, ...) {
+void driver_caution(struct capacity_seen *seen, const char *format, ...) {
     char words[sizeof seen->caution];
-    size_t used = strlen(seen->caution);
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(words, sizeof words, format, arguments);
     va_end(arguments);
-    if (used > 0) {
-        (void)text_copy(seen->caution + used, sizeof seen->caution - used, "; ");
-        used = strlen(seen->caution);
-    }
+    (void)TEXT_APPEND(seen->caution, "%s", seen->caution[0] == '\0' ? "" : "; ");
+    size_t used = strlen(seen->caution);
     driver_copy_words(seen->caution + used, sizeof seen->caution - used, words);
 }
 
-void driver_check_ceiling(struct driver_seen *seen, uint32_t number) {
+void driver_check_ceiling(struct capacity_seen *seen, uint32_t number) {
     if (seen->copies.floor != NONE_INDEX && seen->copies.ceiling < number) {
         driver_caution(seen,
                        "the maximum is %" PRIu32 ": a move raises it to %" PRIu32

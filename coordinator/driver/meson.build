@@ -4,7 +4,7 @@ driver_dep = declare_dependency(
     'driver',
     'driver.c',
     driver_sources,
-    include_directories: include_directories('include', 'aws'),
+    include_directories: include_directories('include', 'aws', 'zone'),
     dependencies: [
       base_dep,
       core_dep,
@@ -41,7 +41,7 @@ driver_by_hand_dep = declare_dependency(
     'by_hand.c',
     'driver.c',
     driver_by_hand_sources,
-    include_directories: include_directories('include', 'aws'),
+    include_directories: include_directories('include', 'aws', 'zone'),
     dependencies: [base_dep, core_dep, yaml_dep, aws_dep, jansson_dep],
   ),
   include_directories: include_directories('include'),

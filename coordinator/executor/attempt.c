@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "core/move.h"
-#include "driver/route53_zone.h"
+#include "driver/zone_records.h"
 #include "target.h"
 #include "test_point.h"
 
@@ -66,7 +66,7 @@ bool task_keeps_records(struct task *task, uint32_t service, const struct blob *
     struct driver_reading reading = {.state.size_bytes = records->size_bytes};
     memcpy(reading.state.bytes, records->bytes, records->size_bytes);
     target_of_zone(state, service, step->zone, &target);
-    uint32_t region = route53_zone_points_only_to(state, service, step->zone, &target, &reading);
+    uint32_t region = zone_points_only_to(state, service, step->zone, &target.zone, &reading);
     if (region == NONE_INDEX || !move_keeps_users_in(state, service, region)) {
         return false;
     }

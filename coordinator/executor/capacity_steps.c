@@ -57,7 +57,7 @@ static void describe(const struct driver_copies *copies, uint32_t wanted, char *
         (void)snprintf(ready, sizeof ready, "%" PRIu32, copies->ready);
     }
     (void)snprintf(text, size, "%s of %" PRIu32 " ready%s%.180s", ready, wanted,
-                   copies->against[0] == '\0' ? "" : ": ", copies->against);
+                   copies->obstacle[0] == '\0' ? "" : ": ", copies->obstacle);
 }
 
 /* What was sent may still land, and harms nobody. */
@@ -72,7 +72,7 @@ static uint64_t failed_again_ms(const struct task *task) {
 }
 
 /* The number is lower than it was asked for: not landed yet, or set back by somebody. */
-static void raise_again(struct task *task, uint32_t service, const struct driver_seen *seen) {
+static void raise_again(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     const struct step *step = task_step(task, service);
     uint64_t since_ms = executor_now(task->executor) - task->acted_ms;
     if (task->refusals > 0 && since_ms < failed_again_ms(task)) {
@@ -107,7 +107,7 @@ static void raise_again(struct task *task, uint32_t service, const struct driver
 }
 
 /* Enough is asked for, and not all of it is ready. */
-static void await_copies(struct task *task, uint32_t service, const struct driver_seen *seen) {
+static void await_copies(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     task->was_raised = true;
     if (seen->needs_waking && executor_now(task->executor) - task->acted_ms >= WAKE_AGAIN_MS) {
         task->wakes = true;
@@ -117,7 +117,7 @@ static void await_copies(struct task *task, uint32_t service, const struct drive
     }
 }
 
-static void judge_raised(struct task *task, uint32_t service, const struct driver_seen *seen) {
+static void judge_raised(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     const struct step *step = task_step(task, service);
     char words[REASON_SIZE];
     describe(&seen->copies, step->number, words, sizeof words);
@@ -139,7 +139,7 @@ static void judge_raised(struct task *task, uint32_t service, const struct drive
 }
 
 /* It was asked for once. */
-static void judge_lowered(struct task *task, uint32_t service, const struct driver_seen *seen) {
+static void judge_lowered(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     if (seen->holds) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, seen->words);
@@ -153,10 +153,10 @@ static void judge_lowered(struct task *task, uint32_t service, const struct driv
 
 static bool copies_are_alike(const struct driver_copies *a, const struct driver_copies *b) {
     return a->asked == b->asked && a->ready == b->ready && a->floor == b->floor &&
-           text_equal(a->against, b->against);
+           text_equal(a->obstacle, b->obstacle);
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
     struct task *task = context;
     uint32_t service;
     if (!task_locate(task, &service) || step_is_ended(task_step(task, service)->phase)) {
@@ -201,8 +201,8 @@ static void on_look(void *context, const struct error *error, const struct drive
     }
 }
 
-static enum driver_aim aim_of(const struct step *step) {
-    return step->kind == STEP_LOWER ? DRIVER_LOWERED : DRIVER_RAISED;
+static enum capacity_aim aim_of(const struct step *step) {
+    return step->kind == STEP_LOWER ? CAPACITY_LOWERED : CAPACITY_RAISED;
 }
 
 void task_look_at_capacity(struct task *task, uint32_t service) {
@@ -213,8 +213,8 @@ void task_look_at_capacity(struct task *task, uint32_t service) {
     task_begin(task);
     (void)target_of_step(state, service, task->step, &target);
     step_eid(state, service, task->step, eid);
-    driver_look(task_driver(task, service), &target, aim_of(task_step(task, service)), eid, on_look,
-                task);
+    capacity_look(task_driver(task, service), &target.capacity, aim_of(task_step(task, service)),
+                  eid, on_look, task);
 }
 
 static void on_changed(void *context, const struct driver_sent *sent) {
@@ -246,8 +246,8 @@ void task_change_capacity(struct task *task, uint32_t service) {
     (void)target_of_step(state, service, task->step, &target);
     step_eid(state, service, task->step, eid);
     TEST_POINT("before-send");
-    driver_act(task_driver(task, service), &target, aim_of(task_step(task, service)), eid,
-               task_send_until_ms(task->proposed_ms, &target), on_changed, task);
+    capacity_act(task_driver(task, service), &target.capacity, aim_of(task_step(task, service)),
+                 eid, task_send_until_ms(task->proposed_ms, &target), on_changed, task);
     TEST_POINT("after-send");
 }
 

@@ -111,7 +111,7 @@ static void take_count(struct capacity_watch *watch, const struct driver_copies 
     }
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
     struct capacity_watch *watch = context;
     watch->busy = false;
     if (watch->closing) {
@@ -126,7 +126,7 @@ static void on_look(void *context, const struct error *error, const struct drive
         found->failed = error != NULL;
         (void)TEXT_COPY(found->words, error != NULL              ? error->message
                                       : seen->warning[0] != '\0' ? seen->warning
-                                                                 : seen->copies.against);
+                                                                 : seen->copies.obstacle);
         (void)TEXT_COPY(found->caution, error != NULL ? "" : seen->caution);
         if (error == NULL) {
             found->copies = seen->copies;
@@ -166,13 +166,14 @@ static void look(struct capacity_watch *watch) {
     eid_format(eid, service->name, state->incarnation, service->epoch + 1, 0);
     target_of_capacity(state, watch->service, watch->capacity, watch->region,
                        capacity_wanted(state, watch->service, watch->capacity), &watch->target);
-    watch->target.rehearses =
+    watch->target.capacity.rehearses =
         service_is_managed(service) && service->active != watch->region && !is_raised;
     uint32_t rising = capacity_still_raised(service, watch->region);
     watch->asked_epoch = (rising >> watch->capacity & 1) != 0 ? 0 : service->epoch;
     watch->asked_term = watch->term;
     watch->busy = true;
-    driver_look(watch->options.drivers[kind], &watch->target, DRIVER_RAISED, eid, on_look, watch);
+    capacity_look(watch->options.drivers[kind], &watch->target.capacity, CAPACITY_RAISED, eid,
+                  on_look, watch);
 }
 
 static void on_timer(uv_timer_t *timer) {

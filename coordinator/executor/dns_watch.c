@@ -7,7 +7,7 @@
 
 #include "base/allocate.h"
 #include "base/text.h"
-#include "driver/route53_in_force.h"
+#include "driver/zone.h"
 #include "target.h"
 
 #define TICK_MS 500
@@ -26,7 +26,7 @@ struct moment {
 
 struct watched {
     struct dns_watch *watch;
-    struct route53_asking *asking;
+    struct zone_asking *asking;
     struct moment moment;
     struct dns_answers answers, gathered;
     struct set_checks checks;
@@ -39,7 +39,7 @@ struct check_round {
     struct watched *watched; /* NULL: there is no round, or it was forgotten */
     struct driver_target target;
     struct set_checks gathered;
-    struct route53_checked_set sets[DRIVER_RECORD_MAX];
+    struct zone_checked_set sets[DRIVER_RECORD_MAX];
     uint32_t zone; /* that is read next */
     uint32_t set, set_count;
 };
@@ -69,6 +69,10 @@ static bool has_current_spec(const struct dns_watch *watch) {
     return watch->spec_index == state_of(watch)->spec_index;
 }
 
+static struct driver *driver_of(const struct dns_watch *watch, const struct spec_zone *zone) {
+    return watch->options.drivers[spec_zone_kind(zone)];
+}
+
 /* --- what the name servers answer --- */
 
 static struct moment moment_of(const struct service *service) {
@@ -91,10 +95,11 @@ static bool is_asked_for(const struct dns_watch *watch, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     bool any = false;
     for (uint32_t i = 0; i < spec->record_count; i++) {
-        any = any || leads_users(&spec->records[i]);
+        const struct spec_record *record = &spec->records[i];
+        any = any || (leads_users(record) &&
+                      zone_asks_names(driver_of(watch, &spec->zones[record->zone])));
     }
-    return any && service_is_managed(&state->services[service]) &&
-           route53_asks_names(watch->options.route53);
+    return any && service_is_managed(&state->services[service]);
 }
 
 static void gather_answers(struct watched *watched, const struct dns_answers *answers) {
@@ -126,19 +131,19 @@ static void ask_next_record(struct watched *watched) {
     struct dns_watch *watch = watched->watch;
     const struct state *state = state_of(watch);
     const struct spec_service *spec = &state->spec.services[watched->service];
-    struct driver_target zone;
+    struct driver_target target;
     struct dns_answers why;
     for (; watched->record < spec->record_count; watched->record++) {
         const struct spec_record *record = &spec->records[watched->record];
         if (!leads_users(record)) {
             continue;
         }
-        target_of_zone(state, watched->service, record->zone, &zone);
-        if (route53_can_ask(watch->options.route53, &zone, &why)) {
+        target_of_zone(state, watched->service, record->zone, &target);
+        struct driver *driver = driver_of(watch, &target.zone.spec);
+        if (zone_can_ask(driver, &target.zone, &why)) {
             watch->asking_count++;
-            watched->asking =
-                route53_ask(watch->options.route53, &state->spec, watched->service,
-                            watched->record++, watched->moment.active, on_answered, watched);
+            watched->asking = zone_ask(driver, &state->spec, watched->service, watched->record++,
+                                       watched->moment.active, on_answered, watched);
             return;
         }
         gather_answers(watched, &why);
@@ -158,7 +163,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
 
 static void stop_asking(struct watched *watched) {
     if (watched->asking != NULL) {
-        route53_ask_cancel(watched->asking);
+        zone_ask_cancel(watched->asking);
         watched->asking = NULL;
         watched->watch->asking_count--;
     }
@@ -226,7 +231,7 @@ static void on_zone(void *context, const struct error *error,
     if (take_reply(watch, error != NULL)) {
         round->set = 0;
         round->set_count =
-            route53_find_checked_sets(spec_of_round(watch), &reading->state, round->sets);
+            zone_find_checked_sets(spec_of_round(watch), &reading->state, round->sets);
         read_on(watch);
     }
 }
@@ -237,7 +242,7 @@ static void on_check(void *context, const struct error *error, const struct set_
     if (!take_reply(watch, error != NULL)) {
         return;
     }
-    const struct route53_checked_set *set = &round->sets[round->set++];
+    const struct zone_checked_set *set = &round->sets[round->set++];
     const struct spec_record *record = &spec_of_round(watch)->records[set->record];
     struct set_check *worst = &round->gathered.regions[set->region];
     if (check->result > worst->result) {
@@ -257,8 +262,9 @@ static void read_check(struct dns_watch *watch) {
     }
     watch->next_check_ms = (watch->next_check_ms > now ? watch->next_check_ms : now) + CHECK_GAP_MS;
     watch->is_reading = true;
-    route53_read_check(watch->options.route53, &round->target, round->sets[round->set].check_id,
-                       on_check, watch);
+    struct driver *driver = driver_of(watch, &round->target.zone.spec);
+    driver->ops->zone->read_check(driver, &round->target.zone, round->sets[round->set].check_id,
+                                  on_check, watch);
 }
 
 static void read_on(struct dns_watch *watch) {
@@ -268,13 +274,15 @@ static void read_on(struct dns_watch *watch) {
         read_check(watch);
         return;
     }
-    while (round->zone < spec->zone_count && !has_record_sets(spec, round->zone)) {
+    while (round->zone < spec->zone_count &&
+           (!has_record_sets(spec, round->zone) ||
+            driver_of(watch, &spec->zones[round->zone])->ops->zone->read_check == NULL)) {
         round->zone++;
     }
     if (round->zone < spec->zone_count) {
         target_of_zone(state_of(watch), round->watched->service, round->zone++, &round->target);
         watch->is_reading = true;
-        driver_read(watch->options.route53, &round->target, "", on_zone, watch);
+        driver_read(driver_of(watch, &round->target.zone.spec), &round->target, "", on_zone, watch);
         return;
     }
     round->gathered.read_ms = now_ms(watch);

@@ -12,8 +12,7 @@
 #include "core/mongo_steer.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
-#include "driver/route53.h"
-#include "driver/route53_zone.h"
+#include "driver/zone_records.h"
 #include "target.h"
 
 /* Route 53 allows an account ten requests a second, and moves need them more. */
@@ -92,16 +91,16 @@ static uint32_t place_count(const struct spec_service *spec) {
 }
 
 static enum target_kind place_kind(const struct spec_service *spec, uint32_t place) {
-    return place < spec->zone_count                                        ? KIND_ROUTE53
+    return place < spec->zone_count ? spec_zone_kind(&spec->zones[place])
            : place == spec->zone_count && spec_writes_config(&spec->mongo) ? KIND_MONGO
                                                                            : KIND_LATCH;
 }
 
 static const char *place_name(const struct spec_service *spec, uint32_t place) {
     enum target_kind kind = place_kind(spec, place);
-    return kind == KIND_ROUTE53 ? spec->zones[place].id
-           : kind == KIND_MONGO ? INSPECTION_SET
-                                : LATCH_NAME;
+    return place < spec->zone_count ? spec->zones[place].id
+           : kind == KIND_MONGO     ? INSPECTION_SET
+                                    : LATCH_NAME;
 }
 
 /* There is always one: all kept are of one spec, which has no more places. */
@@ -169,7 +168,7 @@ static bool fence_is_right(const struct state *state, const struct service *serv
 /* "records still point to us-east-1 (w.nocturnal.com A)"; the names where it is not all of them. */
 static void describe_elsewhere(const struct inspector *inspector, uint32_t records,
                                struct inspection *now) {
-    const struct driver_target *target = &inspector->target;
+    const struct zone_target *target = &inspector->target.zone;
     char fence[REASON_SIZE];
     uint32_t first = 0;
     memcpy(fence, now->words, sizeof fence);
@@ -194,8 +193,8 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
     const struct driver_target *target = &inspector->target;
     struct error error = {ERROR_OK, ""};
     char diff[REASON_SIZE - 32] = "";
-    enum error_code code = route53_zone_compare(state, s, zone, state->services[s].active, target,
-                                                reading, diff, sizeof diff, &error);
+    enum error_code code = zone_compare(state, s, zone, state->services[s].active, &target->zone,
+                                        reading, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {
         now->result = INSPECTION_FOREIGN;
         now->remedy = code == ERROR_OK ? "repair" : "edit";
@@ -204,7 +203,7 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
                        code == ERROR_OK ? diff : error.message);
         return;
     }
-    if (!route53_zone_can_move(state, s, zone, target, reading, &error)) {
+    if (!zone_can_move(state, s, zone, &target->zone, reading, &error)) {
         now->result = INSPECTION_IMMOVABLE;
         (void)snprintf(now->words, sizeof now->words, "%s", error.message);
     }
@@ -213,11 +212,11 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
 /* It counts where a config may come to have fewer arbiters, or more. */
 static enum mongo_concern judge_concern(const struct service *service,
                                         const struct driver_reading *reading) {
-    bool counts = reading->has_arbiter;
+    bool counts = reading->database.has_arbiter;
     for (uint32_t i = 0; i < service->left_out_count; i++) {
         counts = counts || mongo_driver_is_arbiter(&service->left_out[i]);
     }
-    return counts ? reading->write_concern : MONGO_CONCERN_UNNEEDED;
+    return counts ? reading->database.write_concern : MONGO_CONCERN_UNNEEDED;
 }
 
 /* Without an object, or with one that isn't ours yet, nobody has changed anything. */
@@ -232,7 +231,7 @@ static void judge_latch(const struct inspector *inspector, uint32_t s,
                                                       : "its object isn't Noctua's");
         return;
     }
-    latch_desired(&inspector->target, &reading->state, &desired, diff, sizeof diff);
+    latch_desired(&inspector->target.latch, &reading->state, &desired, diff, sizeof diff);
     if (diff[0] != '\0') {
         now->result = INSPECTION_FOREIGN;
         now->remedy = "repair";
@@ -281,23 +280,22 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
         blame_neighbour(state, s, reading, now);
         return;
     }
-    if (reading->against[0] != '\0') {
+    if (reading->obstacle[0] != '\0') {
         now->result = INSPECTION_FOREIGN;
         now->remedy = "edit";
-        (void)snprintf(now->words, sizeof now->words, "%s", reading->against);
+        (void)snprintf(now->words, sizeof now->words, "%s", reading->obstacle);
         return;
     }
-    route53_zone_describe_ttl(state, s, place, &inspector->target, reading, now->ttl,
-                              sizeof now->ttl);
-    route53_zone_describe_sets(state, s, place, &inspector->target, reading, now->sets,
-                               sizeof now->sets);
-    char check_id[ROUTE53_CHECK_ID_SIZE];
-    route53_find_check(&reading->state, check_id);
+    zone_describe_ttl(state, s, place, &inspector->target.zone, reading, now->ttl, sizeof now->ttl);
+    zone_describe_sets(state, s, place, &inspector->target.zone, reading, now->sets,
+                       sizeof now->sets);
+    char check_id[ZONE_CHECK_ID_SIZE];
+    zone_find_check(&reading->state, check_id);
     (void)TEXT_COPY(now->check_id, check_id);
-    now->are_pairs = route53_are_pairs(&reading->state);
-    now->is_armed = route53_zone_is_armed(state, s, place, &inspector->target, reading);
+    now->are_pairs = zone_are_pairs(&reading->state);
+    now->is_armed = zone_is_armed(state, s, place, &inspector->target.zone, reading);
     uint32_t elsewhere =
-        route53_zone_points_to(state, s, place, &inspector->target, &reading->state, &records);
+        zone_points_to(state, s, place, &inspector->target.zone, &reading->state, &records);
     if (elsewhere != NONE_INDEX) {
         (void)TEXT_COPY(now->points_to, state->spec.regions[elsewhere].name);
         if (now->is_newer) {
@@ -306,7 +304,7 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
         describe_elsewhere(inspector, records, now);
         now->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
         now->remedy = fenced ? "repair" : "adopt";
-        uint32_t only = route53_zone_points_only_to(state, s, place, &inspector->target, reading);
+        uint32_t only = zone_points_only_to(state, s, place, &inspector->target.zone, reading);
         now->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
         return;
     }

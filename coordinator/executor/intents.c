@@ -9,7 +9,7 @@
 #include "core/mongo_steer.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
-#include "driver/route53_zone.h"
+#include "driver/zone_records.h"
 #include "attempt.h"
 #include "set_steps.h"
 #include "target.h"
@@ -49,7 +49,7 @@ static bool latch_is_true(const struct driver_target *target, const struct drive
     struct driver_blob desired;
     char diff[REASON_SIZE] = "";
     if (reading->state.size_bytes > 0) {
-        latch_desired(target, &reading->state, &desired, diff, sizeof diff);
+        latch_desired(&target->latch, &reading->state, &desired, diff, sizeof diff);
     }
     if (diff[0] != '\0') {
         (void)error_set(error, ERROR_CONFLICT, "the latch's object says something else: %.150s",
@@ -72,25 +72,25 @@ static bool adoption_is_true(struct task *task, uint32_t service,
     char diff[REASON_SIZE];
     uint32_t zone = execution->steps[task->step].zone;
     if (step_is_of_set(state, service, task->step)) {
-        if (reading->primary_region != execution->to) {
+        if (reading->database.primary_region != execution->to) {
             (void)error_set(error, ERROR_CONFLICT, "the replica set's primary isn't in %s (%.120s)",
                             state->spec.regions[execution->to].name, reading->summary);
         }
-        return reading->primary_region == execution->to;
+        return reading->database.primary_region == execution->to;
     }
     if (zone == PLACE_OF_LATCH) {
         return (stays && execution->kind == EXECUTION_ADOPT) ||
                latch_is_true(target, reading, error);
     }
-    if (reading->against[0] != '\0') {
-        (void)error_set(error, ERROR_CONFLICT, "%s", reading->against);
+    if (reading->obstacle[0] != '\0') {
+        (void)error_set(error, ERROR_CONFLICT, "%s", reading->obstacle);
         return false;
     }
     if (stays) {
         return true;
     }
-    if (route53_zone_compare(state, service, zone, execution->to, target, reading, diff,
-                             sizeof diff, error) != ERROR_OK) {
+    if (zone_compare(state, service, zone, execution->to, &target->zone, reading, diff, sizeof diff,
+                     error) != ERROR_OK) {
         return false;
     }
     if (diff[0] != '\0') {
@@ -98,7 +98,7 @@ static bool adoption_is_true(struct task *task, uint32_t service,
                         state->spec.regions[execution->to].name, diff);
         return false;
     }
-    return route53_zone_can_move(state, service, zone, target, reading, error);
+    return zone_can_move(state, service, zone, &target->zone, reading, error);
 }
 
 /* Somebody may have changed the records again since the inspector read them. The request names the
@@ -108,7 +108,7 @@ static bool repair_is_true(const struct state *state, uint32_t service, uint32_t
                            const struct driver_reading *reading) {
     const struct service *s = &state->services[service];
     return !execution_is_own_repair(&s->execution) ||
-           route53_zone_points_only_to(state, service, zone, target, reading) ==
+           zone_points_only_to(state, service, zone, &target->zone, reading) ==
                spec_find_region(&state->spec, s->repairs.region);
 }
 
@@ -152,7 +152,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     }
     if (!reading->fence_present) {
         return error_set(
-            error, ERROR_NOT_FOUND, "there is no fence %s: run %s first", target->fence_name,
+            error, ERROR_NOT_FOUND, "there is no fence %s: run %s first", target_fence_name(target),
             step->zone == PLACE_OF_LATCH ? ADVICE(dns_prepare, name) : ADVICE(adopt, name));
     }
     bool ours = fence_parse(reading->fence, state->cluster, &there);
@@ -165,20 +165,20 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     }
     struct driver_blob desired;
     char diff[REASON_SIZE];
-    if (reading->against[0] != '\0') {
-        return error_set(error, ERROR_CONFLICT, "%.200s", reading->against);
+    if (reading->obstacle[0] != '\0') {
+        return error_set(error, ERROR_CONFLICT, "%.200s", reading->obstacle);
     }
     if (!repair_is_true(state, service, step->zone, target, reading)) {
         return error_set(error, ERROR_CONFLICT, "somebody has changed the records again");
     }
     enum error_code code = execution->kind == EXECUTION_PREPARE
-                               ? route53_zone_armed(state, service, step->zone, target, reading,
-                                                    &desired, diff, sizeof diff, error)
+                               ? zone_armed(state, service, step->zone, &target->zone, reading,
+                                            &desired, diff, sizeof diff, error)
                                : target_desired(state, service, step->zone, execution->to, target,
                                                 reading, &desired, diff, sizeof diff, error);
     if (code == ERROR_OK && step->kind == STEP_FORCE) {
-        fields->forced_version = mongo_driver_forced_version(target, &reading->state);
-        code = mongo_driver_left_out(target, &reading->state, fields->left_out,
+        fields->forced_version = mongo_driver_forced_version(&target->database, &reading->state);
+        code = mongo_driver_left_out(&target->database, &reading->state, fields->left_out,
                                      &fields->left_out_count, error);
     }
     if (code == ERROR_OK) {

@@ -7,8 +7,7 @@
 
 #include "base/text.h"
 #include "target.h"
-#include "driver/route53.h"
-#include "driver/route53_zone.h"
+#include "driver/zone_records.h"
 
 #define OTHERS_EVERY_MS 600000 /* nodes that don't lead: one of them will when it matters */
 #define GAP_MS 2000 /* between services: Route 53 takes few questions, and moves need them more */
@@ -81,7 +80,7 @@ static void on_checks(void *context, const struct error *error, const struct lat
     end_turn(watch);
 }
 
-static void on_writable(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_writable(void *context, const struct error *error, const char *denial) {
     struct latch_watch *watch = context;
     if (watch->closing) {
         end_turn(watch);
@@ -89,12 +88,12 @@ static void on_writable(void *context, const struct error *error, const struct d
     }
     struct latch_reading *reading = place_for(watch, watch->asked);
     reading->write_ms = clock_boottime_ms(watch->options.clock);
-    (void)TEXT_COPY(reading->write, error != NULL ? error->message : seen->words);
+    (void)TEXT_COPY(reading->write, error != NULL ? error->message : denial != NULL ? denial : "");
     if (!watch->leads) {
         end_turn(watch);
         return;
     }
-    latch_read_checks(watch->options.drivers[KIND_LATCH], &watch->target, on_checks, watch);
+    latch_read_checks(watch->options.drivers[KIND_LATCH], &watch->target.latch, on_checks, watch);
 }
 
 static void on_timer(uv_timer_t *timer) {
@@ -117,8 +116,7 @@ static void on_timer(uv_timer_t *timer) {
     watch->busy = true;
     (void)TEXT_COPY(watch->asked, state->services[watch->service].name);
     target_of_latch(state, watch->service, state->services[watch->service].active, &watch->target);
-    driver_look(watch->options.drivers[KIND_LATCH], &watch->target, DRIVER_WRITABLE, "",
-                on_writable, watch);
+    driver_test_write(watch->options.drivers[KIND_LATCH], &watch->target, on_writable, watch);
 }
 
 /* --- one look at everything --- */
@@ -160,7 +158,7 @@ static void conclude(struct look *look, uint32_t service) {
     struct error error = {ERROR_OK, ""};
     buffer_init(&made.script, 0);
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        look->found.follow[z] = route53_pairs_follow(&look->states[z], look->found.checks.move.id);
+        look->found.follow[z] = zone_pairs_follow(&look->states[z], look->found.checks.move.id);
     }
     made.stage = latch_find_stage(&look->found, state->spec.regions[spec->home].name, made.words);
     for (uint32_t z = 0; z < spec->zone_count; z++) {
@@ -169,7 +167,7 @@ static void conclude(struct look *look, uint32_t service) {
     }
     if (made.stage == LATCH_NEEDS_ADMIN) {
         target_of_latch(state, service, spec->home, &look->target);
-        (void)latch_write_script(state->cluster, &look->target, zones, spec->zone_count,
+        (void)latch_write_script(state->cluster, &look->target.latch, zones, spec->zone_count,
                                  &made.script, &error);
     }
     struct buffer script = made.script;
@@ -191,15 +189,14 @@ static void on_look_checks(void *context, const struct error *error,
     conclude(look, service);
 }
 
-static void on_look_writable(void *context, const struct error *error,
-                             const struct driver_seen *seen) {
+static void on_look_writable(void *context, const struct error *error, const char *denial) {
     struct look *look = context;
     if (error != NULL || look->watch->closing) {
         end_look(look, error != NULL ? error : &changed, NULL);
         return;
     }
-    (void)TEXT_COPY(look->found.write, seen->words);
-    latch_read_checks(look->watch->options.drivers[KIND_LATCH], &look->target, on_look_checks,
+    (void)TEXT_COPY(look->found.write, denial != NULL ? denial : "");
+    latch_read_checks(look->watch->options.drivers[KIND_LATCH], &look->target.latch, on_look_checks,
                       look);
 }
 
@@ -216,13 +213,13 @@ static void on_object(void *context, const struct error *error,
     }
     if (error == NULL) {
         look->found.object = *reading;
-        driver_look(look->watch->options.drivers[KIND_LATCH], &look->target, DRIVER_WRITABLE, "",
-                    on_look_writable, look);
+        driver_test_write(look->watch->options.drivers[KIND_LATCH], &look->target, on_look_writable,
+                          look);
         return;
     }
     (void)snprintf(is_missing ? look->found.no_bucket : look->found.write, REASON_SIZE, "%s",
                    error->message);
-    latch_read_checks(look->watch->options.drivers[KIND_LATCH], &look->target, on_look_checks,
+    latch_read_checks(look->watch->options.drivers[KIND_LATCH], &look->target.latch, on_look_checks,
                       look);
 }
 
@@ -235,8 +232,8 @@ static void on_zone(void *context, const struct error *error,
     struct error problem = changed;
     if (error != NULL) {
         problem = *error;
-    } else if (reading->against[0] != '\0') {
-        (void)error_set(&problem, ERROR_CONFLICT, "%s", reading->against);
+    } else if (reading->obstacle[0] != '\0') {
+        (void)error_set(&problem, ERROR_CONFLICT, "%s", reading->obstacle);
     } else if (service != NONE_INDEX) {
         problem.code = ERROR_OK;
     }
@@ -244,9 +241,9 @@ static void on_zone(void *context, const struct error *error,
         end_look(look, &problem, NULL);
         return;
     }
-    look->found.are_pairs[look->zone] = route53_are_pairs(&reading->state);
+    look->found.are_pairs[look->zone] = zone_are_pairs(&reading->state);
     look->found.are_armed[look->zone] =
-        route53_zone_is_armed(state_of(look->watch), service, look->zone, &look->target, reading);
+        zone_is_armed(state_of(look->watch), service, look->zone, &look->target.zone, reading);
     look->states[look->zone] = reading->state;
     look->zone++;
     look_on(look);
@@ -259,7 +256,8 @@ static void look_on(struct look *look) {
     const struct spec_service *spec = &state->spec.services[service];
     if (look->zone < spec->zone_count) {
         target_of_zone(state, service, look->zone, &look->target);
-        driver_read(look->watch->options.drivers[KIND_ROUTE53], &look->target, "", on_zone, look);
+        driver_read(look->watch->options.drivers[spec_zone_kind(&spec->zones[look->zone])],
+                    &look->target, "", on_zone, look);
         return;
     }
     look->found.zone_count = spec->zone_count;

@@ -8,11 +8,6 @@
 #include "core/capacity.h"
 #include "target.h"
 
-static const char *const kind_words[TARGET_KIND_COUNT] = {
-#define X(number, NAME, word, ...) [number] = #word,
-#include "core/target_kinds.def"
-};
-
 /* Settings of capacity that name the scaled object. All others tell how it is reached. */
 static const char *const object_keys[] = {"deployment ", "statefulset ", "service ", "group "};
 
@@ -30,26 +25,35 @@ static uint64_t add_settings(uint64_t id, const char *settings) {
     return id;
 }
 
-uint64_t route_id_of(enum target_kind kind, const struct driver_target *target) {
-    uint64_t id = route_id_add(ROUTE_ID_START, kind_words[kind]);
-    if (kind == KIND_ROUTE53 || kind == KIND_LATCH) {
-        id = route_id_add(route_id_add(id, target->zone), target->role_arn);
-        return route_id_add(id, target->external_id);
-    }
+uint64_t route_id_of_capacity(enum target_kind kind, const struct capacity_target *target) {
+    uint64_t id = route_id_add(ROUTE_ID_START, target_kinds[kind].word);
     return add_settings(route_id_add(id, target->region), target->settings);
+}
+
+uint64_t route_id_of(enum target_kind kind, const struct driver_target *target) {
+    if (target->family == FAMILY_CAPACITY) {
+        return route_id_of_capacity(kind, &target->capacity);
+    }
+    const struct spec_zone *zone =
+        target->family == FAMILY_ZONE ? &target->zone.spec : &target->latch.bucket;
+    uint64_t id = route_id_add(ROUTE_ID_START, target_kinds[kind].word);
+    id = route_id_add(route_id_add(id, zone->id), zone->role);
+    return route_id_add(id, zone->external_id);
 }
 
 void route_target(const struct state *state, const struct target_route *route,
                   struct driver_target *ret) {
-    if (route->kind == KIND_ROUTE53) {
+    if (target_kinds[route->kind].family == FAMILY_ZONE) {
         target_of_zone(state, route->service, route->place, ret);
-        ret->record_count = 0; /* the fence alone: one request */
+        if (target_kinds[route->kind].is_rationed) {
+            ret->zone.record_count = 0; /* the fence alone: one request */
+        }
     } else if (route->kind == KIND_LATCH) {
         target_of_latch(state, route->service, state->spec.services[route->service].home, ret);
     } else {
         target_of_capacity(state, route->service, route->place, route->route.region,
                            capacity_wanted(state, route->service, route->place), ret);
-        ret->rehearses = service_is_managed(&state->services[route->service]);
+        ret->capacity.rehearses = service_is_managed(&state->services[route->service]);
     }
 }
 
@@ -64,16 +68,17 @@ struct target_route *route_list_find(const struct route_list *list, uint64_t id)
 
 static void describe(struct route *route, enum target_kind kind,
                      const struct driver_target *target) {
-    if (kind == KIND_ROUTE53) {
+    if (target->family == FAMILY_ZONE) {
         route->kind = ROUTE_ZONE;
-        (void)snprintf(route->name, sizeof route->name, "zone %s", target->zone);
-    } else if (kind == KIND_LATCH) {
+        (void)snprintf(route->name, sizeof route->name, "zone %s", target->zone.spec.id);
+    } else if (target->family == FAMILY_LATCH) {
         route->kind = ROUTE_LATCH;
-        (void)snprintf(route->name, sizeof route->name, "the latch's bucket %s", target->zone);
+        (void)snprintf(route->name, sizeof route->name, "the latch's bucket %s",
+                       target->latch.bucket.id);
     } else {
         route->kind = ROUTE_CAPACITY;
-        (void)snprintf(route->name, sizeof route->name, "%s in %s", kind_words[kind],
-                       target->region);
+        (void)snprintf(route->name, sizeof route->name, "%s in %s", target_kinds[kind].word,
+                       target->capacity.region);
     }
 }
 
@@ -141,7 +146,7 @@ bool route_list_update(struct route_list *list, const struct state *state) {
     for (uint32_t s = 0; s < spec->service_count; s++) {
         const struct spec_service *service = &spec->services[s];
         for (uint32_t z = 0; z < service->zone_count; z++) {
-            add(&listing, KIND_ROUTE53, s, z, NONE_INDEX);
+            add(&listing, spec_zone_kind(&service->zones[z]), s, z, NONE_INDEX);
         }
         if (spec_has_latch(service)) {
             add(&listing, KIND_LATCH, s, 0, NONE_INDEX);

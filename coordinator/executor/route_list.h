@@ -33,6 +33,7 @@ struct target_route *route_list_find(const struct route_list *list, uint64_t id)
 
 /* The id of the route to a target of any kind but a replica set. */
 uint64_t route_id_of(enum target_kind kind, const struct driver_target *target);
+uint64_t route_id_of_capacity(enum target_kind kind, const struct capacity_target *target);
 /* What the route's test asks for. */
 void route_target(const struct state *state, const struct target_route *route,
                   struct driver_target *ret);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/allocate.h"
+#include "driver/capacity.h"
 #include "route_list.h"
 
 #define OTHER_TESTS_AT_ONCE 4 /* of routes that are no zones, in one run */
@@ -30,7 +31,7 @@ struct request {
     struct route_watch *watch;
     uint64_t route_id;
     driver_read_cb on_read;
-    driver_look_cb on_look;
+    capacity_look_cb on_look;
     driver_send_cb on_sent;
     void *context;
 };
@@ -53,11 +54,11 @@ static struct request take_request(void *context) {
 
 /* --- the requests of others --- */
 
-static struct request *begin_request(struct driver *driver, const struct driver_target *target,
+static struct request *begin_request(struct driver *driver, uint64_t route_id,
                                      struct request request) {
     const struct watched_driver *watched = (const struct watched_driver *)driver;
     request.watch = watched->watch;
-    request.route_id = route_id_of(watched->kind, target);
+    request.route_id = route_id;
     struct target_route *found = route_list_find(&request.watch->list, request.route_id);
     if (found != NULL && found->request_ms == 0) {
         found->request_ms = now_of(request.watch);
@@ -65,8 +66,8 @@ static struct request *begin_request(struct driver *driver, const struct driver_
     return copy_request(&request);
 }
 
-/* A failure may be the object's and not the route's, so a test decides. Only of a zone does one
- * answer prove all that the test would. */
+/* A failure may be the object's and not the route's, so a test decides. Only of a rationed kind
+ * does one answer prove all that the test would. */
 static void end_request(const struct request *request, bool is_answered) {
     struct route_watch *watch = request->watch;
     struct target_route *found = route_list_find(&watch->list, request->route_id);
@@ -75,7 +76,7 @@ static void end_request(const struct request *request, bool is_answered) {
         return;
     }
     found->request_ms = 0;
-    if (is_answered && found->kind == KIND_ROUTE53) {
+    if (is_answered && target_kinds[found->kind].is_rationed) {
         watch->zone_answered_ms = now_ms;
         found->is_doubted = false;
         route_note_working(&found->route, now_ms, watch->options.every_ms);
@@ -92,7 +93,7 @@ static void on_passed_read(void *context, const struct error *error,
 }
 
 static void on_passed_look(void *context, const struct error *error,
-                           const struct driver_seen *seen) {
+                           const struct capacity_seen *seen) {
     struct request request = take_request(context);
     end_request(&request, error == NULL);
     request.on_look(request.context, error, seen);
@@ -104,6 +105,10 @@ static void on_passed_send(void *context, const struct driver_sent *sent) {
     request.on_sent(request.context, sent);
 }
 
+static enum target_kind kind_of(const struct driver *driver) {
+    return ((const struct watched_driver *)driver)->kind;
+}
+
 static struct driver *real_driver(const struct driver *driver) {
     const struct watched_driver *watched = (const struct watched_driver *)driver;
     return watched->watch->options.drivers[watched->kind];
@@ -113,33 +118,35 @@ static void pass_read(struct driver *driver, const struct driver_target *target,
                       const char *change_id, driver_read_cb on_read, void *context) {
     const struct request request = {.on_read = on_read, .context = context};
     driver_read(real_driver(driver), target, change_id, on_passed_read,
-                begin_request(driver, target, request));
+                begin_request(driver, route_id_of(kind_of(driver), target), request));
 }
 
 static void pass_send(struct driver *driver, const struct driver_target *target,
                       const struct driver_change *change, driver_send_cb on_sent, void *context) {
     const struct request request = {.on_sent = on_sent, .context = context};
     driver_send(real_driver(driver), target, change, on_passed_send,
-                begin_request(driver, target, request));
+                begin_request(driver, route_id_of(kind_of(driver), target), request));
 }
 
-static void pass_look(struct driver *driver, const struct driver_target *target,
-                      enum driver_aim aim, const char *eid, driver_look_cb on_look, void *context) {
+static void pass_look(struct driver *driver, const struct capacity_target *target,
+                      enum capacity_aim aim, const char *eid, capacity_look_cb on_look,
+                      void *context) {
     const struct request request = {.on_look = on_look, .context = context};
-    driver_look(real_driver(driver), target, aim, eid, on_passed_look,
-                begin_request(driver, target, request));
+    capacity_look(real_driver(driver), target, aim, eid, on_passed_look,
+                  begin_request(driver, route_id_of_capacity(kind_of(driver), target), request));
 }
 
-static void pass_act(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
-                     const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
-                     void *context) {
+static void pass_act(struct driver *driver, const struct capacity_target *target,
+                     enum capacity_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                     driver_send_cb on_sent, void *context) {
     const struct request request = {.on_sent = on_sent, .context = context};
-    driver_act(real_driver(driver), target, aim, eid, deadline_boottime_ms, on_passed_send,
-               begin_request(driver, target, request));
+    capacity_act(real_driver(driver), target, aim, eid, deadline_boottime_ms, on_passed_send,
+                 begin_request(driver, route_id_of_capacity(kind_of(driver), target), request));
 }
 
+static const struct capacity_ops passing_capacity_ops = {.look = pass_look, .act = pass_act};
 static const struct driver_ops passing_ops = {
-    .read = pass_read, .send = pass_send, .look = pass_look, .act = pass_act};
+    .read = pass_read, .send = pass_send, .capacity = &passing_capacity_ops};
 
 void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
@@ -182,7 +189,7 @@ static void end_test(const struct request *request, const struct error *error) {
     found->lacks_object =
         error != NULL && error->code == ERROR_NOT_FOUND && found->route.kind == ROUTE_CAPACITY;
     note_proof(found, error == NULL, now_ms);
-    if (error == NULL && found->kind == KIND_ROUTE53) {
+    if (error == NULL && target_kinds[found->kind].is_rationed) {
         watch->zone_answered_ms = now_ms;
     }
     route_end_test(&found->route, error == NULL ? NULL : error->message, now_ms,
@@ -197,7 +204,7 @@ static void on_test_read(void *context, const struct error *error,
 }
 
 /* denial: why this node may not change the target that it has read; NULL: it may. */
-static void end_look(void *context, const struct error *error, const char *denial) {
+static void on_test_write(void *context, const struct error *error, const char *denial) {
     struct request request = take_request(context);
     struct error denied;
     if (denial != NULL) {
@@ -208,13 +215,8 @@ static void end_look(void *context, const struct error *error, const char *denia
 }
 
 static void on_test_capacity(void *context, const struct error *error,
-                             const struct driver_seen *seen) {
-    end_look(context, error, error == NULL && seen->lacks_rights ? seen->warning : NULL);
-}
-
-static void on_test_latch(void *context, const struct error *error,
-                          const struct driver_seen *seen) {
-    end_look(context, error, error == NULL && !seen->holds ? seen->words : NULL);
+                             const struct capacity_seen *seen) {
+    on_test_write(context, error, error == NULL && seen->lacks_rights ? seen->warning : NULL);
 }
 
 static void begin_test(struct route_watch *watch, const struct state *state,
@@ -225,16 +227,18 @@ static void begin_test(struct route_watch *watch, const struct state *state,
     route_target(state, tested, &target);
     tested->is_doubted = false;
     route_begin_test(&tested->route, now_of(watch));
-    if (tested->kind == KIND_ROUTE53) {
+    if (target_kinds[tested->kind].is_rationed) {
         watch->zone_tested_ms = tested->route.began_ms;
-        driver_read(driver, &target, "", on_test_read, request);
-    } else if (tested->kind == KIND_LATCH) {
-        driver_look(driver, &target, DRIVER_WRITABLE, "", on_test_latch, request);
-    } else {
+    }
+    if (target.family == FAMILY_CAPACITY) {
         const struct service *service = &state->services[tested->service];
         char eid[EID_SIZE];
         eid_format(eid, service->name, state->incarnation, service->epoch + 1, 0);
-        driver_look(driver, &target, DRIVER_RAISED, eid, on_test_capacity, request);
+        capacity_look(driver, &target.capacity, CAPACITY_RAISED, eid, on_test_capacity, request);
+    } else if (driver->ops->test_write != NULL) {
+        driver_test_write(driver, &target, on_test_write, request);
+    } else {
+        driver_read(driver, &target, "", on_test_read, request);
     }
 }
 
@@ -249,15 +253,15 @@ static bool is_in_use(const struct state *state, const struct target_route *list
     return false;
 }
 
-/* Of the zones, or of all other routes: a doubted one, else the one that is due the longest. */
+/* Of the rationed routes, or of all others: a doubted one, else the one that is due the longest. */
 static struct target_route *choose(const struct route_watch *watch, const struct state *state,
-                                   bool zones) {
+                                   bool rationed) {
     uint64_t now_ms = now_of(watch);
     struct target_route *chosen = NULL;
     for (uint32_t i = 0; i < watch->list.count; i++) {
         struct target_route *listed = &watch->list.routes[i];
         const struct route *route = &listed->route;
-        if ((listed->kind == KIND_ROUTE53) != zones || route->is_busy ||
+        if (target_kinds[listed->kind].is_rationed != rationed || route->is_busy ||
             watch->options.drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
             continue;
         }
@@ -287,7 +291,8 @@ static bool is_turn_of_zone(const struct route_watch *watch, const struct state 
 /* While Route 53 answers other requests, one without an answer only waits for its turn. */
 static void note_silence(struct route_watch *watch, struct target_route *listed) {
     uint64_t now_ms = now_of(watch);
-    uint64_t quiet_ms = now_ms - (listed->kind == KIND_ROUTE53 ? watch->zone_answered_ms : 0);
+    uint64_t quiet_ms =
+        now_ms - (target_kinds[listed->kind].is_rationed ? watch->zone_answered_ms : 0);
     if (quiet_ms >= ROUTE_SILENT_MS) {
         route_note_silence(&listed->route, now_ms);
     }

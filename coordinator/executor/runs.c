@@ -9,6 +9,7 @@
 #include "core/before_switch.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"
+#include "driver/capacity.h"
 #include "http/client.h"
 #include "run_programs.h"
 #include "target.h"
@@ -206,7 +207,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     end_busy(work);
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
     struct work *work = context;
     const struct spec_run_step *step = step_of(work);
     work->holds = error == NULL && seen->holds && step != NULL &&
@@ -217,10 +218,10 @@ static void on_look(void *context, const struct error *error, const struct drive
         (void)TEXT_COPY(work->trouble, seen->words);
         work->is_hopeless = seen->is_undone;
     } else {
-        const char *against = seen->copies.against;
+        const char *obstacle = seen->copies.obstacle;
         (void)snprintf(work->trouble, sizeof work->trouble,
                        "%" PRIu32 " of %" PRIu32 " ready%s%.180s", seen->copies.ready,
-                       seen->copies.asked, against[0] == '\0' ? "" : ": ", against);
+                       seen->copies.asked, obstacle[0] == '\0' ? "" : ": ", obstacle);
     }
     end_busy(work);
 }
@@ -240,7 +241,7 @@ static void work_on_capacity(struct work *work, const struct run *run,
     uint32_t region = spec_find_region(&state->spec, step->region);
     const struct spec_service *spec = &state->spec.services[service];
     uint32_t capacity = spec_find_capacity(spec, step->what.text);
-    enum driver_aim aim = step->what.kind == RUN_SCALE ? DRIVER_RAISED : DRIVER_RESTARTED;
+    enum capacity_aim aim = step->what.kind == RUN_SCALE ? CAPACITY_RAISED : CAPACITY_RESTARTED;
     uint64_t now_ms = clock_boottime_ms(runs->options.clock);
     struct driver_target target;
     char eid[EID_SIZE];
@@ -251,22 +252,22 @@ static void work_on_capacity(struct work *work, const struct run *run,
     if (now_ms < work->next_ms) {
         return;
     }
-    if (aim == DRIVER_RESTARTED && spec->capacity[capacity].kind != KIND_KUBERNETES) {
+    if (aim == CAPACITY_RESTARTED && spec->capacity[capacity].kind != KIND_KUBERNETES) {
         work->next_ms = now_ms + AWS_RESTART_EVERY_MS;
     }
     struct driver *driver = runs->options.drivers[spec->capacity[capacity].kind];
     target_of_capacity(state, service, capacity, region, step->what.copies, &target);
-    target.outage = step->what.outage;
-    target.asked_ms_ago = since_ms(runs, step->started_wall_ms);
+    target.capacity.outage = step->what.outage;
+    target.capacity.asked_ms_ago = since_ms(runs, step->started_wall_ms);
     run_step_eid(run, state->incarnation, eid);
     work->busy = true;
     /* Another runbook may restart it as well: each does so once. */
-    bool again = aim == DRIVER_RAISED && now_ms - work->acted_ms >= ACT_AGAIN_MS;
+    bool again = aim == CAPACITY_RAISED && now_ms - work->acted_ms >= ACT_AGAIN_MS;
     if (work->acted_ms == 0 || again) {
         work->acted_ms = now_ms;
-        driver_act(driver, &target, aim, eid, now_ms + ACT_WITHIN_MS, on_sent, work);
+        capacity_act(driver, &target.capacity, aim, eid, now_ms + ACT_WITHIN_MS, on_sent, work);
     } else {
-        driver_look(driver, &target, aim, eid, on_look, work);
+        capacity_look(driver, &target.capacity, aim, eid, on_look, work);
     }
 }
 

@@ -9,19 +9,20 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/pending.h"
+#include "driver/database.h"
 #include "attempt.h"
 #include "target.h"
 #include "test_point.h"
 
-static enum driver_aim aim_of(enum step_kind kind) {
-    return kind == STEP_PROMOTE ? DRIVER_PROMOTED : DRIVER_WRITTEN;
+static enum database_aim aim_of(enum step_kind kind) {
+    return kind == STEP_PROMOTE ? DATABASE_PROMOTED : DATABASE_WRITTEN;
 }
 
 static void note(struct task *task, const char *words) {
     (void)snprintf(task->trouble, sizeof task->trouble, "%s", words);
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct database_seen *seen) {
     struct task *task = context;
     uint32_t service;
     if (!task_locate(task, &service) || step_is_ended(task_step(task, service)->phase)) {
@@ -78,7 +79,8 @@ void task_look(struct task *task, uint32_t service) {
     }
     step_eid(state, service, task->step, eid);
     task_begin(task);
-    driver_look(task_driver(task, service), &target, aim_of(step->kind), eid, on_look, task);
+    database_look(task_driver(task, service), &target.database, aim_of(step->kind), eid, on_look,
+                  task);
 }
 
 static void on_acted(void *context, const struct driver_sent *sent) {
@@ -106,8 +108,8 @@ static void on_acted(void *context, const struct driver_sent *sent) {
 }
 
 /* from_ms: since when it may be sent. */
-static void act_towards(struct task *task, uint32_t service, enum driver_aim aim, uint64_t from_ms,
-                        driver_send_cb on_sent) {
+static void act_towards(struct task *task, uint32_t service, enum database_aim aim,
+                        uint64_t from_ms, driver_send_cb on_sent) {
     const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
@@ -116,9 +118,9 @@ static void act_towards(struct task *task, uint32_t service, enum driver_aim aim
         return;
     }
     step_eid(state, service, task->step, eid);
-    target.pauses_step_down = executor_now(task->executor) < task->next_handover_ms;
-    driver_act(task_driver(task, service), &target, aim, eid, task_send_until_ms(from_ms, &target),
-               on_sent, task);
+    target.database.pauses_step_down = executor_now(task->executor) < task->next_handover_ms;
+    database_act(task_driver(task, service), &target.database, aim, eid,
+                 task_send_until_ms(from_ms, &target), on_sent, task);
 }
 
 void task_act(struct task *task, uint32_t service) {
@@ -128,7 +130,8 @@ void task_act(struct task *task, uint32_t service) {
     TEST_POINT("after-send");
 }
 
-static void on_verified(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_verified(void *context, const struct error *error,
+                        const struct database_seen *seen) {
     struct task *task = context;
     uint32_t service;
     if (!task_locate(task, &service) || task_step(task, service)->phase != STEP_WAITING) {
@@ -153,14 +156,14 @@ void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
     if (!target_of_step(state, service, write, &target)) {
         return;
     }
-    if (!spec_writes_config(&target.set)) {
+    if (!spec_writes_config(&target.database.set)) {
         /* No step is left that would bring the primary back, so the switch takes any primary. */
-        target.set.steer = MONGO_STEER_NONE;
+        target.database.set.steer = MONGO_STEER_NONE;
     }
     step_eid(state, service, write, eid);
     task_begin(task);
-    driver_look(task->executor->options.drivers[KIND_MONGO], &target, DRIVER_WRITTEN, eid,
-                on_verified, task);
+    database_look(task->executor->options.drivers[KIND_MONGO], &target.database, DATABASE_WRITTEN,
+                  eid, on_verified, task);
 }
 
 /* Whatever was answered: whoever can't be reached is frozen for two minutes at the most. */
@@ -186,18 +189,18 @@ void task_end_preferred(struct task *task, uint32_t service) {
             return;
         }
     }
-    act_towards(task, service, DRIVER_UNFROZEN, executor_now(task->executor), on_unfrozen);
+    act_towards(task, service, DATABASE_UNFROZEN, executor_now(task->executor), on_unfrozen);
 }
 
 bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading) {
     enum step_kind kind = task_step(task, service)->kind;
     uint64_t now_ms = executor_now(task->executor);
-    const char *why = reading->against_passes ? reading->against : NULL;
+    const char *why = reading->obstacle_is_temporary ? reading->obstacle : NULL;
     if (!step_is_of_set(executor_state(task->executor), service, task->step) ||
         step_is(kind, CLASS_BURN)) {
         return false;
     }
-    if (kind == STEP_ADOPT && !reading->has_primary) {
+    if (kind == STEP_ADOPT && !reading->database.has_primary) {
         why = "the replica set has no primary";
     }
     if (why == NULL) {

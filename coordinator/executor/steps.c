@@ -273,7 +273,7 @@ static bool state_is_as_before(const struct state *state, const struct step *ste
  * front of a burn, another leader burnt), nothing is known of the change that put it there. */
 static bool change_wrote(const struct task *task, uint32_t service, const char *fence) {
     const struct state *state = executor_state(task->executor);
-    if (step_target_kind(state, service, task->step) != KIND_ROUTE53) {
+    if (!target_kinds[step_target_kind(state, service, task->step)].needs_sync) {
         return true; /* it was read on a majority, or in S3: a read is proof there */
     }
     char eid[EID_SIZE];
@@ -350,7 +350,7 @@ static void on_read_to_resolve(void *context, const struct error *error,
         .fence = task->fence_read,
         .state_as_before = state_is_as_before(state, step, &reading->state),
         .late = is_late(task, service),
-        .against = reading->against[0] == '\0' ? NULL : reading->against,
+        .obstacle = reading->obstacle[0] == '\0' ? NULL : reading->obstacle,
     };
     if (step_is_ended(step->phase)) {
         task_end(task, 0);

@@ -1,3 +1,4 @@
+/* Fills in what a driver is told about a target, from committed state. */
 #include "target.h"
 
 #include <string.h>
@@ -8,66 +9,72 @@
 #include "core/policy.h"
 #include "driver/latch.h"
 #include "driver/mongo.h"
-#include "driver/route53_zone.h"
+#include "driver/zone_records.h"
 
-static void fill_zone(const struct spec_zone *zone, struct driver_target *ret) {
-    (void)TEXT_COPY(ret->zone, zone->id);
-    (void)TEXT_COPY(ret->role_arn, zone->role);
-    (void)TEXT_COPY(ret->external_id, zone->external_id);
-    (void)TEXT_COPY(ret->fence_name, zone->fence_name);
+static void begin_target(enum target_family family, struct driver_target *ret) {
+    memset(ret, 0, sizeof *ret);
+    ret->family = family;
+}
+
+/* The fence alone, in a zone as the spec or a debt names it. */
+static void fill_zone(const struct state *state, uint32_t service, const struct spec_zone *zone,
+                      struct driver_target *ret) {
+    begin_target(FAMILY_ZONE, ret);
+    (void)TEXT_COPY(ret->zone.service, state->services[service].name);
+    ret->zone.spec = *zone;
 }
 
 void target_of_zone(const struct state *state, uint32_t service, uint32_t zone,
                     struct driver_target *ret) {
-    memset(ret, 0, sizeof *ret);
-    (void)TEXT_COPY(ret->service, state->services[service].name);
-    fill_zone(&state->spec.services[service].zones[zone], ret);
-    route53_zone_name_records(state, service, zone, ret);
+    fill_zone(state, service, &state->spec.services[service].zones[zone], ret);
+    zone_name_records(state, service, zone, &ret->zone);
 }
 
 void target_of_set(const struct state *state, uint32_t service, uint32_t to,
                    struct driver_target *ret) {
-    memset(ret, 0, sizeof *ret);
-    (void)TEXT_COPY(ret->service, state->services[service].name);
-    (void)TEXT_COPY(ret->fence_name, "in the replica set's tags");
-    ret->set = state->spec.services[service].mongo;
-    ret->region_count = state->spec.region_count;
-    ret->to = to;
-    ret->forced_version = state->services[service].forced_version;
-    ret->forced_epoch = spec_writes_config(&ret->set) ? state->services[service].forced_epoch : 0;
-    ret->roster = state->services[service].roster;
-    for (uint32_t r = 0; r < ret->region_count; r++) {
-        (void)TEXT_COPY(ret->regions[r], state->spec.regions[r].name);
+    struct database_target *database = &ret->database;
+    begin_target(FAMILY_DATABASE, ret);
+    (void)TEXT_COPY(database->service, state->services[service].name);
+    database->set = state->spec.services[service].mongo;
+    database->region_count = state->spec.region_count;
+    database->to = to;
+    database->forced_version = state->services[service].forced_version;
+    database->forced_epoch =
+        spec_writes_config(&database->set) ? state->services[service].forced_epoch : 0;
+    database->roster = state->services[service].roster;
+    for (uint32_t r = 0; r < database->region_count; r++) {
+        (void)TEXT_COPY(database->regions[r], state->spec.regions[r].name);
     }
 }
 
-static void fill_latch(const struct state *state, uint32_t service, struct driver_target *ret) {
+static void fill_latch(const struct state *state, uint32_t service, const struct spec_zone *bucket,
+                       struct driver_target *ret) {
     const struct spec *spec = &state->spec;
-    (void)TEXT_COPY(ret->home, spec->regions[spec->services[service].home].name);
+    begin_target(FAMILY_LATCH, ret);
+    (void)TEXT_COPY(ret->latch.service, state->services[service].name);
+    (void)TEXT_COPY(ret->latch.home, spec->regions[spec->services[service].home].name);
+    ret->latch.bucket = *bucket;
 }
 
 void target_of_latch(const struct state *state, uint32_t service, uint32_t region,
                      struct driver_target *ret) {
     const struct spec_latch *latch = &state->spec.services[service].latch;
-    memset(ret, 0, sizeof *ret);
-    (void)TEXT_COPY(ret->service, state->services[service].name);
-    fill_zone(&latch->bucket, ret);
-    fill_latch(state, service, ret);
-    ret->evicts = region == latch->region;
+    fill_latch(state, service, &latch->bucket, ret);
+    ret->latch.evicts = region == latch->region;
 }
 
 void target_of_capacity(const struct state *state, uint32_t service, uint32_t capacity,
                         uint32_t region, uint32_t number, struct driver_target *ret) {
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
-    memset(ret, 0, sizeof *ret);
-    (void)TEXT_COPY(ret->service, state->services[service].name);
-    memcpy(ret->settings, spec->settings, sizeof ret->settings);
-    memcpy(ret->region, state->spec.regions[region].name, sizeof ret->region);
-    ret->number = number;
+    begin_target(FAMILY_CAPACITY, ret);
+    (void)TEXT_COPY(ret->capacity.service, state->services[service].name);
+    memcpy(ret->capacity.settings, spec->settings, sizeof ret->capacity.settings);
+    memcpy(ret->capacity.region, state->spec.regions[region].name, sizeof ret->capacity.region);
+    ret->capacity.number = number;
 }
 
 /* Members by bits of their places in what the decision rests on. */
-static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct driver_target *ret) {
+static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         if ((bits >> i & 1) != 0) {
             (void)TEXT_COPY(ret->hosts[ret->host_count], view->facts.members[i].host);
@@ -78,7 +85,7 @@ static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct driv
 
 /* Also members without a vote by the facts: a forced config would give a newly added one its vote.
  */
-static void fill_voteless(const struct mongo_view *view, struct driver_target *ret) {
+static void fill_voteless(const struct mongo_view *view, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
         if ((view->dead >> i & 1) == 0 &&
@@ -90,7 +97,7 @@ static void fill_voteless(const struct mongo_view *view, struct driver_target *r
 }
 
 /* Of one that the set's config doesn't name, as far as the decision knew. */
-static void fill_left_out(const struct service *service, struct driver_target *ret) {
+static void fill_left_out(const struct service *service, struct database_target *ret) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {
         if (text_equal(facts->members[i].host, ret->hosts[0])) {
@@ -105,7 +112,7 @@ static void fill_left_out(const struct service *service, struct driver_target *r
 }
 
 static void fill_change(const struct state *state, uint32_t service, const struct step *step,
-                        struct driver_target *ret) {
+                        struct database_target *ret) {
     const struct execution *execution = &state->services[service].execution;
     const struct mongo_view *view = &execution->mongo;
     struct mongo_verdict verdict;
@@ -140,7 +147,7 @@ bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
     const struct execution *execution = &state->services[service].execution;
     if (step_is_of_set(state, service, step)) {
         target_of_set(state, service, execution->to, ret);
-        fill_change(state, service, &execution->steps[step], ret);
+        fill_change(state, service, &execution->steps[step], &ret->database);
         return state->spec.services[service].mongo.used;
     }
     const struct step *at = &execution->steps[step];
@@ -155,16 +162,13 @@ bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
     }
     if (at->zone == PLACE_OF_LATCH) {
         target_of_latch(state, service, execution->to, ret);
-        return true;
-    }
-    if (!step_is(at->kind, CLASS_BURN) && at->kind != STEP_UNMARK) {
+    } else if (!step_is(at->kind, CLASS_BURN) && at->kind != STEP_UNMARK) {
         target_of_zone(state, service, at->zone, ret);
-        return true;
+    } else if (step_target_kind(state, service, step) == KIND_LATCH) {
+        fill_latch(state, service, zone, ret);
+    } else {
+        fill_zone(state, service, zone, ret);
     }
-    memset(ret, 0, sizeof *ret); /* the fence alone; of a debt, as it was named then */
-    (void)TEXT_COPY(ret->service, state->services[service].name);
-    fill_zone(zone, ret);
-    fill_latch(state, service, ret); /* it may be one of a latch */
     return true;
 }
 
@@ -173,11 +177,17 @@ enum error_code target_desired(const struct state *state, uint32_t service, uint
                                const struct driver_reading *reading, struct driver_blob *ret,
                                char *diff, size_t diff_size, struct error *error) {
     if (zone == PLACE_OF_LATCH) {
-        latch_desired(target, &reading->state, ret, diff, diff_size);
+        latch_desired(&target->latch, &reading->state, ret, diff, diff_size);
         return ERROR_OK;
     }
-    return zone == PLACE_OF_SET
-               ? mongo_driver_desired(target, &reading->state, ret, diff, diff_size, error)
-               : route53_zone_desired(state, service, zone, region, target, reading, ret, diff,
-                                      diff_size, error);
+    return zone == PLACE_OF_SET ? mongo_driver_desired(&target->database, &reading->state, ret,
+                                                       diff, diff_size, error)
+                                : zone_desired(state, service, zone, region, &target->zone, reading,
+                                               ret, diff, diff_size, error);
+}
+
+const char *target_fence_name(const struct driver_target *target) {
+    return target->family == FAMILY_ZONE    ? target->zone.spec.fence_name
+           : target->family == FAMILY_LATCH ? target->latch.bucket.fence_name
+                                            : "in the replica set's tags";
 }

@@ -41,4 +41,7 @@ enum error_code target_desired(const struct state *state, uint32_t service, uint
                                const struct driver_reading *reading, struct driver_blob *ret,
                                char *diff, size_t diff_size, struct error *error);
 
+/* Where the fence of a target is kept, for messages. */
+const char *target_fence_name(const struct driver_target *target);
+
 #endif

@@ -130,7 +130,9 @@ void task_on_proposed(void *context, enum error_code error, enum core_error answ
 }
 
 uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target) {
-    uint64_t look_ms = target->set.used ? SET_LOOK_TIMEOUTS * (uint64_t)target->set.timeout_ms : 0;
+    uint64_t look_ms = target->family == FAMILY_DATABASE
+                           ? SET_LOOK_TIMEOUTS * (uint64_t)target->database.set.timeout_ms
+                           : 0;
     return from_ms + SEND_DEADLINE_MS + look_ms;
 }
 

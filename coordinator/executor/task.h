@@ -3,7 +3,7 @@
 #define EXECUTOR_TASK_H
 
 #include "core/pending.h"
-#include "driver/driver.h"
+#include "driver/capacity.h"
 #include "executor/options.h"
 
 /* Every step of the longest plans of all services at once: a step that can't end, since its control

@@ -44,24 +44,14 @@ enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
     return code; /* that of replica sets comes with those who watch them: watching.c */
 }
 
-static void prepare_zone(const struct noctuad *node, enum target_kind kind,
-                         const struct spec_service *service, const struct spec_zone *zone) {
-    struct driver_target target;
-    memset(&target, 0, sizeof target);
-    (void)TEXT_COPY(target.service, service->name);
-    (void)TEXT_COPY(target.zone, zone->id);
-    (void)TEXT_COPY(target.role_arn, zone->role);
-    (void)TEXT_COPY(target.external_id, zone->external_id);
-    (void)TEXT_COPY(target.fence_name, zone->fence_name);
-    driver_prepare(node->drivers[kind], &target);
-}
-
 static void prepare_zones(struct noctuad *node, const struct spec_service *service) {
     for (uint32_t z = 0; z < service->zone_count; z++) {
-        prepare_zone(node, KIND_ROUTE53, service, &service->zones[z]);
+        const struct driver_target target = {FAMILY_ZONE, .zone.spec = service->zones[z]};
+        driver_prepare(node->drivers[spec_zone_kind(&service->zones[z])], &target);
     }
     if (spec_has_latch(service)) {
-        prepare_zone(node, KIND_LATCH, service, &service->latch.bucket);
+        const struct driver_target target = {FAMILY_LATCH, .latch.bucket = service->latch.bucket};
+        driver_prepare(node->drivers[KIND_LATCH], &target);
     }
 }
 
@@ -69,10 +59,9 @@ static void prepare_capacity(struct noctuad *node, const struct spec *spec, uint
     const struct spec_service *service = &spec->services[s];
     for (uint32_t c = 0; c < service->capacity_count; c++) {
         for (uint32_t r = 0; r < spec->region_count; r++) {
-            struct driver_target target;
-            memset(&target, 0, sizeof target);
-            (void)TEXT_COPY(target.settings, service->capacity[c].settings);
-            (void)TEXT_COPY(target.region, spec->regions[r].name);
+            struct driver_target target = {.family = FAMILY_CAPACITY};
+            (void)TEXT_COPY(target.capacity.settings, service->capacity[c].settings);
+            (void)TEXT_COPY(target.capacity.region, spec->regions[r].name);
             if (spec_may_serve(spec, s, r)) {
                 driver_prepare(node->drivers[service->capacity[c].kind], &target);
             }

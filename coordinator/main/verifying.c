@@ -1,5 +1,7 @@
 #include "verifying.h"
 
+#include <string.h>
+
 #include "executor/dns_watch.h"
 
 static const struct state *current_state(void *context) {
@@ -8,14 +10,15 @@ static const struct state *current_state(void *context) {
 }
 
 bool node_watch_dns(struct noctuad *node) {
-    node->dns_watch = dns_watch_create(&(struct dns_watch_options){
+    struct dns_watch_options options = {
         .loop = node->loop,
         .clock = node->clock,
-        .route53 = node->drivers[KIND_ROUTE53],
         .state = current_state,
         .context = node,
         .every_ms = node->config.inspect.every_ms,
-    });
+    };
+    memcpy(options.drivers, node->drivers, sizeof options.drivers);
+    node->dns_watch = dns_watch_create(&options);
     return node->dns_watch != NULL;
 }
 

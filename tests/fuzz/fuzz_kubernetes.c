@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "fuzz.h"
-#include "quota.h"
+#include "want.h"
 #include "settings.h"
 #include "want.h"
 
@@ -31,19 +31,19 @@ static void apply(json_t *json, const struct buffer *patch, uint32_t number) {
     json_decref(operations);
 }
 
-static void run_reading(const uint8_t *data, size_t size, enum driver_aim aim, uint32_t number) {
+static void run_reading(const uint8_t *data, size_t size, enum capacity_aim aim, uint32_t number) {
     json_t *both = json_loadb((const char *)data, size, 0, NULL);
     json_t *object = json_array_get(both, 0);
     const json_t *scaler = kubernetes_find_autoscaler(json_array_get(both, 1), object);
     const struct kubernetes_reading reading = {object, scaler};
     const struct kubernetes_want want = {aim, number, "s/1.8/scale", RUN_OUTAGE_REFUSE};
-    struct driver_seen seen;
+    struct capacity_seen seen;
     struct error error;
     if (kubernetes_see(&reading, &want, &seen, &error) != ERROR_OK) {
         json_decref(both);
         return;
     }
-    assert(text_is_line(seen.words) && text_is_line(seen.copies.against));
+    assert(text_is_line(seen.words) && text_is_line(seen.copies.obstacle));
     (void)kubernetes_objection(&reading, &want);
     kubernetes_foresee(&reading, seen.warning, sizeof seen.warning);
     kubernetes_check_quotas(json_array_get(both, 2), object, number, &seen);
@@ -53,13 +53,13 @@ static void run_reading(const uint8_t *data, size_t size, enum driver_aim aim, u
         struct buffer patch;
         buffer_init(&patch, 0);
         kubernetes_write_patch(&reading, &want, part, &patch);
-        if (patch.size_bytes > 0 && aim != DRIVER_RESTARTED) {
+        if (patch.size_bytes > 0 && aim != CAPACITY_RESTARTED) {
             is_done = is_done && strstr(patch.data, SPEC_PATH) == NULL; /* else marks alone */
             apply(part == KUBERNETES_OBJECT ? object : (json_t *)(uintptr_t)scaler, &patch, number);
         }
         buffer_finish(&patch);
     }
-    if (aim != DRIVER_RESTARTED) {
+    if (aim != CAPACITY_RESTARTED) {
         assert(seen.holds == is_done);
         assert(kubernetes_see(&reading, &want, &seen, &error) == ERROR_OK && seen.holds);
     }
@@ -83,7 +83,7 @@ static void run_settings(const uint8_t *data, size_t size) {
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    static const enum driver_aim aims[] = {DRIVER_RAISED, DRIVER_LOWERED, DRIVER_RESTARTED};
+    static const enum capacity_aim aims[] = {CAPACITY_RAISED, CAPACITY_LOWERED, CAPACITY_RESTARTED};
     uint8_t mode = fuzz_take(&data, &size);
     if (mode % 4 == 3) {
         run_settings(data, size);

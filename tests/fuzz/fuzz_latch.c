@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "checks.h"
+#include "latch_private.h"
 #include "fuzz.h"
 #include "object.h"
 

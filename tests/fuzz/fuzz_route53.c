@@ -6,73 +6,73 @@
 
 #include "base/text.h"
 #include "fuzz.h"
-#include "route53_reader.h"
+#include "reader.h"
 
 #define ROUNDS_MAX 16 /* of asking; a page that is not there is answered with the last one */
 
-static void check_record(const struct route53_record *record) {
+static void check_record(const struct zone_record *record) {
     struct buffer once, twice;
     struct xml_document document;
-    struct route53_record again;
+    struct zone_record again;
     struct error error;
     buffer_init(&once, 0);
     buffer_init(&twice, 0);
-    assert(route53_record_write(record, &once));
+    assert(zone_record_write(record, &once));
     assert(xml_parse(once.data, once.size_bytes, &document, &error) == ERROR_OK);
-    assert(route53_record_read(&document, xml_root(&document), &again, &error) == ERROR_OK);
-    assert(route53_record_write(&again, &twice));
+    assert(zone_record_read(&document, xml_root(&document), &again, &error) == ERROR_OK);
+    assert(zone_record_write(&again, &twice));
     assert(text_equal(once.data, twice.data));
     buffer_clear(&once);
-    route53_record_describe(record, &once);
-    route53_record_finish(&again);
+    zone_record_describe(record, &once);
+    zone_record_finish(&again);
     xml_finish(&document);
     buffer_finish(&once);
     buffer_finish(&twice);
 }
 
 /* Takes the records over. */
-static void check_list(struct route53_records *records) {
+static void check_list(struct zone_records *records) {
     static struct driver_blob once, twice;
-    struct route53_records *again = NULL;
+    struct zone_records *again = NULL;
     struct error error;
-    if (records->count > 0 && route53_records_to_blob(records, &once, &error) == ERROR_OK &&
-        route53_records_from_blob(&once, &again, &error) == ERROR_OK) {
+    if (records->count > 0 && zone_records_to_blob(records, &once, &error) == ERROR_OK &&
+        zone_records_from_blob(&once, &again, &error) == ERROR_OK) {
         assert(again->count == records->count);
-        assert(route53_records_to_blob(again, &twice, &error) == ERROR_OK);
+        assert(zone_records_to_blob(again, &twice, &error) == ERROR_OK);
         assert(once.size_bytes == twice.size_bytes);
         assert(memcmp(once.bytes, twice.bytes, once.size_bytes) == 0);
-        route53_records_destroy(again);
+        zone_records_destroy(again);
     }
-    route53_records_destroy(records);
+    zone_records_destroy(records);
 }
 
 /* Whatever stands in a fence's place can be told and taken away again. */
-static void check_fence(struct route53_records *records) {
-    struct route53_records *again = NULL;
+static void check_fence(struct zone_records *records) {
+    struct zone_records *again = NULL;
     struct error error;
     char fence[2][DRIVER_FENCE_MAX];
     char form[2][DRIVER_FENCE_FORM_MAX];
-    if (records->count == 0 || route53_fence_read(records, fence[0], form[0], &error) != ERROR_OK) {
+    if (records->count == 0 || zone_fence_read(records, fence[0], form[0], &error) != ERROR_OK) {
         return;
     }
     assert(driver_fence_is_valid(fence[0]));
-    enum error_code code = route53_fence_sets(form[0], &again, &error);
+    enum error_code code = zone_fence_sets(form[0], &again, &error);
     assert(code == ERROR_OK);
-    code = route53_fence_read(again, fence[1], form[1], &error);
+    code = zone_fence_read(again, fence[1], form[1], &error);
     assert(code == ERROR_OK && text_equal(fence[0], fence[1]) && text_equal(form[0], form[1]));
-    route53_records_destroy(again);
+    zone_records_destroy(again);
 }
 
 static void check_sets(const struct route53_page *page) {
-    struct route53_records *records = route53_records_create();
+    struct zone_records *records = zone_records_create();
     struct error error;
     assert(records != NULL);
     const struct xml_node *set = xml_first_child(&page->document, page->sets);
     for (; set != NULL && records->count < DRIVER_RECORD_MAX;
          set = xml_next(&page->document, set)) {
-        struct route53_record *record = &records->items[records->count];
+        struct zone_record *record = &records->items[records->count];
         fuzz_taint(record, sizeof *record);
-        if (route53_record_read(&page->document, set, record, &error) != ERROR_OK) {
+        if (zone_record_read(&page->document, set, record, &error) != ERROR_OK) {
             assert(fuzz_is_tainted(record, sizeof *record));
             continue;
         }
@@ -83,12 +83,12 @@ static void check_sets(const struct route53_page *page) {
     check_list(records);
 }
 
-static void make_target(struct driver_target *target) {
+static void make_target(struct zone_target *target) {
     static const char *const keys[][3] = {{"nocturnal.com", "A", ""},
                                           {"*.nocturnal.com", "CNAME", ""},
                                           {"w.nocturnal.com", "A", "a"}};
-    *target = (struct driver_target){
-        .service = "web", .zone = "Z1", .fence_name = "_noctua-web.nocturnal.com"};
+    *target = (struct zone_target){
+        .service = "web", .spec.id = "Z1", .spec.fence_name = "_noctua-web.nocturnal.com"};
     for (size_t i = 0; i < ARRAY_LENGTH(keys); i++) {
         struct driver_record_key *key = &target->records[target->record_count++];
         (void)TEXT_COPY(key->name, keys[i][0]);
@@ -111,7 +111,7 @@ static enum error_code next_page(const uint8_t **data, size_t *size, struct rout
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    static struct driver_target target;
+    static struct zone_target target;
     static struct driver_reading reading;
     struct route53_reader *reader = NULL;
     struct error error;

@@ -17,7 +17,7 @@ static void apply(const struct scaler_numbers *numbers, struct scaler_reading *r
 }
 
 static void change(const struct scaler_kind *kind, struct scaler_reading reading,
-                   enum driver_aim aim, uint32_t number) {
+                   enum capacity_aim aim, uint32_t number) {
     static const struct aws_place place = {.cluster = "main", .name = "web"};
     const struct scaler_reading before = reading;
     struct scaler_numbers numbers;
@@ -31,7 +31,7 @@ static void change(const struct scaler_kind *kind, struct scaler_reading reading
     buffer_finish(&request.body);
     apply(&numbers, &reading);
     assert(!scaler_find_change(&reading, aim, number, &numbers));
-    if (aim == DRIVER_RAISED) {
+    if (aim == CAPACITY_RAISED) {
         assert(reading.desired >= before.desired && reading.ceiling >= before.ceiling);
         assert(reading.floor >= before.floor && reading.desired >= number);
         assert(before.floor == NONE_INDEX || reading.ceiling >= reading.desired);
@@ -51,12 +51,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         if (kind->hear(question, (const char *)data, length, &reading, &error) != ERROR_OK) {
             return 0;
         }
-        assert(text_is_line(reading.against) && text_is_line(reading.blocked));
+        assert(text_is_line(reading.obstacle) && text_is_line(reading.blocked));
         length += end != NULL;
         data += length;
         size -= length;
     }
-    change(kind, reading, DRIVER_RAISED, mode / 2);
-    change(kind, reading, DRIVER_LOWERED, mode / 2);
+    change(kind, reading, CAPACITY_RAISED, mode / 2);
+    change(kind, reading, CAPACITY_LOWERED, mode / 2);
     return 0;
 }

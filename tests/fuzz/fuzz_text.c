@@ -15,7 +15,7 @@
 #include "yaml/secret.h"
 #include "fuzz.h"
 #include "net/tls.h"
-#include "route53_record.h"
+#include "record.h"
 #include "spec/reader.h"
 #include "value/table.h"
 
@@ -115,14 +115,14 @@ static void run_certificate_name(const char *text) {
 }
 
 static void run_dns_name(const char *text) {
-    char once[ROUTE53_NAME_SIZE], twice[ROUTE53_NAME_SIZE];
+    char once[ZONE_NAME_SIZE], twice[ZONE_NAME_SIZE];
     struct error error;
     fuzz_taint(once, sizeof once);
-    if (route53_name_canonicalize(text, once, &error) != ERROR_OK) {
+    if (zone_name_canonicalize(text, once, &error) != ERROR_OK) {
         assert(fuzz_is_tainted(once, sizeof once));
         return;
     }
-    assert(route53_name_canonicalize(once, twice, &error) == ERROR_OK);
+    assert(zone_name_canonicalize(once, twice, &error) == ERROR_OK);
     assert(text_equal(once, twice));
 }
 

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "yaml/spec.h"
 #include "fuzz.h"
-#include "route53_reader.h"
+#include "reader.h"
 #include "executor/target.h"
 
 /* The record's content before the move. */
@@ -48,9 +48,9 @@ static const struct spec_record *find_record(const struct spec_service *service,
 
 static void append_set(const struct spec_record *record, const struct driver_record_key *key,
                        bool primary, struct buffer *out) {
-    char name[ROUTE53_NAME_SIZE];
+    char name[ZONE_NAME_SIZE];
     struct error error;
-    assert(route53_name_canonicalize(key->name, name, &error) == ERROR_OK);
+    assert(zone_name_canonicalize(key->name, name, &error) == ERROR_OK);
     buffer_append_text(out, "<ResourceRecordSet>");
     xml_append_element(out, "Name", name);
     xml_append_element(out, "Type", key->type);
@@ -70,7 +70,7 @@ static void append_set(const struct spec_record *record, const struct driver_rec
 }
 
 static void make_state(const struct spec_service *service, uint32_t zone,
-                       const struct driver_target *target, struct driver_blob *ret) {
+                       const struct zone_target *target, struct driver_blob *ret) {
     struct buffer text;
     struct xml_document document;
     struct error error;
@@ -83,16 +83,16 @@ static void make_state(const struct spec_service *service, uint32_t zone,
         append_set(find_record(service, zone, key), key, primary, &text);
     }
     buffer_append_text(&text, "</s>");
-    struct route53_records *records = route53_records_create();
+    struct zone_records *records = zone_records_create();
     assert(records != NULL);
     assert(xml_parse(text.data, text.size_bytes, &document, &error) == ERROR_OK);
     const struct xml_node *node = xml_first_child(&document, xml_root(&document));
     for (; node != NULL; node = xml_next(&document, node)) {
-        assert(route53_record_read(&document, node, &records->items[records->count++], &error) ==
+        assert(zone_record_read(&document, node, &records->items[records->count++], &error) ==
                ERROR_OK);
     }
-    assert(route53_records_to_blob(records, ret, &error) == ERROR_OK);
-    route53_records_destroy(records);
+    assert(zone_records_to_blob(records, ret, &error) == ERROR_OK);
+    zone_records_destroy(records);
     xml_finish(&document);
     buffer_finish(&text);
 }
@@ -103,7 +103,7 @@ static void fail(const char *what, const struct error *error) {
 }
 
 static void check_move(const struct state *state, uint32_t s, uint32_t zone, uint32_t region) {
-    static struct driver_target target;
+    static struct zone_target target;
     static struct driver_reading reading;
     static struct driver_blob after;
     struct route53_reader *reader = NULL;

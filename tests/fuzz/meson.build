@@ -13,6 +13,7 @@ fuzz_private = include_directories(
   '../../coordinator/driver/latch',
   '../../coordinator/driver/mongo',
   '../../coordinator/driver/route53',
+  '../../coordinator/driver/zone',
   '../../coordinator/net',
   '../../coordinator/probe',
   '../../coordinator/replica',

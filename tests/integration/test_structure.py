@@ -93,14 +93,40 @@ def test_messages_take_their_commands_from_the_table():
             assert path.name in itself or not named, f"{path.name}: {text}"
 
 
+def product_code():
+    """The product's sources without their comments, by path from the root."""
+    return {path.relative_to(noctua.ROOT): re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+            for part in ("coordinator", "client", "proto") for path in (noctua.ROOT / part).rglob("*")
+            if path.suffix in (".c", ".h", ".def", ".proto", ".build")}
+
+
+def test_a_kind_of_zone_stays_in_its_folder():
+    """Outside the drivers, only the files that the manual lists name it. So the executor doesn't, and
+    neither does the code that all zones share. aws/ is left out: it knows the address of each AWS service."""
+    table = Path("coordinator/core/include/core/target_kinds.def")
+    kinds = re.findall(r"^X\(\d+, \w+, (\w+),.*, ZONE,", (noctua.ROOT / table).read_text(), re.M)
+    manual = (noctua.ROOT / "docs/internals/architecture.md").read_text()
+    section = manual.split("## Adding a kind of target")[1].split("\n## ")[0]
+    listed = [Path(name if name.startswith("proto/") else f"coordinator/{name}")
+              for name in re.findall(r"^\| `(\S+)` \|", section, re.M)]
+    assert kinds
+    assert 0 < len(listed) <= 5
+    assert all((noctua.ROOT / path).exists() for path in listed)
+    for kind in kinds:
+        name = re.compile(rf"\bKIND_{kind}\b|\b{kind}_\w|struct {kind}\b|\b{kind}(/\w+)?\.h\b", re.I)
+        naming = [path for path, text in product_code().items() if name.search(text)]
+        assert any(path.parent.name == kind for path in naming)
+        for path in naming:
+            of_a_driver = path.parts[1] == "driver" and not any(part.startswith("zone") for part in path.parts)
+            assert of_a_driver or path.parts[1] == "aws" or path in listed, f"{path} names {kind}"
+
+
 def test_a_kind_of_capacity_stays_in_its_folder():
     """Outside its folder, the code of at most four files names it (docs/internals/architecture.md)."""
     table = (noctua.ROOT / "coordinator/core/include/core/target_kinds.def").read_text()
     kinds = re.findall(r"^X\(\d+, \w+, (\w+),", re.sub(r"#ifndef.*?#endif", "", table, flags=re.S), re.M)
     assert len(kinds) >= 3
-    code = {path: re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
-            for part in ("coordinator", "client", "proto") for path in (noctua.ROOT / part).rglob("*")
-            if path.suffix in (".c", ".h", ".def", ".proto", ".build")}
+    code = product_code()
     for kind in kinds:
         name = re.compile(rf"""\bKIND_{kind.upper()}\b|\b{kind}_\w|\w_{kind}\b|["']{kind}["']|\b{kind}/\w+\.[ch]\b""")
         outside = [str(path) for path, text in code.items() if path.parent.name != kind and name.search(text)]

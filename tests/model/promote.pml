@@ -1,4 +1,4 @@
-/* Promotion in a replica set that takes writes: coordinator/driver/mongo/mongo_elect.c.
+/* Promotion in a replica set that takes writes: coordinator/driver/mongo/elect.c.
  *
  * Three members, each in a region of its own, and all of them can be elected. Member 0 is primary at first. The
  * application never stops writing, so every secondary lacks a write while a primary takes writes.

@@ -32,7 +32,7 @@
  * elects another. */
 #define SET_SLACK_MS 60000
 /* Members that the last move has frozen, and whose config that move's `prefer` hasn't changed
- * since: somebody has released it (driver/mongo/mongo_promote.c). */
+ * since: somebody has released it (driver/mongo/promote.c). */
 #define FROZEN_SLACK_MS 120000
 #define ARMED_US (180 * SIM_SECOND) /* a switchover that waits for copies comes first */
 #define END_SLACK_MS                                                                               \

@@ -122,7 +122,7 @@ sim = executable(
       '../../coordinator',
       '../../coordinator/endpoints',
       '../../coordinator/driver/kubernetes',
-      '../../coordinator/driver/route53',
+      '../../coordinator/driver/zone',
       '../../coordinator/replica',
     ),
   ],

@@ -23,7 +23,7 @@ static void write_form(struct scaler_request *request, const char *action,
     (void)aws_append_query(&request->body, parameters, count);
 }
 
-static void ask(const struct aws_place *place, enum driver_aim aim,
+static void ask(const struct aws_place *place, enum capacity_aim aim,
                 const struct scaler_reading *reading, unsigned question,
                 struct scaler_request *request) {
     struct aws_parameter parameters[] = {
@@ -31,12 +31,13 @@ static void ask(const struct aws_place *place, enum driver_aim aim,
     if (question == GROUP) {
         parameters[2].name = "AutoScalingGroupNames.member.1";
         write_form(request, "DescribeAutoScalingGroups", parameters, 3);
-    } else if (question == ACTIVITY && aim == DRIVER_RAISED && reading->ready < reading->desired) {
+    } else if (question == ACTIVITY && aim == CAPACITY_RAISED &&
+               reading->ready < reading->desired) {
         parameters[3].value = ACTIVITIES_READ;
         write_form(request, "DescribeScalingActivities", parameters, 4);
-    } else if (question == REFRESH && aim == DRIVER_RESTARTED) {
+    } else if (question == REFRESH && aim == CAPACITY_RESTARTED) {
         write_form(request, "DescribeInstanceRefreshes", parameters, 4);
-    } else if (question == POLICY && aim == DRIVER_LOWERED) {
+    } else if (question == POLICY && aim == CAPACITY_LOWERED) {
         write_form(request, "DescribePolicies", parameters, 4);
     }
 }
@@ -115,9 +116,9 @@ static void hear_of_activities(const struct xml_document *xml, const struct xml_
         }
         if (!text_equal(status, "Failed") && !text_equal(status, "Cancelled")) {
             reading->is_starting = reading->is_starting || !text_equal(status, "Successful");
-        } else if (reading->against[0] == '\0' &&
+        } else if (reading->obstacle[0] == '\0' &&
                    aws_parse_time(text_in(xml, one, "StartTime"), &reading->against_ms)) {
-            driver_copy_words(reading->against, sizeof reading->against,
+            driver_copy_words(reading->obstacle, sizeof reading->obstacle,
                               text_in(xml, one, "StatusMessage"));
         }
     }
@@ -130,7 +131,7 @@ static void hear_of_refresh(const struct xml_document *xml, const struct xml_nod
     reading->is_restarted = text_equal(status, "Successful");
     reading->is_undone = text_equal(status, "Failed") || text_starts_with(status, "Cancel") ||
                          text_starts_with(status, "Rollback");
-    driver_copy_words(reading->against, sizeof reading->against,
+    driver_copy_words(reading->obstacle, sizeof reading->obstacle,
                       text_in(xml, refresh, "StatusReason"));
 }
 

@@ -1,5 +1,6 @@
 /* Raises an Auto Scaling group with the AWS CLI. */
-#include "by_hand.h"
+#include "driver/by_hand.h"
+#include "place.h"
 
 /* The group raises its desired capacity to its new minimum. */
 static const char raise_lines[] =

@@ -1,4 +1,5 @@
-#include "by_hand.h"
+/* What the scripts of ECS and Auto Scaling share. */
+#include "driver/by_hand.h"
 
 #include <inttypes.h>
 

@@ -19,4 +19,11 @@ struct aws_place {
 enum error_code aws_settings_read(const char *settings, const char *region, struct aws_place *ret,
                                   struct error *error);
 
+struct by_hand;
+
+/* For `plan --shell`: sets $copies, $region, $name and, of an ECS service, $cluster; assumes the
+ * role; then `lines`. */
+enum error_code aws_by_hand(const struct by_hand *move, uint32_t place, const char *lines,
+                            struct error *error);
+
 #endif

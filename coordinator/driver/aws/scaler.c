@@ -32,7 +32,7 @@ struct operation {
     struct scaler scaler; /* a copy, because the driver is freed as soon as it begins to close */
     struct aws_place place;
     struct error early; /* why the operation can't begin; its first call ends with this error */
-    enum driver_aim aim;
+    enum capacity_aim aim;
     uint32_t number;
     unsigned question; /* that is asked; question_count: the change */
     struct scaler_reading reading;
@@ -42,7 +42,7 @@ struct operation {
     uint64_t begun_ms, deadline_ms; /* CLOCK_BOOTTIME */
     uint64_t asked_ms_ago;          /* when it began */
     uint64_t now_ms, asked_ms;      /* by AWS's clock, at the last answer */
-    driver_look_cb on_look;         /* or */
+    capacity_look_cb on_look;       /* or */
     driver_send_cb on_sent;
     void *context;
 };
@@ -53,11 +53,11 @@ static uint32_t greater(uint32_t a, uint32_t b) {
     return a > b ? a : b;
 }
 
-bool scaler_find_change(const struct scaler_reading *reading, enum driver_aim aim, uint32_t number,
-                        struct scaler_numbers *ret) {
+bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim aim,
+                        uint32_t number, struct scaler_numbers *ret) {
     bool has_floor = reading->floor != NONE_INDEX;
     *ret = (struct scaler_numbers){NONE_INDEX, NONE_INDEX, NONE_INDEX};
-    if (aim == DRIVER_LOWERED) {
+    if (aim == CAPACITY_LOWERED) {
         if (has_floor && reading->floor > number) {
             ret->floor = number;
         }
@@ -83,7 +83,7 @@ static bool has_restart(const struct operation *op) {
 static bool holds(const struct operation *op) {
     const struct scaler_reading *reading = &op->reading;
     struct scaler_numbers numbers;
-    if (op->aim == DRIVER_RESTARTED) {
+    if (op->aim == CAPACITY_RESTARTED) {
         return has_restart(op) && reading->is_restarted;
     }
     /* A floor alone proves nothing: a deployment may set ECS's desired count below it. */
@@ -107,17 +107,17 @@ static void find_obstacle(const struct operation *op, struct driver_copies *copi
     const struct scaler_reading *reading = &op->reading;
     uint64_t found_ms = reading->against_ms == 0 ? op->now_ms : reading->against_ms;
     if (reading->blocked[0] != '\0' && reading->ready < reading->desired) {
-        (void)TEXT_COPY(copies->against, reading->blocked);
+        (void)TEXT_COPY(copies->obstacle, reading->blocked);
         copies->is_stuck = !reading->is_starting;
     } else if (found_ms + AGAINST_MS > op->now_ms) {
-        (void)TEXT_COPY(copies->against, reading->against);
-        copies->is_stuck = !reading->is_starting && names_quota(reading->against) &&
+        (void)TEXT_COPY(copies->obstacle, reading->obstacle);
+        copies->is_stuck = !reading->is_starting && names_quota(reading->obstacle) &&
                            found_ms + STUCK_MS > op->now_ms;
     }
 }
 
 /* AWS has no dry run for these changes: the reading is all that there is. */
-static void foresee(const struct operation *op, struct driver_seen *seen) {
+static void foresee(const struct operation *op, struct capacity_seen *seen) {
     (void)TEXT_COPY(seen->warning, op->reading.blocked);
     if (op->reading.caution != NULL) {
         driver_caution(seen, "%s", op->reading.caution);
@@ -125,11 +125,11 @@ static void foresee(const struct operation *op, struct driver_seen *seen) {
     driver_check_ceiling(seen, op->number);
 }
 
-static void see(const struct operation *op, struct driver_seen *ret) {
+static void see(const struct operation *op, struct capacity_seen *ret) {
     const struct scaler_reading *reading = &op->reading;
-    *ret = (struct driver_seen){
+    *ret = (struct capacity_seen){
         .holds = holds(op),
-        .is_undone = op->aim == DRIVER_RESTARTED && has_restart(op) && reading->is_undone,
+        .is_undone = op->aim == CAPACITY_RESTARTED && has_restart(op) && reading->is_undone,
         .copies = {.asked = reading->desired,
                    .ready = reading->ready,
                    .floor = reading->floor,
@@ -139,8 +139,8 @@ static void see(const struct operation *op, struct driver_seen *ret) {
     if (op->rehearses) {
         foresee(op, ret);
     }
-    driver_describe_copies(ret, op->aim != DRIVER_RESTARTED ? ""
-                                : ret->holds                ? ", all started again"
+    driver_describe_copies(ret, op->aim != CAPACITY_RESTARTED ? ""
+                                : ret->holds                  ? ", all started again"
                                 : ret->is_undone  ? ", the restart has failed or was undone"
                                 : has_restart(op) ? ", starting again"
                                                   : ", not started again yet");
@@ -149,7 +149,7 @@ static void see(const struct operation *op, struct driver_seen *ret) {
 /* --- the end --- */
 
 static void end_look(struct operation *op, const struct error *error,
-                     const struct driver_seen *seen) {
+                     const struct capacity_seen *seen) {
     op->on_look(op->context, error, seen);
     buffer_finish(&op->request.body);
     free(op);
@@ -271,12 +271,12 @@ static enum error_code write_request(void *context, struct aws_call_request *req
 static bool prepare_change(struct operation *op) {
     struct scaler_numbers numbers;
     if (op->on_look != NULL) {
-        struct driver_seen seen;
+        struct capacity_seen seen;
         see(op, &seen);
         end_look(op, NULL, &seen);
         return false;
     }
-    bool restarts = op->aim == DRIVER_RESTARTED;
+    bool restarts = op->aim == CAPACITY_RESTARTED;
     if (restarts ? has_restart(op)
                  : !scaler_find_change(&op->reading, op->aim, op->number, &numbers)) {
         end_accepted(op, "it is so already");
@@ -311,15 +311,15 @@ static void send_next_request(struct operation *op) {
 
 /* --- the beginning --- */
 
-static struct operation *begin(struct driver *driver, const struct driver_target *target,
-                               enum driver_aim aim, void *context) {
+static struct operation *begin(struct driver *driver, const struct capacity_target *target,
+                               enum capacity_aim aim, void *context) {
     struct scaler *scaler = (struct scaler *)driver;
     struct operation *op = allocate_zeroed(sizeof *op);
-    assert(aim >= DRIVER_RAISED);
+    assert(aim >= CAPACITY_RAISED);
     op->scaler = *scaler;
     op->aim = aim;
     op->number = target->number;
-    op->rehearses = target->rehearses && aim == DRIVER_RAISED;
+    op->rehearses = target->rehearses && aim == CAPACITY_RAISED;
     op->reading.floor = NONE_INDEX;
     op->asked_ms_ago = target->asked_ms_ago;
     op->begun_ms = clock_boottime_ms(scaler->clock);
@@ -332,13 +332,13 @@ static struct operation *begin(struct driver *driver, const struct driver_target
     return op;
 }
 
-static void look(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
-                 const char *eid, driver_look_cb on_look, void *context) {
+static void look(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
+                 const char *eid, capacity_look_cb on_look, void *context) {
     (void)eid;
     begin(driver, target, aim, context)->on_look = on_look;
 }
 
-static void act(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
+static void act(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
                 const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
                 void *context) {
     struct operation *op = begin(driver, target, aim, context);
@@ -350,7 +350,8 @@ static void act(struct driver *driver, const struct driver_target *target, enum 
 static void prepare(struct driver *driver, const struct driver_target *target) {
     const struct scaler *scaler = (struct scaler *)driver;
     struct aws_place place;
-    if (aws_settings_read(target->settings, target->region, &place, NULL) == ERROR_OK) {
+    if (aws_settings_read(target->capacity.settings, target->capacity.region, &place, NULL) ==
+        ERROR_OK) {
         aws_prefetch_keys(scaler->aws, place.role, place.external_id);
     }
 }
@@ -364,8 +365,9 @@ static void close_scaler(struct driver *driver, driver_closed_cb on_closed, void
 
 struct driver *scaler_create(const struct scaler_kind *kind,
                              const struct capacity_options *options) {
+    static const struct capacity_ops capacity = {.look = look, .act = act};
     static const struct driver_ops ops = {
-        .look = look, .act = act, .prepare = prepare, .close = close_scaler};
+        .capacity = &capacity, .prepare = prepare, .close = close_scaler};
     struct scaler *scaler = allocate_zeroed(sizeof *scaler);
     *scaler = (struct scaler){.base.ops = &ops,
                               .kind = kind,

@@ -24,9 +24,9 @@ struct scaler_reading {
     bool is_scaled;          /* copies above the floor go by themselves when the load allows */
     bool is_starting;        /* some copies are on their way */
     char blocked[256];       /* why no copy can start, however many are asked for; "": one can */
-    char against[256];       /* why the last copy didn't start, or the restart waits; "": unknown */
+    char obstacle[256];      /* why the last copy didn't start, or the restart waits; "": unknown */
     uint64_t against_ms;     /* when that was found, by AWS's clock; 0: it is so */
-    const char *caution;     /* for driver_seen; NULL: none */
+    const char *caution;     /* for capacity_seen; NULL: none */
     uint64_t restart_ms;     /* when the last restart of all copies began, by AWS's clock */
     bool is_restarted;       /* ... and it is over */
     bool is_undone;          /* ... or it has failed, was cancelled, or is rolled back */
@@ -40,7 +40,7 @@ struct scaler_numbers {
 struct scaler_kind {
     unsigned question_count;
     /* An empty body skips the question. The first question is never skipped. */
-    void (*ask)(const struct aws_place *place, enum driver_aim aim,
+    void (*ask)(const struct aws_place *place, enum capacity_aim aim,
                 const struct scaler_reading *reading, unsigned question,
                 struct scaler_request *request);
     /* Adds an answer to the reading. PROTOCOL, NOT_FOUND. */
@@ -54,8 +54,8 @@ struct scaler_kind {
 extern const struct scaler_kind autoscaling_kind, ecs_kind;
 
 /* Pure. False: all is as the aim wants it. Raising lowers nothing, and lowering raises nothing. */
-bool scaler_find_change(const struct scaler_reading *reading, enum driver_aim aim, uint32_t number,
-                        struct scaler_numbers *ret);
+bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim aim,
+                        uint32_t number, struct scaler_numbers *ret);
 
 /* PROTOCOL, for an answer that lacks a number: a change that took it for 0 could stop copies. */
 enum error_code scaler_lacks_number(const char *key, struct error *error);

@@ -1,5 +1,6 @@
 /* Raises an ECS service with the AWS CLI. */
-#include "by_hand.h"
+#include "driver/by_hand.h"
+#include "place.h"
 
 /* Application Auto Scaling would take the tasks away again, so its bounds are raised first. */
 static const char raise_lines[] =

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/text.h"
 #include "scaler.h"
 
@@ -31,7 +32,7 @@ static void to_scaling(struct scaler_request *request, const char *target) {
                                        "\"ScalableDimension\":\"ecs:service:DesiredCount\",");
 }
 
-static void ask(const struct aws_place *place, enum driver_aim aim,
+static void ask(const struct aws_place *place, enum capacity_aim aim,
                 const struct scaler_reading *reading, unsigned question,
                 struct scaler_request *request) {
     (void)aim;
@@ -57,23 +58,18 @@ static enum error_code read_number(const json_t *json, const char *key, uint32_t
     return ERROR_OK;
 }
 
-static const char *text_in(const json_t *json, const char *key) {
-    const char *text = json_string_value(json_object_get(json, key));
-    return text == NULL ? "" : text;
-}
-
 /* Events come newest first. ECS doesn't repeat a complaint for hours, so every complaint since the
  * last steady state may still be true. */
 static void find_obstacle(const json_t *service, struct scaler_reading *reading) {
     size_t i;
     const json_t *event;
     json_array_foreach(json_object_get(service, "events"), i, event) {
-        const char *message = text_in(event, "message");
+        const char *message = json_member_text(event, "message");
         if (strstr(message, "has reached a steady state") != NULL) {
             return;
         }
         if (strstr(message, " unable to ") != NULL || strstr(message, " failed to ") != NULL) {
-            driver_copy_words(reading->against, sizeof reading->against, message);
+            driver_copy_words(reading->obstacle, sizeof reading->obstacle, message);
             return;
         }
     }
@@ -83,7 +79,7 @@ static void find_obstacle(const json_t *service, struct scaler_reading *reading)
 static void block_by(const json_t *deployment, struct scaler_reading *reading) {
     char words[sizeof reading->blocked];
     (void)snprintf(words, sizeof words, "the deployment has failed and starts no tasks. %.200s",
-                   text_in(deployment, "rolloutStateReason"));
+                   json_member_text(deployment, "rolloutStateReason"));
     driver_copy_words(reading->blocked, sizeof reading->blocked, words);
 }
 
@@ -96,8 +92,8 @@ static void find_deployment(const json_t *service, struct scaler_reading *readin
     json_array_foreach(deployments, i, deployment) {
         double created_s = json_number_value(json_object_get(deployment, "createdAt"));
         uint64_t created_ms = created_s > 0 && created_s < 1e11 ? (uint64_t)(created_s * 1000) : 0;
-        bool has_failed = text_equal(text_in(deployment, "rolloutState"), "FAILED");
-        bool is_primary = text_equal(text_in(deployment, "status"), "PRIMARY");
+        bool has_failed = text_equal(json_member_text(deployment, "rolloutState"), "FAILED");
+        bool is_primary = text_equal(json_member_text(deployment, "status"), "PRIMARY");
         if (has_failed && is_primary) {
             block_by(deployment, reading);
         }
@@ -113,7 +109,7 @@ static void find_deployment(const json_t *service, struct scaler_reading *readin
 static enum error_code hear_of_service(const json_t *answer, struct scaler_reading *reading,
                                        struct error *error) {
     const json_t *service = json_array_get(json_object_get(answer, "services"), 0);
-    if (!text_equal(text_in(service, "status"), "ACTIVE")) {
+    if (!text_equal(json_member_text(service, "status"), "ACTIVE")) {
         return error_set(error, ERROR_NOT_FOUND, "the cluster has no such service, or no more");
     }
     if (read_number(service, "desiredCount", &reading->desired, error) != ERROR_OK ||

@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "eks.h"
-#include "in_cluster.h"
-#include "kubeconfig_login.h"
+#include "login.h"
+#include "login.h"
 
 struct kubernetes_access {
     char secrets[256];

@@ -13,7 +13,7 @@
 #include "access.h"
 #include "base/text.h"
 #include "base/allocate.h"
-#include "quota.h"
+#include "want.h"
 #include "refusal.h"
 #include "want.h"
 
@@ -44,17 +44,17 @@ struct operation {
     /* The kubeconfig's namespace, if it differs and Noctua uses `default`; else "". */
     char other_namespace[KUBERNETES_NAMESPACE_SIZE];
     enum step step;
-    unsigned turn;            /* of the part that is changed next */
-    bool rehearses;           /* a look that tries the patches */
-    bool lacks_v2;            /* the server is older than 1.23, and has autoscaling/v1 */
-    bool asked_again;         /* after a 401, with fresh credentials */
-    bool has_reread;          /* after a conflict */
-    bool has_changed;         /* one of the changes was accepted */
-    json_t *object, *scalers; /* as read */
-    struct driver_seen seen;  /* what they say */
+    unsigned turn;             /* of the part that is changed next */
+    bool rehearses;            /* a look that tries the patches */
+    bool lacks_v2;             /* the server is older than 1.23, and has autoscaling/v1 */
+    bool asked_again;          /* after a 401, with fresh credentials */
+    bool has_reread;           /* after a conflict */
+    bool has_changed;          /* one of the changes was accepted */
+    json_t *object, *scalers;  /* as read */
+    struct capacity_seen seen; /* what they say */
     struct buffer patch;
     uint64_t deadline_ms;
-    driver_look_cb on_look; /* or */
+    capacity_look_cb on_look; /* or */
     driver_send_cb on_sent;
     void *context;
 };
@@ -325,7 +325,8 @@ static void take_reading(struct operation *op, const struct http_response *respo
 
 /* A raise that met another change begins again, once: it can't undo that one. A lowering could. */
 static bool read_again(struct operation *op, const struct kubernetes_refusal *refusal) {
-    if (refusal->error.code != ERROR_CONFLICT || op->want.aim != DRIVER_RAISED || op->has_reread) {
+    if (refusal->error.code != ERROR_CONFLICT || op->want.aim != CAPACITY_RAISED ||
+        op->has_reread) {
         return false;
     }
     json_decref(op->object);
@@ -360,11 +361,11 @@ static void on_response(void *context, const struct http_response *response) {
 /* --- the beginning --- */
 
 /* A callback must come, and none may come from inside this call. */
-static void begin(struct driver *base, const struct driver_target *target,
+static void begin(struct driver *base, const struct capacity_target *target,
                   const struct operation *what, const char *eid) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
     struct error error;
-    assert(!driver->closing && what->want.aim >= DRIVER_RAISED);
+    assert(!driver->closing);
     struct operation *op = allocate_zeroed(sizeof *op);
     *op = *what;
     op->driver = driver;
@@ -382,16 +383,16 @@ static void begin(struct driver *base, const struct driver_target *target,
     ask(op, READ_OBJECT, false);
 }
 
-static void look(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
-                 const char *eid, driver_look_cb on_look, void *context) {
+static void look(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
+                 const char *eid, capacity_look_cb on_look, void *context) {
     const struct operation what = {.want = {.aim = aim},
-                                   .rehearses = target->rehearses && aim == DRIVER_RAISED,
+                                   .rehearses = target->rehearses && aim == CAPACITY_RAISED,
                                    .on_look = on_look,
                                    .context = context};
     begin(driver, target, &what, eid);
 }
 
-static void act(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
+static void act(struct driver *driver, const struct capacity_target *target, enum capacity_aim aim,
                 const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
                 void *context) {
     const struct operation what = {.want = {.aim = aim},
@@ -413,7 +414,8 @@ static void prepare(struct driver *driver, const struct driver_target *target) {
     const struct kubernetes_driver *own = (struct kubernetes_driver *)driver;
     struct kubernetes_place place;
     assert(!own->closing);
-    if (kubernetes_settings_read(target->settings, target->region, &place, NULL) == ERROR_OK) {
+    if (kubernetes_settings_read(target->capacity.settings, target->capacity.region, &place,
+                                 NULL) == ERROR_OK) {
         kubernetes_access_get(own->access, &place, false, on_prepared, NULL);
     }
 }
@@ -448,8 +450,9 @@ static void on_unused_closed(void *context) {
 
 enum error_code kubernetes_create(const struct capacity_options *options,
                                   struct driver **ret_driver, struct error *error) {
+    static const struct capacity_ops capacity = {.look = look, .act = act};
     static const struct driver_ops ops = {
-        .look = look, .act = act, .prepare = prepare, .close = close_driver};
+        .capacity = &capacity, .prepare = prepare, .close = close_driver};
     struct kubernetes_driver *driver = calloc(1, sizeof *driver);
     if (driver == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the driver of Kubernetes");

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/text.h"
 #include "base64.h"
 #include "http/client.h"
@@ -49,16 +50,11 @@ enum error_code eks_name_read(const char *text, const char *region, struct eks_n
 
 /* --- what EKS says -------------------------------------------------------------------------- */
 
-static const char *get_text(const json_t *object, const char *key) {
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? "" : text;
-}
-
 static enum error_code read_ca(const json_t *object, struct eks_cluster *cluster,
                                struct error *error) {
     struct buffer ca;
     buffer_init(&ca, 0);
-    const char *encoded = get_text(json_object_get(object, "certificateAuthority"), "data");
+    const char *encoded = json_member_text(json_object_get(object, "certificateAuthority"), "data");
     bool ok = base64_decode(encoded, &ca) && strstr(ca.data, "-----BEGIN") != NULL &&
               TEXT_COPY(cluster->ca, ca.data);
     buffer_finish(&ca);
@@ -68,8 +64,8 @@ static enum error_code read_ca(const json_t *object, struct eks_cluster *cluster
 
 static enum error_code read_cluster(const json_t *object, const struct eks_name *name,
                                     struct eks_cluster *cluster, struct error *error) {
-    const char *endpoint = get_text(object, "endpoint");
-    if (!TEXT_COPY(cluster->arn, get_text(object, "arn")) ||
+    const char *endpoint = json_member_text(object, "endpoint");
+    if (!TEXT_COPY(cluster->arn, json_member_text(object, "arn")) ||
         !TEXT_COPY(cluster->endpoint, endpoint)) {
         return error_set(error, ERROR_LIMIT, "EKS names too long an address");
     }
@@ -81,7 +77,7 @@ static enum error_code read_cluster(const json_t *object, const struct eks_name 
     }
     if (endpoint[0] == '\0') {
         return error_set(error, ERROR_UNAVAILABLE, "the EKS cluster has no address (it is %.20s)",
-                         get_text(object, "status"));
+                         json_member_text(object, "status"));
     }
     enum error_code code = http_check_url(endpoint, false, error);
     if (code != ERROR_OK) {

@@ -1,4 +1,6 @@
-#include "quota.h"
+/* Whether a namespace's ResourceQuotas have room for a raise. Pure.
+ * Source: Kubernetes documentation, "Resource Quotas"; API reference, Quantity. */
+#include "want.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -71,7 +73,7 @@ static uint32_t count_room(const json_t *quota, const json_t *object, const char
 }
 
 void kubernetes_check_quotas(const json_t *list, const json_t *object, uint32_t number,
-                             struct driver_seen *seen) {
+                             struct capacity_seen *seen) {
     uint32_t pods = driver_count(json_integer_value(part_of(object, "status", "replicas")));
     uint32_t fewest = number;
     const char *tightest = NULL;

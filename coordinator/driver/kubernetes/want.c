@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/text.h"
 #include "core/execution.h"
 
@@ -24,11 +25,6 @@ static uint32_t number_in(const json_t *json, const char *part, const char *key)
     return driver_count(json_integer_value(part_of(json, part, key)));
 }
 
-static const char *text_in(const json_t *json, const char *key) {
-    const char *text = json_string_value(json_object_get(json, key));
-    return text == NULL ? "" : text;
-}
-
 static uint32_t replicas_of(const struct kubernetes_reading *reading) {
     return number_in(reading->object, "spec", "replicas");
 }
@@ -40,7 +36,7 @@ static uint32_t floor_of(const json_t *autoscaler) {
 }
 
 static bool is_stateful(const json_t *object) {
-    return text_equal(text_in(object, "kind"), "StatefulSet");
+    return text_equal(json_member_text(object, "kind"), "StatefulSet");
 }
 
 const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *object) {
@@ -74,9 +70,10 @@ static const char *find_manager(const json_t *json, const char *field, char mana
     const json_t *entry;
     json_array_foreach(part_of(json, "metadata", "managedFields"), i, entry) {
         const json_t *fields = json_object_get(entry, "fieldsV1");
-        if (part_of(fields, "f:spec", field) != NULL && strcmp(text_in(entry, "time"), last) >= 0) {
-            last = text_in(entry, "time");
-            driver_copy_words(manager, 64, text_in(entry, "manager"));
+        if (part_of(fields, "f:spec", field) != NULL &&
+            strcmp(json_member_text(entry, "time"), last) >= 0) {
+            last = json_member_text(entry, "time");
+            driver_copy_words(manager, 64, json_member_text(entry, "manager"));
         }
     }
     return last;
@@ -86,8 +83,8 @@ static const json_t *find_condition(const json_t *object, const char *type, cons
     size_t i;
     const json_t *condition;
     json_array_foreach(part_of(object, "status", "conditions"), i, condition) {
-        if (text_equal(text_in(condition, "type"), type) &&
-            text_equal(text_in(condition, "status"), status)) {
+        if (text_equal(json_member_text(condition, "type"), type) &&
+            text_equal(json_member_text(condition, "status"), status)) {
             return condition;
         }
     }
@@ -109,13 +106,14 @@ static const json_t *find_standstill(const json_t *object) {
 static void find_obstacle(const json_t *object, const char *written, struct driver_copies *copies) {
     const json_t *obstacle = find_refusal(object);
     const json_t *standstill = find_standstill(object);
-    if (obstacle == NULL && strcmp(text_in(standstill, "lastUpdateTime"), written) >= 0) {
+    if (obstacle == NULL && strcmp(json_member_text(standstill, "lastUpdateTime"), written) >= 0) {
         obstacle = standstill;
     }
     /* Pods that exist and aren't ready are starting, unless they have stood still for minutes. */
     bool is_starting = number_in(object, "status", "replicas") > copies->ready;
     copies->is_stuck = obstacle != NULL && (obstacle == standstill || !is_starting);
-    driver_copy_words(copies->against, sizeof copies->against, text_in(obstacle, "message"));
+    driver_copy_words(copies->obstacle, sizeof copies->obstacle,
+                      json_member_text(obstacle, "message"));
 }
 
 /* A Deployment shares new pods out between the old version and the one that doesn't come up. A
@@ -124,14 +122,14 @@ void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, si
     const json_t *object = reading->object;
     const json_t *standstill = find_standstill(object);
     uint32_t ready = number_in(object, "status", "readyReplicas");
-    bool is_parallel =
-        text_equal(text_in(json_object_get(object, "spec"), "podManagementPolicy"), "Parallel");
+    bool is_parallel = text_equal(
+        json_member_text(json_object_get(object, "spec"), "podManagementPolicy"), "Parallel");
     bool rolls_out = !json_equal(part_of(object, "status", "currentRevision"),
                                  part_of(object, "status", "updateRevision"));
     text[0] = '\0';
     if (standstill != NULL) {
         (void)snprintf(text, size, "its rollout is stuck, so a raise would fall short: %s",
-                       text_in(standstill, "message"));
+                       json_member_text(standstill, "message"));
     } else if (is_stateful(object) && is_observed(object) && ready < replicas_of(reading) &&
                (rolls_out || !is_parallel)) {
         (void)snprintf(
@@ -167,7 +165,7 @@ static void count_copies(const struct kubernetes_reading *reading, struct driver
 
 /* The eid of Noctua's last change; "": there was none. */
 static const char *mark_of(const json_t *json) {
-    return text_in(part_of(json, "metadata", "annotations"), MARK);
+    return json_member_text(part_of(json, "metadata", "annotations"), MARK);
 }
 
 /* A move of the same service has changed it since the wanted change was decided. */
@@ -188,7 +186,7 @@ static const json_t *template_annotations(const json_t *object) {
 }
 
 static bool is_marked_restarted(const struct kubernetes_reading *reading, const char *eid) {
-    return text_equal(text_in(template_annotations(reading->object), RESTART_MARK), eid);
+    return text_equal(json_member_text(template_annotations(reading->object), RESTART_MARK), eid);
 }
 
 /* All copies are of the new template, none of an older one is left, and all can serve. */
@@ -207,7 +205,7 @@ static const json_t *strategy_of(const json_t *object) {
 
 /* Why a rollout would leave pods as they are; NULL: it replaces all of them. */
 static const char *find_pods_left(const json_t *strategy) {
-    if (text_equal(text_in(strategy, "type"), "OnDelete")) {
+    if (text_equal(json_member_text(strategy, "type"), "OnDelete")) {
         return "its update strategy is OnDelete: delete its pods by hand";
     }
     return json_integer_value(part_of(strategy, "rollingUpdate", "partition")) > 0
@@ -220,7 +218,7 @@ static const char *find_pods_left(const json_t *strategy) {
 static uint32_t count_ended_at_once(const json_t *object) {
     const json_t *strategy = strategy_of(object);
     const json_t *most = part_of(strategy, "rollingUpdate", "maxUnavailable");
-    if (text_equal(text_in(strategy, "type"), "Recreate")) {
+    if (text_equal(json_member_text(strategy, "type"), "Recreate")) {
         return UINT32_MAX;
     }
     if (!json_is_string(most)) {
@@ -248,10 +246,10 @@ static const char *object_to_restart(const struct kubernetes_reading *reading,
 struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading *reading,
                                                  const struct kubernetes_want *want) {
     struct kubernetes_objection objection = {.words = NULL};
-    if (want->aim == DRIVER_LOWERED && (is_marked_later(reading->object, want->eid) ||
-                                        is_marked_later(reading->autoscaler, want->eid))) {
+    if (want->aim == CAPACITY_LOWERED && (is_marked_later(reading->object, want->eid) ||
+                                          is_marked_later(reading->autoscaler, want->eid))) {
         objection.words = "a later move has raised it, so nothing was lowered";
-    } else if (want->aim == DRIVER_RESTARTED) {
+    } else if (want->aim == CAPACITY_RESTARTED) {
         objection.words = object_to_restart(reading, want);
         objection.for_good = objection.words != NULL;
         if (!objection.for_good && json_is_true(part_of(reading->object, "spec", "paused"))) {
@@ -261,8 +259,8 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
     return objection;
 }
 
-enum kubernetes_part kubernetes_part_in_turn(enum driver_aim aim, unsigned turn) {
-    return (aim == DRIVER_LOWERED) == (turn == 0) ? KUBERNETES_OBJECT : KUBERNETES_AUTOSCALER;
+enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned turn) {
+    return (aim == CAPACITY_LOWERED) == (turn == 0) ? KUBERNETES_OBJECT : KUBERNETES_AUTOSCALER;
 }
 
 /* The API takes no floor below 1. */
@@ -288,16 +286,16 @@ static bool is_to_change(const struct kubernetes_reading *reading,
     bool is_scaled = reading->autoscaler != NULL;
     if (part == KUBERNETES_AUTOSCALER) {
         return is_scaled &&
-               ((want->aim == DRIVER_RAISED && floor_of(reading->autoscaler) < number) ||
-                (want->aim == DRIVER_LOWERED && is_floor_too_high(reading, want)));
+               ((want->aim == CAPACITY_RAISED && floor_of(reading->autoscaler) < number) ||
+                (want->aim == CAPACITY_LOWERED && is_floor_too_high(reading, want)));
     }
-    return (want->aim == DRIVER_RAISED && replicas < number && (!is_scaled || replicas == 0)) ||
-           (want->aim == DRIVER_LOWERED && replicas > number && (!is_scaled || number == 0));
+    return (want->aim == CAPACITY_RAISED && replicas < number && (!is_scaled || replicas == 0)) ||
+           (want->aim == CAPACITY_LOWERED && replicas > number && (!is_scaled || number == 0));
 }
 
 static bool holds(const struct kubernetes_reading *reading, const struct kubernetes_want *want,
                   const struct driver_copies *copies) {
-    if (want->aim == DRIVER_RESTARTED) {
+    if (want->aim == CAPACITY_RESTARTED) {
         return is_restarted(reading, want->eid, copies);
     }
     return !is_to_change(reading, want, KUBERNETES_AUTOSCALER) &&
@@ -305,14 +303,14 @@ static bool holds(const struct kubernetes_reading *reading, const struct kuberne
 }
 
 static void write_words(const struct kubernetes_reading *reading,
-                        const struct kubernetes_want *want, struct driver_seen *seen) {
+                        const struct kubernetes_want *want, struct capacity_seen *seen) {
     char restarted[64] = "";
     if (seen->is_undone) {
         (void)TEXT_COPY(seen->words, "the pod template has lost this restart's annotation: "
                                      "somebody has undone the rollout, or replaced it by another");
         return;
     }
-    if (want->aim == DRIVER_RESTARTED) {
+    if (want->aim == CAPACITY_RESTARTED) {
         (void)snprintf(restarted, sizeof restarted, ", %" PRIu32 " started again",
                        number_in(reading->object, "status", "updatedReplicas"));
     }
@@ -323,13 +321,14 @@ static void write_words(const struct kubernetes_reading *reading,
 static bool is_scalable(const json_t *json, const char *number) {
     return json_is_integer(part_of(json, "spec", number)) &&
            json_is_string(part_of(json, "metadata", "name")) &&
-           driver_fence_is_valid(text_in(json_object_get(json, "metadata"), "resourceVersion"));
+           driver_fence_is_valid(
+               json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
 }
 
 enum error_code kubernetes_see(const struct kubernetes_reading *reading,
-                               const struct kubernetes_want *want, struct driver_seen *ret,
+                               const struct kubernetes_want *want, struct capacity_seen *ret,
                                struct error *error) {
-    const char *kind = text_in(reading->object, "kind");
+    const char *kind = json_member_text(reading->object, "kind");
     if ((!text_equal(kind, "Deployment") && !text_equal(kind, "StatefulSet")) ||
         !is_scalable(reading->object, "replicas")) {
         return error_set(error, ERROR_PROTOCOL, "the answer is no Deployment or StatefulSet");
@@ -337,12 +336,12 @@ enum error_code kubernetes_see(const struct kubernetes_reading *reading,
     if (reading->autoscaler != NULL && !is_scalable(reading->autoscaler, "maxReplicas")) {
         return error_set(error, ERROR_PROTOCOL, "the answer is no HorizontalPodAutoscaler");
     }
-    *ret = (struct driver_seen){.holds = false};
+    *ret = (struct capacity_seen){.holds = false};
     count_copies(reading, &ret->copies);
     ret->copies.restart = read_strategy(reading->object);
     ret->holds = holds(reading, want, &ret->copies);
-    ret->needs_waking = ret->copies.against[0] != '\0' && find_refusal(reading->object) != NULL;
-    ret->is_undone = want->aim == DRIVER_RESTARTED && !is_marked_restarted(reading, want->eid);
+    ret->needs_waking = ret->copies.obstacle[0] != '\0' && find_refusal(reading->object) != NULL;
+    ret->is_undone = want->aim == CAPACITY_RESTARTED && !is_marked_restarted(reading, want->eid);
     write_words(reading, want, ret);
     return ERROR_OK;
 }
@@ -383,13 +382,13 @@ static void add_mark(struct buffer *patch, const json_t *json, const json_t *ann
                      const char *path, const char *key, const struct kubernetes_want *want) {
     char value[2 * DRIVER_FENCE_MAX];
     char place[128];
-    const char *mark = text_in(annotations, key);
+    const char *mark = json_member_text(annotations, key);
     (void)snprintf(place, sizeof place, "%s/noctua.io~1%s", path, strchr(key, '/') + 1);
     if (driver_fence_is_valid(mark)) {
         add_text(patch, "test", place, mark);
-    } else if (annotations == NULL || want->aim != DRIVER_RAISED) {
+    } else if (annotations == NULL || want->aim != CAPACITY_RAISED) {
         add_text(patch, "test", "/metadata/resourceVersion",
-                 text_in(json_object_get(json, "metadata"), "resourceVersion"));
+                 json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
     }
     if (annotations != NULL) {
         add_text(patch, "add", place, want->eid);
@@ -411,13 +410,13 @@ static void write_restart(const struct kubernetes_reading *reading,
 /* A raise marks what is high enough already, too: a lowering that comes late tests the mark that it
  * has read, and is refused then. */
 static bool is_to_mark(const json_t *json, const struct kubernetes_want *want) {
-    return want->aim == DRIVER_RAISED && json != NULL && !text_equal(mark_of(json), want->eid);
+    return want->aim == CAPACITY_RAISED && json != NULL && !text_equal(mark_of(json), want->eid);
 }
 
 /* After each refused pod the ReplicaSet's controller doubles its pause, up to 17 minutes, and a
  * higher quota doesn't end the pause. Any new annotation of the Deployment does. */
 static bool is_to_wake(const json_t *json, const struct kubernetes_want *want) {
-    return want->aim == DRIVER_RAISED && find_refusal(json) != NULL;
+    return want->aim == CAPACITY_RAISED && find_refusal(json) != NULL;
 }
 
 void kubernetes_write_patch(const struct kubernetes_reading *reading,
@@ -425,7 +424,7 @@ void kubernetes_write_patch(const struct kubernetes_reading *reading,
                             struct buffer *patch) {
     const json_t *json = part == KUBERNETES_OBJECT ? reading->object : reading->autoscaler;
     assert(driver_fence_is_valid(want->eid));
-    if (want->aim == DRIVER_RESTARTED && part == KUBERNETES_OBJECT) {
+    if (want->aim == CAPACITY_RESTARTED && part == KUBERNETES_OBJECT) {
         write_restart(reading, want, patch);
     }
     bool changes = is_to_change(reading, want, part);
@@ -436,7 +435,7 @@ void kubernetes_write_patch(const struct kubernetes_reading *reading,
              want);
     if (is_to_wake(json, want)) {
         add_text(patch, "add", WAKE_PATH,
-                 text_in(json_object_get(json, "metadata"), "resourceVersion"));
+                 json_member_text(json_object_get(json, "metadata"), "resourceVersion"));
     }
     if (changes && part == KUBERNETES_OBJECT) {
         add_number(patch, json, "replicas", want->number);

@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "base/buffer.h"
-#include "driver/driver.h"
+#include "driver/capacity.h"
 
 /* As the API server answered. */
 struct kubernetes_reading {
@@ -18,7 +18,7 @@ struct kubernetes_reading {
 };
 
 struct kubernetes_want {
-    enum driver_aim aim; /* RAISED, LOWERED, RESTARTED */
+    enum capacity_aim aim; /* RAISED, LOWERED, RESTARTED */
     uint32_t number;
     const char *eid;
     enum run_outage outage; /* RESTARTED */
@@ -29,14 +29,14 @@ enum kubernetes_part { KUBERNETES_AUTOSCALER, KUBERNETES_OBJECT, KUBERNETES_PART
 /* The part that is changed first (turn 0), and second. A raise begins with the autoscaler, which
  * then wakes up to its new floor. A lowering begins with the object: an autoscaler that is awake
  * could answer a lower floor by changing the number that the object's patch tests. */
-enum kubernetes_part kubernetes_part_in_turn(enum driver_aim aim, unsigned turn);
+enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned turn);
 
 /* The autoscaler of the list (autoscaling/v2 or v1) that scales the object; NULL: none does. */
 const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *object);
 
 /* PROTOCOL: that is no Deployment or StatefulSet, or its autoscaler is none. */
 enum error_code kubernetes_see(const struct kubernetes_reading *reading,
-                               const struct kubernetes_want *want, struct driver_seen *ret,
+                               const struct kubernetes_want *want, struct capacity_seen *ret,
                                struct error *error);
 
 /* Why the object can't, or must not, be changed for the aim. */
@@ -59,5 +59,12 @@ void kubernetes_foresee(const struct kubernetes_reading *reading, char *text, si
 void kubernetes_write_patch(const struct kubernetes_reading *reading,
                             const struct kubernetes_want *want, enum kubernetes_part part,
                             struct buffer *patch);
+
+/* quota.c: cautions of the quota in the list that leaves room for the fewest pods, if the
+ * Deployment or StatefulSet can't reach `number` pods within it. The estimate errs towards silence:
+ * it leaves out quotas with scopes, init containers, and what a LimitRange or a webhook adds to a
+ * pod. */
+void kubernetes_check_quotas(const json_t *list, const json_t *object, uint32_t number,
+                             struct capacity_seen *seen);
 
 #endif

@@ -1,6 +1,6 @@
 /* The two health checks in Route 53 that read a latch's object. This file finds them in the
  * account's list, compares them with what they should be, and reads their status. */
-#include "checks.h"
+#include "latch_private.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>
@@ -18,19 +18,20 @@
 
 /* --- what they should look like --- */
 
-void latch_reference(const char *cluster, const struct driver_target *target, bool proves,
+void latch_reference(const char *cluster, const struct latch_target *target, bool proves,
                      char reference[LATCH_REFERENCE_SIZE]) {
     char name[3 * NAME_SIZE];
     char hex[2 * SHA256_DIGEST_LENGTH + 1];
     unsigned char digest[SHA256_DIGEST_LENGTH];
-    int length = snprintf(name, sizeof name, "%s/%s/%s", cluster, target->service, target->zone);
+    int length =
+        snprintf(name, sizeof name, "%s/%s/%s", cluster, target->service, target->bucket.id);
     (void)SHA256((const unsigned char *)name, (size_t)length, digest);
     text_to_hex(digest, sizeof digest, hex);
     (void)snprintf(reference, LATCH_REFERENCE_SIZE, "noctua-%.32s-%s", hex,
                    proves ? "proof" : "move");
 }
 
-void latch_wanted(const char *cluster, const struct driver_target *target,
+void latch_wanted(const char *cluster, const struct latch_target *target,
                   struct latch_wanted *ret) {
     char key[LATCH_KEY_SIZE];
     latch_reference(cluster, target, false, ret->move);
@@ -38,7 +39,7 @@ void latch_wanted(const char *cluster, const struct driver_target *target,
     latch_key(cluster, target->service, key);
     (void)snprintf(ret->path, sizeof ret->path, "/%s", key);
     (void)snprintf(ret->word, sizeof ret->word, "EVICT-%s", target->home);
-    (void)TEXT_COPY(ret->host, target->fence_name);
+    (void)TEXT_COPY(ret->host, target->bucket.fence_name);
 }
 
 /* An element that isn't there says `otherwise`. */
@@ -226,13 +227,13 @@ static void on_reply(void *context, const struct aws_reply *reply) {
     ask_next(q);
 }
 
-void latch_read_checks(struct driver *driver, const struct driver_target *target,
+void latch_read_checks(struct driver *driver, const struct latch_target *target,
                        latch_checks_cb on_read, void *context) {
     struct latch *latch = (struct latch *)driver;
     struct question *q = allocate_zeroed(sizeof *q);
     q->aws = latch->aws;
-    (void)TEXT_COPY(q->role_arn, target->role_arn);
-    (void)TEXT_COPY(q->external_id, target->external_id);
+    (void)TEXT_COPY(q->role_arn, target->bucket.role);
+    (void)TEXT_COPY(q->external_id, target->bucket.external_id);
     latch_wanted(latch->cluster, target, &q->wanted);
     q->on_read = on_read;
     q->context = context;

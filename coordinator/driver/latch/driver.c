@@ -16,7 +16,7 @@
 
 struct operation {
     struct aws_client *aws;
-    struct driver_target target;
+    struct latch_target target;
     char key[LATCH_KEY_SIZE];
     char region[AWS_REGION_SIZE]; /* the bucket's */
     bool puts;                    /* the request under way; else it reads */
@@ -27,8 +27,8 @@ struct operation {
     char condition_header[HTTP_CLIENT_ETAG_SIZE + 16];
     char text[LATCH_TEXT_MAX];
     uint64_t deadline_ms;
-    driver_read_cb on_read; /* or */
-    driver_look_cb on_look; /* or */
+    driver_read_cb on_read;     /* or */
+    driver_tested_cb on_tested; /* or */
     driver_send_cb on_sent;
     void *context;
 };
@@ -43,12 +43,11 @@ static void end_read(struct operation *op, const struct error *error,
     on_read(context, error, reading);
 }
 
-static void end_look(struct operation *op, const struct error *error,
-                     const struct driver_seen *seen) {
-    driver_look_cb on_look = op->on_look;
+static void end_test(struct operation *op, const struct error *error, const char *denial) {
+    driver_tested_cb on_tested = op->on_tested;
     void *context = op->context;
     free(op);
-    on_look(context, error, seen);
+    on_tested(context, error, denial);
 }
 
 static void end_send(struct operation *op, const struct driver_sent *sent) {
@@ -63,8 +62,8 @@ static void end_failed(struct operation *op, const struct error *error) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_NOT_SENT};
     if (op->on_read != NULL) {
         end_read(op, error, NULL);
-    } else if (op->on_look != NULL) {
-        end_look(op, error, NULL);
+    } else if (op->on_tested != NULL) {
+        end_test(op, error, NULL);
     } else {
         (void)TEXT_COPY(sent.message, error->message);
         end_send(op, &sent);
@@ -81,8 +80,8 @@ static enum error_code write_request(void *context, struct aws_call_request *req
     (void)error;
     request->service = &aws_s3;
     request->region = op->region;
-    request->bucket = op->target.zone;
-    request->bucket_host = op->target.fence_name;
+    request->bucket = op->target.bucket.id;
+    request->bucket_host = op->target.bucket.fence_name;
     request->timeout_ms = REQUEST_TIMEOUT_MS;
     request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
     buffer_append_text(&request->path, op->key);
@@ -104,7 +103,8 @@ static enum error_code write_request(void *context, struct aws_call_request *req
 }
 
 static void send_request(struct operation *op) {
-    aws_call(op->aws, op->target.role_arn, op->target.external_id, write_request, on_reply, op);
+    aws_call(op->aws, op->target.bucket.role, op->target.bucket.external_id, write_request,
+             on_reply, op);
 }
 
 static void put(struct operation *op, const struct latch_object *object) {
@@ -125,7 +125,7 @@ static struct error describe_failure(const struct operation *op, const struct aw
     } else if (error.code == ERROR_DENIED && reply->refusal.class != AWS_ERROR_DENIED) {
         error.code = ERROR_UNAVAILABLE; /* keys get renewed and clocks get set, so this can pass */
     }
-    (void)error_prefix(&error, "S3, bucket %s", op->target.zone);
+    (void)error_prefix(&error, "S3, bucket %s", op->target.bucket.id);
     (void)text_clean(error.message);
     return error;
 }
@@ -139,8 +139,7 @@ static void take_text(struct operation *op, const struct http_response *response
     }
     if (op->on_read != NULL) {
         struct driver_reading reading = {.sync = DRIVER_SYNC_INSYNC,
-                                         .fence_present = object.fence[0] != '\0',
-                                         .primary_region = NONE_INDEX};
+                                         .fence_present = object.fence[0] != '\0'};
         memcpy(reading.fence, object.fence, sizeof reading.fence);
         if (is_there) {
             latch_state_write(object.evicts, op->target.home, op->etag, &reading.state);
@@ -165,17 +164,15 @@ static void take_text(struct operation *op, const struct http_response *response
     put(op, &object);
 }
 
-/* A look is a PUT with an ETag that no object has, so it changes nothing. A 412 response or
+/* The test is a PUT with an ETag that no object has, so it changes nothing. A 412 response or
  * NoSuchKey proves that this node has permission to write. */
-static void judge_look(struct operation *op, const struct http_response *response, bool is_missing,
+static void judge_test(struct operation *op, const struct http_response *response, bool is_missing,
                        const struct error *error) {
-    struct driver_seen seen = {.holds = response->status == 412 || is_missing};
     if (response->error.code != ERROR_OK || response->status >= 500) {
-        end_look(op, error, NULL);
+        end_test(op, error, NULL);
         return;
     }
-    (void)TEXT_COPY(seen.words, seen.holds ? "" : error->message);
-    end_look(op, NULL, &seen);
+    end_test(op, NULL, response->status == 412 || is_missing ? NULL : error->message);
 }
 
 static void judge_put(struct operation *op, const struct http_response *response,
@@ -205,8 +202,8 @@ static void on_reply(void *context, const struct aws_reply *reply) {
     const struct error error =
         reply->outcome == AWS_SUCCEEDED ? reply->error : describe_failure(op, reply);
     bool is_missing = reply->http->status == 404 && text_equal(reply->refusal.code, "NoSuchKey");
-    if (op->on_look != NULL) {
-        judge_look(op, reply->http, is_missing, &error);
+    if (op->on_tested != NULL) {
+        judge_test(op, reply->http, is_missing, &error);
     } else if (op->puts) {
         judge_put(op, reply->http, &reply->refusal, &error);
     } else if (error.code == ERROR_OK || is_missing) {
@@ -218,10 +215,10 @@ static void on_reply(void *context, const struct aws_reply *reply) {
 
 /* --- the beginning --- */
 
-bool latch_find_region(const struct driver_target *target, char region[AWS_REGION_SIZE]) {
-    size_t bucket = strlen(target->zone);
-    const char *host = target->fence_name;
-    if (strncmp(host, target->zone, bucket) != 0 || !text_starts_with(host + bucket, ".s3.")) {
+bool latch_find_region(const struct latch_target *target, char region[AWS_REGION_SIZE]) {
+    size_t bucket = strlen(target->bucket.id);
+    const char *host = target->bucket.fence_name;
+    if (strncmp(host, target->bucket.id, bucket) != 0 || !text_starts_with(host + bucket, ".s3.")) {
         return false;
     }
     const char *from = host + bucket + strlen(".s3.");
@@ -229,7 +226,7 @@ bool latch_find_region(const struct driver_target *target, char region[AWS_REGIO
     return length > 0 && length < AWS_REGION_SIZE;
 }
 
-static struct operation *begin(struct driver *base, const struct driver_target *target,
+static struct operation *begin(struct driver *base, const struct latch_target *target,
                                void *context) {
     struct latch *latch = (struct latch *)base;
     struct operation *op = allocate_zeroed(sizeof *op);
@@ -246,14 +243,14 @@ static struct operation *begin(struct driver *base, const struct driver_target *
 static void read_object(struct driver *driver, const struct driver_target *target,
                         const char *change_id, driver_read_cb on_read, void *context) {
     (void)change_id;
-    struct operation *op = begin(driver, target, context);
+    struct operation *op = begin(driver, &target->latch, context);
     op->on_read = on_read;
     send_request(op);
 }
 
 static void send_change(struct driver *driver, const struct driver_target *target,
                         const struct driver_change *change, driver_send_cb on_sent, void *context) {
-    struct operation *op = begin(driver, target, context);
+    struct operation *op = begin(driver, &target->latch, context);
     const char *fence_after = change->fence_after == NULL ? "" : change->fence_after;
     op->on_sent = on_sent;
     op->deadline_ms = change->deadline_boottime_ms;
@@ -270,20 +267,18 @@ static void send_change(struct driver *driver, const struct driver_target *targe
     send_request(op);
 }
 
-static void look(struct driver *driver, const struct driver_target *target, enum driver_aim aim,
-                 const char *eid, driver_look_cb on_look, void *context) {
+static void test_write(struct driver *driver, const struct driver_target *target,
+                       driver_tested_cb on_tested, void *context) {
     const struct latch_object object = {.evicts = false};
-    struct operation *op = begin(driver, target, context);
-    assert(aim == DRIVER_WRITABLE);
-    (void)aim;
-    (void)eid;
-    op->on_look = on_look;
+    struct operation *op = begin(driver, &target->latch, context);
+    op->on_tested = on_tested;
     (void)TEXT_COPY(op->etag, ETAG_OF_NOTHING);
     put(op, &object);
 }
 
 static void prepare(struct driver *driver, const struct driver_target *target) {
-    aws_prefetch_keys(((struct latch *)driver)->aws, target->role_arn, target->external_id);
+    aws_prefetch_keys(((struct latch *)driver)->aws, target->latch.bucket.role,
+                      target->latch.bucket.external_id);
 }
 
 /* --- life --- */
@@ -297,7 +292,7 @@ enum error_code latch_create(const struct latch_options *options, struct driver 
                              struct error *error) {
     static const struct driver_ops ops = {.read = read_object,
                                           .send = send_change,
-                                          .look = look,
+                                          .test_write = test_write,
                                           .prepare = prepare,
                                           .close = close_driver};
     /* Refuse a wrong endpoint in the environment now, and not in the middle of a move. */

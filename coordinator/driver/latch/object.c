@@ -71,7 +71,7 @@ void latch_state_etag(const struct driver_blob *state, char *etag, size_t size) 
     (void)snprintf(etag, size, "%.*s", (int)(state->size_bytes - from), text + from);
 }
 
-void latch_desired(const struct driver_target *target, const struct driver_blob *as_read,
+void latch_desired(const struct latch_target *target, const struct driver_blob *as_read,
                    struct driver_blob *ret, char *diff, size_t diff_size) {
     bool evicts = latch_state_evicts(as_read);
     latch_state_write(target->evicts, target->home, "", ret);

@@ -8,7 +8,7 @@
 
 #define PLACEHOLDER "CHECK-THAT-MOVES-TRAFFIC"
 
-static void write_bucket(const struct driver_target *target, const char *region,
+static void write_bucket(const struct latch_target *target, const char *region,
                          struct buffer *out) {
     buffer_append_format(
         out,
@@ -19,9 +19,9 @@ static void write_bucket(const struct driver_target *target, const char *region,
         "--public-access-block-configuration "
         "\\\n  BlockPublicAcls=true,IgnorePublicAcls=true,BlockPublicPolicy=true,"
         "RestrictPublicBuckets=true\n",
-        target->zone, region, target->zone, region,
+        target->bucket.id, region, target->bucket.id, region,
         text_equal(region, "us-east-1") ? "" : " --create-bucket-configuration LocationConstraint=",
-        text_equal(region, "us-east-1") ? "" : region, target->zone, region);
+        text_equal(region, "us-east-1") ? "" : region, target->bucket.id, region);
     const char *partition = text_starts_with(region, "cn-")       ? "aws-cn"
                             : text_starts_with(region, "us-gov-") ? "aws-us-gov"
                                                                   : "aws";
@@ -38,10 +38,10 @@ static void write_bucket(const struct driver_target *target, const char *region,
         "[\"s3:DeleteObject\", \"s3:DeleteObjectVersion\"],\n"
         "  \"Resource\": \"arn:%s:s3:::%s/noctua/*\"}]}\n"
         "END\n)\"\n\n",
-        target->zone, region, partition, target->zone, partition, target->zone);
+        target->bucket.id, region, partition, target->bucket.id, partition, target->bucket.id);
 }
 
-static void write_check(const char *cluster, const struct driver_target *target, bool proves,
+static void write_check(const char *cluster, const struct latch_target *target, bool proves,
                         struct buffer *out) {
     char reference[LATCH_REFERENCE_SIZE];
     char key[LATCH_KEY_SIZE];
@@ -51,8 +51,8 @@ static void write_check(const char *cluster, const struct driver_target *target,
     buffer_append_format(out,
                          "%s=$(check %s '{\"Type\": \"%s\", \"FullyQualifiedDomainName\": \"%s\", "
                          "\"Port\": 443,\n \"ResourcePath\": \"/%s\", \"EnableSNI\": true, ",
-                         name, reference, proves ? "HTTPS" : "HTTPS_STR_MATCH", target->fence_name,
-                         key);
+                         name, reference, proves ? "HTTPS" : "HTTPS_STR_MATCH",
+                         target->bucket.fence_name, key);
     if (!proves) {
         buffer_append_format(out, "\"SearchString\": \"EVICT-%s\", \"Inverted\": true, ",
                              target->home);
@@ -68,7 +68,7 @@ static void write_check(const char *cluster, const struct driver_target *target,
                                 : "disabling this MOVES TRAFFIC");
 }
 
-static void write_checks(const char *cluster, const struct driver_target *target,
+static void write_checks(const char *cluster, const struct latch_target *target,
                          struct buffer *out) {
     buffer_append_text(
         out,
@@ -105,7 +105,7 @@ static enum error_code write_zone(const struct latch_zone *zone, struct buffer *
     return code;
 }
 
-enum error_code latch_write_script(const char *cluster, const struct driver_target *target,
+enum error_code latch_write_script(const char *cluster, const struct latch_target *target,
                                    const struct latch_zone *zones, uint32_t zone_count,
                                    struct buffer *ret_script, struct error *error) {
     char region[AWS_REGION_SIZE] = "";

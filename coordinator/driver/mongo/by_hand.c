@@ -1,4 +1,4 @@
-/* Moves the primary with mongosh, as mongo_elect.c does: the primary steps down, and then a member
+/* Moves the primary with mongosh, as elect.c does: the primary steps down, and then a member
  * of the region stands for election. With `steer: config` the lines raise the region's priorities
  * first. They never force a config: only a person may declare members dead. */
 #include "driver/by_hand.h"

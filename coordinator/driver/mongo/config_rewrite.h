@@ -1,9 +1,9 @@
 /* The config of a replica set, read and written again with some things changed: what
- * mongo_config.c and mongo_config_change.c share. */
+ * set_config.c and set_config_change.c share. */
 #ifndef DRIVER_MONGO_CONFIG_REWRITE_H
 #define DRIVER_MONGO_CONFIG_REWRITE_H
 
-#include "mongo_config.h"
+#include "set_config.h"
 
 #define CONFIG_MEMBER_MAX 50
 

@@ -1,14 +1,14 @@
 driver_sources += files(
+  'driver.c',
+  'elect.c',
+  'force.c',
+  'freeze.c',
   'kept_links.c',
-  'mongo.c',
-  'mongo_config.c',
-  'mongo_config_change.c',
-  'mongo_elect.c',
-  'mongo_force.c',
-  'mongo_freeze.c',
-  'mongo_promote.c',
-  'mongo_refusal.c',
-  'mongo_scan.c',
+  'promote.c',
+  'refusal.c',
+  'scan.c',
+  'set_config.c',
+  'set_config_change.c',
 )
 driver_needs_sources += files('needs.c')
 driver_by_hand_sources += files('by_hand.c')

@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "yaml/alias_zone.h"
-#include "route53_record.h"
+#include "record.h"
 
 #define WEIGHT_OF_ACTIVE 100
 
@@ -41,8 +41,8 @@ static void write_filter(struct buffer *script, const char *name, const char *ty
 
 static enum error_code write_alias(struct buffer *script, const struct spec_record_value *value,
                                    struct error *error) {
-    char name[ROUTE53_NAME_SIZE];
-    enum error_code code = route53_name_canonicalize(value->text, name, error);
+    char name[ZONE_NAME_SIZE];
+    enum error_code code = zone_name_canonicalize(value->text, name, error);
     if (code != ERROR_OK) {
         return code;
     }
@@ -59,15 +59,15 @@ static enum error_code write_alias(struct buffer *script, const struct spec_reco
 
 static enum error_code write_values(struct buffer *script, const struct spec_record *record,
                                     const char *text, struct error *error) {
-    struct route53_record wanted = {.value_count = 0};
+    struct zone_record wanted = {.value_count = 0};
     (void)TEXT_COPY(wanted.name, record->name);
     (void)TEXT_COPY(wanted.type, record->type);
-    enum error_code code = route53_record_set_values(&wanted, "?", error); /* to be replaced */
-    code = code == ERROR_OK ? route53_record_say(&wanted, text, error) : code;
+    enum error_code code = zone_record_set_values(&wanted, "?", error); /* to be replaced */
+    code = code == ERROR_OK ? zone_record_say(&wanted, text, error) : code;
     if (code == ERROR_OK) {
         json_t *values = json_array();
-        for (const char *value = route53_record_value(&wanted, NULL); value != NULL;
-             value = route53_record_value(&wanted, value)) {
+        for (const char *value = zone_record_value(&wanted, NULL); value != NULL;
+             value = zone_record_value(&wanted, value)) {
             script->failed =
                 json_array_append_new(values, json_pack("{ss}", "Value", value)) != 0 ||
                 script->failed;
@@ -75,7 +75,7 @@ static enum error_code write_values(struct buffer *script, const struct spec_rec
         write_literal(script, json_pack("{sIso}", "TTL", (json_int_t)record->ttl_s,
                                         "ResourceRecords", values));
     }
-    route53_record_finish(&wanted);
+    zone_record_finish(&wanted);
     return code;
 }
 
@@ -100,14 +100,14 @@ static enum error_code write_change(const struct by_hand *move, const struct spe
  * nothing. */
 static enum error_code write_record(const struct by_hand *move, const struct spec_record *record,
                                     bool creates, struct error *error) {
-    char name[ROUTE53_NAME_SIZE];
+    char name[ZONE_NAME_SIZE];
     bool is_simple = record->routing == ROUTING_SIMPLE;
     const struct spec_record_value *wanted = &record->value[move->to];
     if ((is_simple ? wanted->text : wanted->set_identifier)[0] == '\0') {
         return error_set(error, ERROR_INVALID, "record %.150s has no value for %s", record->name,
                          move->spec->regions[move->to].name);
     }
-    enum error_code code = route53_name_canonicalize(record->name, name, error);
+    enum error_code code = zone_name_canonicalize(record->name, name, error);
     for (uint32_t r = 0; r < move->spec->region_count && code == ERROR_OK; r++) {
         const char *set_identifier = is_simple ? "" : record->value[r].set_identifier;
         if (is_simple ? r != move->to : set_identifier[0] == '\0') {

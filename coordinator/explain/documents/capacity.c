@@ -65,10 +65,6 @@ static json_t *capacity_region_row(const struct facts *facts, uint32_t service, 
 }
 
 json_t *document_capacities(const struct facts *facts, uint32_t service) {
-    static const char *const kinds[TARGET_KIND_COUNT] = {
-#define X(number, NAME, word, ...) [number] = #word,
-#include "core/target_kinds.def"
-    };
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     json_t *rows = json_array();
@@ -83,7 +79,7 @@ json_t *document_capacities(const struct facts *facts, uint32_t service) {
             }
         }
         document_set(row, "name", document_text(capacity->name));
-        document_set(row, "kind", document_text(kinds[capacity->kind]));
+        document_set(row, "kind", document_text(target_kinds[capacity->kind].word));
         document_set(row, "wanted", document_number(capacity_wanted(state, service, c)));
         document_set(row, "peak", peak == 0 ? NULL : document_number(peak));
         document_set(row, "standby",

@@ -15,7 +15,7 @@ static const struct capacity_section *const sections[] = {
 #define AT(member) VALUE_AT(struct spec_capacity, member)
 
 static const struct value_row capacity_rows[] = {
-#define X(number, NAME, word, what) {#word, VALUE_OTHER, .doc = (what), .table = &word##_keys},
+#define X(number, NAME, word, what, ...) {#word, VALUE_OTHER, .doc = (what), .table = &word##_keys},
 #include "core/target_kinds.def"
     {"replicas", VALUE_NUMBER_OR_WORD, AT(replicas), .low = 1, .high = COPIES_MAX,
      .zero_word = "match", .standard = "match",

@@ -4,6 +4,7 @@ if get_option('b_sanitize') == 'none'
     '../../../coordinator/aws',
     '../../../coordinator/driver/mongo',
     '../../../coordinator/driver/route53',
+    '../../../coordinator/driver/zone',
     '../codec',
     '../core',
     '../driver',

@@ -9,8 +9,8 @@
 #include "aws/credential.h"
 #include "failing.h"
 #include "records.h"
-#include "route53_reader.h"
-#include "route53_wire.h"
+#include "reader.h"
+#include "api_xml.h"
 
 #define A_AFTER SET(NAME_TYPE("nocturnal.com.", "A") "<TTL>60</TTL>" VALUES(VALUE("192.0.2.2")))
 #define FENCE(text) SET_FENCE("60", VALUE("&quot;" text "&quot;"))
@@ -19,10 +19,10 @@
     "</ResourceRecordSets><IsTruncated>false</IsTruncated><MaxItems>300</MaxItems>"                \
     "</ListResourceRecordSetsResponse>"
 
-static struct driver_target target;
+static struct zone_target target;
 static struct driver_blob before, after;
 static struct driver_reading reading;
-static char diff[ROUTE53_DIFF_MAX];
+static char diff[ZONE_DIFF_MAX];
 
 static bool is_memory(enum error_code code, const struct error *error) {
     if (code != ERROR_OK && code != ERROR_NO_MEMORY) {
@@ -48,9 +48,9 @@ static bool changes(void) {
 }
 
 static bool desired(void) {
-    struct route53_value value = {.action = ROUTE53_VALUES, .text = "192.0.2.9\n192.0.2.8"};
+    struct zone_value value = {.action = ZONE_VALUES, .text = "192.0.2.9\n192.0.2.8"};
     struct error error;
-    return is_memory(route53_desired(&target, &before, &value, 1, &after, diff, &error), &error);
+    return is_memory(zone_desired_state(&target, &before, &value, 1, &after, diff, &error), &error);
 }
 
 static bool listings(void) {

@@ -429,12 +429,12 @@ TEST(test_a_readmission_that_gets_nowhere, ADOPTED) {
     do_next(scene); /* ATTEMPT */
     assert_int_equal(step->phase, STEP_ATTEMPTED);
     struct target_reading reading = reading_of(step->fence_before, TARGET_INSYNC, false);
-    reading.against = words;
+    reading.obstacle = words;
     assert_int_equal(step_after_read(group->state, 0, 0, &reading, &why), ACTION_ATTEMPT);
     reading.late = true;
     assert_int_equal(step_after_read(group->state, 0, 0, &reading, &why), ACTION_CLOSE);
     assert_string_equal(why, words);
-    reading.against = NULL; /* somebody has mended it */
+    reading.obstacle = NULL; /* somebody has mended it */
     assert_int_equal(step_after_read(group->state, 0, 0, &reading, &why), ACTION_ATTEMPT);
     struct command_step closing = {.step = 0};
     (void)TEXT_COPY(closing.detail, words);

@@ -48,7 +48,7 @@ static const char *text_of(const json_t *command, const char *key) {
     return text == NULL ? "" : text;
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
     json_int_t id = (json_int_t)(intptr_t)context;
     if (error != NULL) {
         answer(id,
@@ -60,7 +60,7 @@ static void on_look(void *context, const struct error *error, const struct drive
                          "words", seen->words, "asked", (int)copies->asked, "ready",
                          (int)copies->ready, "floor",
                          copies->floor == NONE_INDEX ? json_null() : json_integer(copies->floor),
-                         "is_stuck", copies->is_stuck, "against", copies->against, "manager",
+                         "is_stuck", copies->is_stuck, "against", copies->obstacle, "manager",
                          copies->manager, "needs_waking", seen->needs_waking, "is_undone",
                          seen->is_undone, "warning", seen->warning, "caution", seen->caution));
 }
@@ -72,12 +72,12 @@ static void on_sent(void *context, const struct driver_sent *sent) {
                      sent->retry_later, "for_good", sent->for_good, "message", sent->message));
 }
 
-static enum driver_aim aim_of(const json_t *command) {
+static enum capacity_aim aim_of(const json_t *command) {
     const char *aim = text_of(command, "aim");
     assert(text_equal(aim, "raised") || text_equal(aim, "lowered") || text_equal(aim, "restarted"));
-    return text_equal(aim, "raised")    ? DRIVER_RAISED
-           : text_equal(aim, "lowered") ? DRIVER_LOWERED
-                                        : DRIVER_RESTARTED;
+    return text_equal(aim, "raised")    ? CAPACITY_RAISED
+           : text_equal(aim, "lowered") ? CAPACITY_LOWERED
+                                        : CAPACITY_RESTARTED;
 }
 
 static void on_closed(void *context) {
@@ -95,7 +95,7 @@ static void do_close(void *context) {
 }
 
 static void do_command(const json_t *command) {
-    static struct driver_target target;
+    static struct capacity_target target;
     const char *what = text_of(command, "do");
     json_int_t id = json_integer_value(json_object_get(command, "id"));
     json_int_t deadline_in_ms = json_integer_value(json_object_get(command, "deadline_in_ms"));
@@ -109,13 +109,13 @@ static void do_command(const json_t *command) {
     target.outage = accepts ? RUN_OUTAGE_ACCEPT : RUN_OUTAGE_REFUSE;
     target.rehearses = json_is_true(json_object_get(command, "rehearses"));
     if (text_equal(what, "look")) {
-        driver_look(tool.driver, &target, aim_of(command), text_of(command, "eid"), on_look,
-                    context);
+        capacity_look(tool.driver, &target, aim_of(command), text_of(command, "eid"), on_look,
+                      context);
     } else if (text_equal(what, "act")) {
-        driver_act(tool.driver, &target, aim_of(command), text_of(command, "eid"),
-                   clock_boottime_ms(&clock_system) + (uint64_t)deadline_in_ms, on_sent, context);
+        capacity_act(tool.driver, &target, aim_of(command), text_of(command, "eid"),
+                     clock_boottime_ms(&clock_system) + (uint64_t)deadline_in_ms, on_sent, context);
     } else if (text_equal(what, "prepare")) {
-        driver_prepare(tool.driver, &target);
+        driver_prepare(tool.driver, &(struct driver_target){.capacity = target});
         answer(id, json_object());
     } else {
         assert(text_equal(what, "close"));

@@ -190,7 +190,7 @@ void on_done(void *context) {
 
 int64_t found(struct error *ret_why) {
     struct mongo_scan scan = {0};
-    struct driver_target target = {.set = {.timeout_ms = 1000}};
+    struct database_target target = {.set = {.timeout_ms = 1000}};
     bool is_done = false;
     bson_iter_t iter;
     scan_begin(&scan, NULL, &clock_system, &played, &target, "", on_done, &is_done);
@@ -225,8 +225,8 @@ void run_and_close(uv_loop_t *loop, struct driver *driver) {
     assert_int_equal(uv_loop_close(loop), 0);
 }
 
-struct driver_target the_set(void) {
-    struct driver_target target = {
+struct database_target the_set(void) {
+    struct database_target target = {
         .set = {.timeout_ms = 1000}, .regions = {"west", "east"}, .region_count = 2, .to = 0};
     (void)TEXT_COPY(target.set.region_tag, "region");
     return target;

@@ -1,5 +1,5 @@
-/* A replica set that is played in memory, in place of mongo/client.h, and helpers that run the MongoDB
- * driver against it. The tests of scans and of readmissions share it. */
+/* A replica set that is played in memory, in place of mongo/client.h, and helpers that run the
+ * MongoDB driver against it. The tests of scans and of readmissions share it. */
 #ifndef TESTS_PLAYED_SET_H
 #define TESTS_PLAYED_SET_H
 
@@ -10,8 +10,8 @@
 #include "test.h"
 #include "base/text.h"
 #include "driver/mongo.h"
-#include "mongo_config.h"
-#include "mongo_scan.h"
+#include "set_config.h"
+#include "scan.h"
 
 #define VOTERS 3
 #define NO_TERM 0
@@ -58,6 +58,6 @@ int64_t found(struct error *ret_why);
 void play(int64_t term, int64_t version, int64_t config_term);
 void open_driver(uv_loop_t *loop, struct driver **ret_driver);
 void run_and_close(uv_loop_t *loop, struct driver *driver);
-struct driver_target the_set(void);
+struct database_target the_set(void);
 
 #endif

@@ -51,13 +51,13 @@ static const char *text_of(const json_t *command, const char *key) {
     return text == NULL ? "" : text;
 }
 
-static void load_target(const json_t *json, struct driver_target *target) {
-    *target = (struct driver_target){.record_count = 0};
+static void load_target(const json_t *json, struct zone_target *target) {
+    *target = (struct zone_target){.record_count = 0};
     bool ok = TEXT_COPY(target->service, text_of(json, "service")) &&
-              TEXT_COPY(target->zone, text_of(json, "zone")) &&
-              TEXT_COPY(target->role_arn, text_of(json, "role")) &&
-              TEXT_COPY(target->external_id, text_of(json, "external_id")) &&
-              TEXT_COPY(target->fence_name, text_of(json, "fence_name"));
+              TEXT_COPY(target->spec.id, text_of(json, "zone")) &&
+              TEXT_COPY(target->spec.role, text_of(json, "role")) &&
+              TEXT_COPY(target->spec.external_id, text_of(json, "external_id")) &&
+              TEXT_COPY(target->spec.fence_name, text_of(json, "fence_name"));
     size_t i;
     json_t *record;
     json_array_foreach(json_object_get(json, "records"), i, record) {
@@ -96,7 +96,7 @@ static void on_read(void *context, const struct error *error,
     answer(id, json_pack("{s:s,s:o,s:s,s:o,s:s,s:s}", "sync", sync_names[reading->sync], "fence",
                          reading->fence_present ? json_string(reading->fence) : json_null(),
                          "fence_form", reading->fence_form, "state", dump_blob(&reading->state),
-                         "summary", reading->summary, "against", reading->against));
+                         "summary", reading->summary, "against", reading->obstacle));
 }
 
 static void on_sent(void *context, const struct driver_sent *sent) {
@@ -106,7 +106,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
                      sent->change_id, "retry_later", sent->retry_later, "message", sent->message));
 }
 
-static void do_send(const json_t *command, const struct driver_target *target, void *context) {
+static void do_send(const json_t *command, const struct zone_target *target, void *context) {
     static struct driver_blob before, after;
     bool moves = load_blob(command, "state_before", &before);
     bool has_after = load_blob(command, "state_after", &after);
@@ -121,31 +121,31 @@ static void do_send(const json_t *command, const struct driver_target *target, v
         .comment = text_of(command, "comment"),
         .deadline_boottime_ms = clock_boottime_ms(&clock_system) + (uint64_t)deadline_in_ms,
     };
-    driver_send(tool.driver, target, &change, on_sent, context);
+    driver_send(tool.driver, &(struct driver_target){.zone = *target}, &change, on_sent, context);
 }
 
-static enum route53_action action_of(const char *name) {
+static enum zone_action action_of(const char *name) {
     static const char *const names[] = {"alias", "cname", "values", "weighted", "failover"};
     for (unsigned i = 0; i < ARRAY_LENGTH(names); i++) {
         if (text_equal(name, names[i])) {
-            return (enum route53_action)i;
+            return (enum zone_action)i;
         }
     }
     assert(!"a known action");
-    return ROUTE53_VALUES;
+    return ZONE_VALUES;
 }
 
-static void do_desired(const json_t *command, const struct driver_target *target, json_int_t id) {
+static void do_desired(const json_t *command, const struct zone_target *target, json_int_t id) {
     static struct driver_blob as_read, state;
-    static struct route53_value values[DRIVER_RECORD_MAX];
-    char diff[ROUTE53_DIFF_MAX];
+    static struct zone_value values[DRIVER_RECORD_MAX];
+    char diff[ZONE_DIFF_MAX];
     struct error error;
     size_t count = 0, i;
     json_t *value;
     bool ok = load_blob(command, "state", &as_read);
     json_array_foreach(json_object_get(command, "values"), i, value) {
         assert(i < DRIVER_RECORD_MAX);
-        values[i] = (struct route53_value){
+        values[i] = (struct zone_value){
             .action = action_of(text_of(value, "action")),
             .ttl_s = (uint32_t)json_integer_value(json_object_get(value, "ttl")),
             .chosen = json_is_true(json_object_get(value, "chosen")),
@@ -155,7 +155,7 @@ static void do_desired(const json_t *command, const struct driver_target *target
         count++;
     }
     assert(ok);
-    if (route53_desired(target, &as_read, values, (uint32_t)count, &state, diff, &error) !=
+    if (zone_desired_state(target, &as_read, values, (uint32_t)count, &state, diff, &error) !=
         ERROR_OK) {
         answer_error(id, &error);
         return;
@@ -183,16 +183,17 @@ static void do_command(const json_t *command) {
     const char *what = text_of(command, "do");
     json_int_t id = json_integer_value(json_object_get(command, "id"));
     void *context = (void *)(intptr_t)id;
-    static struct driver_target target;
+    static struct zone_target target;
     load_target(json_object_get(command, "target"), &target);
     if (text_equal(what, "read")) {
-        driver_read(tool.driver, &target, text_of(command, "change_id"), on_read, context);
+        driver_read(tool.driver, &(struct driver_target){.zone = target},
+                    text_of(command, "change_id"), on_read, context);
     } else if (text_equal(what, "send")) {
         do_send(command, &target, context);
     } else if (text_equal(what, "desired")) {
         do_desired(command, &target, id);
     } else if (text_equal(what, "prepare")) {
-        driver_prepare(tool.driver, &target);
+        driver_prepare(tool.driver, &(struct driver_target){.zone = target});
         answer(id, json_object());
     } else {
         assert(text_equal(what, "close"));

@@ -9,10 +9,10 @@
 #include "aws/xml_document.h"
 #include "yaml/alias_zone.h"
 
-static struct driver_target target;
+static struct zone_target target;
 static struct driver_blob before, after, expected;
-static struct route53_value values[DRIVER_RECORD_MAX];
-static char diff[ROUTE53_DIFF_MAX];
+static struct zone_value values[DRIVER_RECORD_MAX];
+static char diff[ZONE_DIFF_MAX];
 static struct error error;
 
 static int set_up(void **state) {
@@ -24,9 +24,9 @@ static int set_up(void **state) {
     return 0;
 }
 
-static struct route53_value *add(const char *name, const char *type, const char *set_identifier,
-                                 enum route53_action action, const char *text) {
-    struct route53_value *value = &values[target.record_count];
+static struct zone_value *add(const char *name, const char *type, const char *set_identifier,
+                              enum zone_action action, const char *text) {
+    struct zone_value *value = &values[target.record_count];
     records_add_key(&target, name, type, set_identifier);
     value->action = action;
     assert_true(TEXT_COPY(value->text, text));
@@ -35,7 +35,7 @@ static struct route53_value *add(const char *name, const char *type, const char 
 
 static enum error_code run(const char *sets) {
     records_make_state(sets, &before);
-    return route53_desired(&target, &before, values, target.record_count, &after, diff, &error);
+    return zone_desired_state(&target, &before, values, target.record_count, &after, diff, &error);
 }
 
 static void assert_becomes(const char *sets, const char *wanted) {
@@ -52,7 +52,7 @@ static void assert_refused(const char *sets, enum error_code code, const char *w
 }
 
 TEST(test_plain_values, set_up) {
-    add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.9\n192.0.2.2\n");
+    add("nocturnal.com", "A", "", ZONE_VALUES, "192.0.2.9\n192.0.2.2\n");
     assert_becomes(SET_A, SET(NAME_TYPE("nocturnal.com.", "A") "<TTL>60</TTL>" VALUES(
                               VALUE("192.0.2.2") VALUE("192.0.2.9"))));
     assert_string_equal(diff, "nocturnal.com A: 192.0.2.1 -> 192.0.2.2 192.0.2.9\n");
@@ -60,7 +60,7 @@ TEST(test_plain_values, set_up) {
 
 /* Messages are cut: what differs must stand at their beginning. */
 TEST(test_long_values_are_told_from_where_they_differ, set_up) {
-    add("nocturnal.com", "A", "", ROUTE53_VALUES,
+    add("nocturnal.com", "A", "", ZONE_VALUES,
         "192.0.2.1\n192.0.2.2\n192.0.2.3\n192.0.2.4\n192.0.2.5\n192.0.2.7");
     assert_int_equal(run(SET(NAME_TYPE("nocturnal.com.", "A") "<TTL>60</TTL>" VALUES(
                          VALUE("192.0.2.1") VALUE("192.0.2.2") VALUE("192.0.2.3") VALUE("192.0.2.4")
@@ -70,7 +70,7 @@ TEST(test_long_values_are_told_from_where_they_differ, set_up) {
 }
 
 TEST(test_nothing_to_change, set_up) {
-    add("NOCTURNAL.com.", "A", "", ROUTE53_VALUES, "192.0.2.1");
+    add("NOCTURNAL.com.", "A", "", ZONE_VALUES, "192.0.2.1");
     assert_becomes(SET_A, SET_A);
     assert_string_equal(diff, "");
 }
@@ -82,7 +82,7 @@ TEST(test_keeps_what_it_does_not_know_about, set_up) {
                    VALUES(VALUE("2001:db8::1")), health);
     (void)snprintf(wanted, sizeof wanted, SET(NAME_TYPE("x.", "AAAA") "<TTL>5</TTL>%s%s"),
                    VALUES(VALUE("2001:db8::2")), health);
-    add("x", "AAAA", "", ROUTE53_VALUES, "2001:db8::2");
+    add("x", "AAAA", "", ZONE_VALUES, "2001:db8::2");
     assert_becomes(sets, wanted);
 }
 
@@ -140,8 +140,7 @@ TEST(test_the_same_in_other_words_stays_as_it_is) {
         bool is_cname = strcmp(meanings[i].type, "CNAME") == 0;
         set_up(state);
         write_values(meanings[i].type, meanings[i].there, set, sizeof set);
-        add("x.com", meanings[i].type, "", is_cname ? ROUTE53_CNAME : ROUTE53_VALUES,
-            meanings[i].wanted);
+        add("x.com", meanings[i].type, "", is_cname ? ZONE_CNAME : ZONE_VALUES, meanings[i].wanted);
         assert_int_equal(run(set), ERROR_OK);
         if ((diff[0] == '\0') != meanings[i].same) {
             fail_msg("%s %s, wanted %s: '%s'", meanings[i].type, meanings[i].there,
@@ -154,14 +153,14 @@ TEST(test_the_same_in_other_words_stays_as_it_is) {
 }
 
 TEST(test_a_value_is_written_once, set_up) {
-    add("nocturnal.com", "AAAA", "", ROUTE53_VALUES, "2001:db8::2\n2001:db8:0:0::2");
+    add("nocturnal.com", "AAAA", "", ZONE_VALUES, "2001:db8::2\n2001:db8:0:0::2");
     assert_becomes(
         SET(NAME_TYPE("nocturnal.com.", "AAAA") "<TTL>60</TTL>" VALUES(VALUE("2001:db8::1"))),
         SET(NAME_TYPE("nocturnal.com.", "AAAA") "<TTL>60</TTL>" VALUES(VALUE("2001:db8::2"))));
 }
 
 TEST(test_time_to_live, set_up) {
-    add("www.nocturnal.com", "CNAME", "", ROUTE53_CNAME, "west.example.com")->ttl_s = 60;
+    add("www.nocturnal.com", "CNAME", "", ZONE_CNAME, "west.example.com")->ttl_s = 60;
     assert_becomes(SET_CNAME, SET(NAME_TYPE("www.nocturnal.com.", "CNAME") "<TTL>60</TTL>" VALUES(
                                   VALUE("west.example.com"))));
     assert_string_equal(diff, "www.nocturnal.com CNAME: east.example.com -> west.example.com, "
@@ -174,10 +173,9 @@ TEST(test_time_to_live, set_up) {
 /* Each set of a name, and never an alias. */
 TEST(test_time_to_live_of_sets, set_up) {
     uint32_t record = 0, ttl_s = 0;
-    add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "web-1.us-east-1.elb.amazonaws.com")->ttl_s =
-        30;
-    add("w.nocturnal.com", "A", "us-east-1", ROUTE53_WEIGHTED, "")->ttl_s = 30;
-    struct route53_value *west = add("w.nocturnal.com", "A", "us-west-2", ROUTE53_WEIGHTED, "");
+    add("api.nocturnal.com", "A", "", ZONE_ALIAS, "web-1.us-east-1.elb.amazonaws.com")->ttl_s = 30;
+    add("w.nocturnal.com", "A", "us-east-1", ZONE_WEIGHTED, "")->ttl_s = 30;
+    struct zone_value *west = add("w.nocturnal.com", "A", "us-west-2", ZONE_WEIGHTED, "");
     west->ttl_s = 30;
     west->chosen = true;
     assert_int_equal(run(SET_ALIAS SET_WEIGHTED("us-east-1", "0", "192.0.2.1")
@@ -185,17 +183,16 @@ TEST(test_time_to_live_of_sets, set_up) {
                      ERROR_OK);
     assert_string_equal(diff, "w.nocturnal.com A [us-east-1]: TTL 60 -> 30\n"
                               "w.nocturnal.com A [us-west-2]: TTL 60 -> 30\n");
-    assert_int_equal(route53_other_ttl(&target, &before, values, 3, &record, &ttl_s, &error),
+    assert_int_equal(zone_other_ttl(&target, &before, values, 3, &record, &ttl_s, &error),
                      ERROR_OK);
     assert_int_equal(record, 2);
     assert_int_equal(ttl_s, 60);
-    assert_int_equal(route53_other_ttl(&target, &after, values, 3, &record, &ttl_s, &error),
-                     ERROR_OK);
+    assert_int_equal(zone_other_ttl(&target, &after, values, 3, &record, &ttl_s, &error), ERROR_OK);
     assert_int_equal(record, 3);
 }
 
 TEST(test_text_values_get_quotes, set_up) {
-    add("txt.nocturnal.com", "TXT", "", ROUTE53_VALUES, "a b\n\"c\" \"d\"");
+    add("txt.nocturnal.com", "TXT", "", ZONE_VALUES, "a b\n\"c\" \"d\"");
     assert_becomes(SET_TXT, SET(NAME_TYPE("txt.nocturnal.com.", "TXT") "<TTL>60</TTL>" VALUES(
                                 VALUE("&quot;a b&quot;") VALUE("&quot;c&quot; &quot;d&quot;"))));
     assert_true(TEXT_COPY(values[0].text, "a\"b\\c\xc3\xbc"));
@@ -205,7 +202,7 @@ TEST(test_text_values_get_quotes, set_up) {
 
 TEST(test_long_text_is_several_strings, set_up) {
     char x[256], set[1024];
-    struct route53_value *value = add("txt.nocturnal.com", "TXT", "", ROUTE53_VALUES, "");
+    struct zone_value *value = add("txt.nocturnal.com", "TXT", "", ZONE_VALUES, "");
     memset(x, 'x', 255);
     x[255] = '\0';
     memset(value->text, 'x', 511);
@@ -230,13 +227,13 @@ TEST(test_long_text_is_several_strings, set_up) {
                                              "</EvaluateTargetHealth></AliasTarget>")
 
 TEST(test_alias_with_a_known_zone, set_up) {
-    add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "Web-2.us-west-2.elb.amazonaws.com");
+    add("api.nocturnal.com", "A", "", ZONE_ALIAS, "Web-2.us-west-2.elb.amazonaws.com");
     assert_becomes(SET_ALIAS, ALIAS_AFTER("Z1H1FL5HABSF5", "web-2.us-west-2.elb.amazonaws.com."));
 }
 
 /* `dualstack.` is another name: it has IPv6 addresses, too. */
 TEST(test_an_alias_in_other_words, set_up) {
-    add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "web-2.us-west-2.elb.amazonaws.com");
+    add("api.nocturnal.com", "A", "", ZONE_ALIAS, "web-2.us-west-2.elb.amazonaws.com");
     assert_becomes(ALIAS_AFTER("Z1H1FL5HABSF5", "Web-2.us-west-2.elb.amazonaws.com"),
                    ALIAS_AFTER("Z1H1FL5HABSF5", "Web-2.us-west-2.elb.amazonaws.com"));
     assert_string_equal(diff, "");
@@ -245,8 +242,7 @@ TEST(test_an_alias_in_other_words, set_up) {
 }
 
 TEST(test_alias_with_a_given_zone, set_up) {
-    struct route53_value *value =
-        add("api.nocturnal.com", "A", "", ROUTE53_ALIAS, "gateway.example.com");
+    struct zone_value *value = add("api.nocturnal.com", "A", "", ZONE_ALIAS, "gateway.example.com");
     assert_refused(SET_ALIAS, ERROR_INVALID, "zone_id");
     assert_true(TEXT_COPY(value->zone_id, "ZGIVEN"));
     assert_becomes(SET_ALIAS, ALIAS_AFTER("ZGIVEN", "gateway.example.com."));
@@ -283,7 +279,7 @@ TEST(test_alias_zones, set_up) {
 static void add_weighted(int chosen) {
     static const char *const regions[] = {"us-east-1", "us-west-2", "eu-west-1"};
     for (int i = 0; i < 3; i++) {
-        add("w.nocturnal.com", "A", regions[i], ROUTE53_WEIGHTED, "")->chosen = i == chosen;
+        add("w.nocturnal.com", "A", regions[i], ZONE_WEIGHTED, "")->chosen = i == chosen;
     }
 }
 
@@ -301,12 +297,12 @@ TEST(test_weighted_refusals, set_up) {
     values[0].chosen = values[1].chosen = true;
     assert_refused(WEIGHTED("1", "0", "0"), ERROR_INVALID, "exactly one");
     values[1].chosen = false;
-    values[2].action = ROUTE53_VALUES;
+    values[2].action = ZONE_VALUES;
     assert_refused(WEIGHTED("1", "0", "0"), ERROR_INVALID, "not weighted");
-    values[2].action = ROUTE53_WEIGHTED;
+    values[2].action = ZONE_WEIGHTED;
     assert_refused(WEIGHTED("1", "0", "256"), ERROR_INVALID, "not weighted");
     set_up(NULL);
-    add("nocturnal.com", "A", "", ROUTE53_WEIGHTED, "")->chosen = true;
+    add("nocturnal.com", "A", "", ZONE_WEIGHTED, "")->chosen = true;
     assert_refused(SET_A, ERROR_INVALID, "not weighted");
 }
 
@@ -315,21 +311,21 @@ TEST(test_weighted_refusals, set_up) {
     SET_FAILOVER("us-west-2", b, "<HealthCheckId>i</HealthCheckId>")
 
 TEST(test_failover, set_up) {
-    add("f.nocturnal.com", "A", "us-east-1", ROUTE53_FAILOVER, "");
-    add("f.nocturnal.com", "A", "us-west-2", ROUTE53_FAILOVER, "")->chosen = true;
+    add("f.nocturnal.com", "A", "us-east-1", ZONE_FAILOVER, "");
+    add("f.nocturnal.com", "A", "us-west-2", ZONE_FAILOVER, "")->chosen = true;
     assert_becomes(PAIR("PRIMARY", "SECONDARY"), PAIR("SECONDARY", "PRIMARY"));
     assert_becomes(PAIR("SECONDARY", "PRIMARY"), PAIR("SECONDARY", "PRIMARY"));
     memset(&after, 0, sizeof after);
     assert_refused(PAIR("PRIMARY", "PRIMARY"), ERROR_INVALID, "one PRIMARY");
     values[1].chosen = false;
     assert_refused(PAIR("PRIMARY", "SECONDARY"), ERROR_INVALID, "one is chosen");
-    values[1].action = ROUTE53_VALUES;
+    values[1].action = ZONE_VALUES;
     assert_refused(PAIR("PRIMARY", "SECONDARY"), ERROR_INVALID, "not a failover set");
 }
 
 TEST(test_a_primary_needs_a_health_check, set_up) {
-    struct route53_value *east = add("f.nocturnal.com", "A", "us-east-1", ROUTE53_FAILOVER, "");
-    struct route53_value *west = add("f.nocturnal.com", "A", "us-west-2", ROUTE53_FAILOVER, "");
+    struct zone_value *east = add("f.nocturnal.com", "A", "us-east-1", ZONE_FAILOVER, "");
+    struct zone_value *west = add("f.nocturnal.com", "A", "us-west-2", ZONE_FAILOVER, "");
     static const char one[] =
         SET_FAILOVER("us-east-1", "PRIMARY", "<HealthCheckId>h</HealthCheckId>")
             SET_FAILOVER("us-west-2", "SECONDARY", "");
@@ -349,8 +345,8 @@ TEST(test_a_primary_needs_a_health_check, set_up) {
                        "</AliasTarget>")
 
 TEST(test_an_alias_is_a_primary_without_one, set_up) {
-    add("f.nocturnal.com", "A", "us-east-1", ROUTE53_FAILOVER, "");
-    add("f.nocturnal.com", "A", "us-west-2", ROUTE53_FAILOVER, "")->chosen = true;
+    add("f.nocturnal.com", "A", "us-east-1", ZONE_FAILOVER, "");
+    add("f.nocturnal.com", "A", "us-west-2", ZONE_FAILOVER, "")->chosen = true;
     assert_becomes(FAILOVER_ALIAS("us-east-1", "PRIMARY") FAILOVER_ALIAS("us-west-2", "SECONDARY"),
                    FAILOVER_ALIAS("us-east-1", "SECONDARY") FAILOVER_ALIAS("us-west-2", "PRIMARY"));
 }
@@ -358,40 +354,39 @@ TEST(test_an_alias_is_a_primary_without_one, set_up) {
 /* Of each record for itself: one set of a weighted pair that somebody has changed, say. */
 TEST(test_which_records_differ, set_up) {
     uint32_t records = 0;
-    add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.1");
-    add("w.nocturnal.com", "A", "us-east-1", ROUTE53_WEIGHTED, "");
-    add("w.nocturnal.com", "A", "us-west-2", ROUTE53_WEIGHTED, "")->chosen = true;
+    add("nocturnal.com", "A", "", ZONE_VALUES, "192.0.2.1");
+    add("w.nocturnal.com", "A", "us-east-1", ZONE_WEIGHTED, "");
+    add("w.nocturnal.com", "A", "us-west-2", ZONE_WEIGHTED, "")->chosen = true;
     assert_int_equal(run(SET_A SET_WEIGHTED("us-east-1", "100", "192.0.2.1")
                              SET_WEIGHTED("us-west-2", "100", "192.0.2.2")),
                      ERROR_OK);
-    assert_int_equal(route53_differing(&target, &before, values, 3, &records, &error), ERROR_OK);
+    assert_int_equal(zone_differing(&target, &before, values, 3, &records, &error), ERROR_OK);
     assert_int_equal(records, 2);
-    assert_int_equal(route53_differing(&target, &after, values, 3, &records, &error), ERROR_OK);
+    assert_int_equal(zone_differing(&target, &after, values, 3, &records, &error), ERROR_OK);
     assert_int_equal(records, 0);
-    assert_int_equal(route53_differing(&target, &after, values, 2, &records, &error),
-                     ERROR_INVALID);
+    assert_int_equal(zone_differing(&target, &after, values, 2, &records, &error), ERROR_INVALID);
 }
 
 TEST(test_actions_that_do_not_fit, set_up) {
-    struct route53_value *value =
-        add("nocturnal.com", "A", "", ROUTE53_ALIAS, "a.us-east-1.elb.amazonaws.com");
+    struct zone_value *value =
+        add("nocturnal.com", "A", "", ZONE_ALIAS, "a.us-east-1.elb.amazonaws.com");
     assert_refused(SET_A, ERROR_INVALID, "no alias");
-    value->action = ROUTE53_CNAME;
+    value->action = ZONE_CNAME;
     assert_refused(SET_A, ERROR_INVALID, "no CNAME");
-    value->action = ROUTE53_FAILOVER;
+    value->action = ZONE_FAILOVER;
     assert_refused(SET_A, ERROR_INVALID, "PRIMARY");
-    value->action = (enum route53_action)99;
+    value->action = (enum zone_action)99;
     assert_refused(SET_A, ERROR_INVALID, "action");
     set_up(NULL);
-    add("api.nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.1");
+    add("api.nocturnal.com", "A", "", ZONE_VALUES, "192.0.2.1");
     assert_refused(SET_ALIAS, ERROR_INVALID, "is an alias");
     set_up(NULL);
-    add("www.nocturnal.com", "CNAME", "", ROUTE53_CNAME, "a.com\nb.com");
+    add("www.nocturnal.com", "CNAME", "", ZONE_CNAME, "a.com\nb.com");
     assert_refused(SET_CNAME, ERROR_INVALID, "one target");
 }
 
 TEST(test_nothing_is_ever_emptied, set_up) {
-    add("nocturnal.com", "A", "", ROUTE53_VALUES, "");
+    add("nocturnal.com", "A", "", ZONE_VALUES, "");
     assert_refused(SET_A, ERROR_INVALID, "empty");
     assert_true(TEXT_COPY(values[0].text, "\n\n"));
     assert_refused(SET_A, ERROR_INVALID, "empty");
@@ -400,12 +395,12 @@ TEST(test_nothing_is_ever_emptied, set_up) {
 }
 
 TEST(test_records_that_do_not_match_the_state, set_up) {
-    add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.2");
-    add("www.nocturnal.com", "CNAME", "", ROUTE53_CNAME, "x.com");
+    add("nocturnal.com", "A", "", ZONE_VALUES, "192.0.2.2");
+    add("www.nocturnal.com", "CNAME", "", ZONE_CNAME, "x.com");
     assert_refused(SET_A, ERROR_NOT_FOUND, "www.nocturnal.com. CNAME");
     target.record_count = 1;
     assert_refused(SET_A SET_CNAME, ERROR_INVALID, "2 records");
-    add("nocturnal.com.", "A", "", ROUTE53_VALUES, "192.0.2.2");
+    add("nocturnal.com.", "A", "", ZONE_VALUES, "192.0.2.2");
     assert_refused(SET_A SET_CNAME, ERROR_INVALID, "twice");
     target.record_count = DRIVER_RECORD_MAX + 1;
     assert_refused(SET_A, ERROR_INVALID, "empty");
@@ -417,23 +412,23 @@ TEST(test_records_that_do_not_match_the_state, set_up) {
 /* For the latch a simple record is made a pair: a move writes both halves. */
 TEST(test_a_pair_in_place_of_a_simple_record, set_up) {
     static const struct spec_record_value standby = {.text = "192.0.2.2"};
-    struct route53_value *value = add("nocturnal.com", "A", "", ROUTE53_VALUES, "192.0.2.1");
+    struct zone_value *value = add("nocturnal.com", "A", "", ZONE_VALUES, "192.0.2.1");
     assert_becomes(HALVES("192.0.2.1", "192.0.2.2"), HALVES("192.0.2.1", "192.0.2.1"));
     assert_string_equal(diff, "nocturnal.com A [SECONDARY]: 192.0.2.2 -> 192.0.2.1\n");
     value->second = &standby;
     assert_becomes(HALVES("192.0.2.1", "192.0.2.1"), HALVES("192.0.2.1", "192.0.2.2"));
-    assert_true(route53_are_pairs(&before));
-    assert_true(route53_pairs_follow(&before, "h"));
-    assert_false(route53_pairs_follow(&before, "another"));
-    char check[ROUTE53_CHECK_ID_SIZE];
-    route53_find_check(&before, check);
+    assert_true(zone_are_pairs(&before));
+    assert_true(zone_pairs_follow(&before, "h"));
+    assert_false(zone_pairs_follow(&before, "another"));
+    char check[ZONE_CHECK_ID_SIZE];
+    zone_find_check(&before, check);
     assert_string_equal(check, "h");
     uint32_t differing = 0;
-    assert_int_equal(route53_differing(&target, &before, values, 1, &differing, &error), ERROR_OK);
+    assert_int_equal(zone_differing(&target, &before, values, 1, &differing, &error), ERROR_OK);
     assert_int_equal(differing, 1);
     memset(&after, 0, sizeof after);
     assert_refused(SET_A, ERROR_INVALID, "isn't a failover pair yet");
-    assert_false(route53_are_pairs(&before));
+    assert_false(zone_are_pairs(&before));
     assert_refused(HALF("PRIMARY", "192.0.2.1", CHECKED), ERROR_NOT_FOUND, "is not in the zone");
     assert_refused(HALF("SECONDARY", "192.0.2.1", ""), ERROR_NOT_FOUND, "is not in the zone");
     assert_refused(HALVES("192.0.2.1", "192.0.2.2") SET_CNAME, ERROR_INVALID, "holds 3 records");

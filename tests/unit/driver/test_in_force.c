@@ -6,9 +6,9 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "driver/route53_in_force.h"
+#include "driver/zone.h"
 #include "records.h"
-#include "route53_call.h"
+#include "call.h"
 #include "stub_server.h"
 #include "world_names.h"
 #include "node_session.h"
@@ -20,7 +20,7 @@ static struct {
     uv_udp_t socket;
     struct stub_server api;
     struct driver *driver;
-    struct driver_target zone;
+    struct zone_target zone;
     struct dns_answers answers;
     struct set_check check;
     const char *name_server, *settings; /* in the API's replies */
@@ -110,7 +110,7 @@ static int set_up(void **state) {
     spec.region_count = 2;
     (void)TEXT_COPY(spec.regions[EAST].name, "east");
     (void)TEXT_COPY(spec.regions[WEST].name, "west");
-    (void)TEXT_COPY(spec.services[0].zones[0].id, test.zone.zone);
+    (void)TEXT_COPY(spec.services[0].zones[0].id, test.zone.spec.id);
     return 0;
 }
 
@@ -156,13 +156,13 @@ static void expect_part(const char *text, const char *part) {
 
 static void expect_answers(uint32_t active, enum answers_result result, const char *words) {
     bool can_ask;
-    while (!(can_ask = route53_can_ask(test.driver, &test.zone, &test.answers)) &&
+    while (!(can_ask = zone_can_ask(test.driver, &test.zone, &test.answers)) &&
            test.answers.result == ANSWERS_NOT_YET) {
         (void)uv_run(&test.loop, UV_RUN_ONCE); /* the request has its own time limit */
     }
     if (can_ask) {
         test.done = false;
-        (void)route53_ask(test.driver, &spec, 0, 0, active, on_answered, NULL);
+        (void)zone_ask(test.driver, &spec, 0, 0, active, on_answered, NULL);
         run_until(&test.loop, &test.done);
     }
     expect_part(test.answers.words, words);
@@ -173,13 +173,13 @@ static void expect_answers(uint32_t active, enum answers_result result, const ch
 
 TEST(test_another_endpoint_means_no_name_server, IN_FORCE) {
     create("zone");
-    assert_false(route53_asks_names(test.driver));
-    assert_null(route53_servers_learn((struct route53 *)test.driver, &test.zone));
+    assert_false(zone_asks_names(test.driver));
+    assert_null(zone_servers_learn(test.driver, &test.zone));
     expect_answers(EAST, ANSWERS_OFF, "");
-    struct route53_servers servers;
-    route53_servers_init(&servers, "zone", true);
+    struct zone_lookup servers;
+    zone_lookup_init(&servers, &test.loop, "zone", true);
     assert_true(servers.of_zones);
-    route53_servers_init(&servers, "none", true);
+    zone_lookup_init(&servers, &test.loop, "none", true);
     assert_true(!servers.of_zones && servers.address[0] == '\0');
 }
 
@@ -218,7 +218,7 @@ TEST(test_no_answer_is_not_verified, IN_FORCE) {
     test.is_silent = true;
     expect_answers(EAST, ANSWERS_UNVERIFIED, "gets no answer");
     test.done = false;
-    route53_ask_cancel(route53_ask(test.driver, &spec, 0, 0, EAST, on_answered, NULL));
+    zone_ask_cancel(zone_ask(test.driver, &spec, 0, 0, EAST, on_answered, NULL));
     (void)uv_run(&test.loop, UV_RUN_NOWAIT);
     assert_false(test.done);
 }
@@ -226,7 +226,7 @@ TEST(test_no_answer_is_not_verified, IN_FORCE) {
 /* The world's server plays the machine's resolver and the zone's server. */
 static void create_for_zones(void) {
     create(test.address);
-    struct route53_servers *servers = &((struct route53 *)test.driver)->servers;
+    struct zone_lookup *servers = &((struct zone_driver *)test.driver)->lookup;
     servers->of_zones = true;
     servers->port = test.port;
     describe(RECORD_VALUES, "192.0.2.1", "192.0.2.2");
@@ -236,7 +236,7 @@ static void create_for_zones(void) {
 
 TEST(test_the_zone_names_its_servers, IN_FORCE) {
     create_for_zones();
-    driver_prepare(test.driver, &test.zone);
+    driver_prepare(test.driver, &(struct driver_target){.zone = test.zone});
     expect_answers(WEST, ANSWERS_ELSEWHERE, "leads to east");
     test.status = 403; /* the servers are known by now */
     expect_answers(EAST, ANSWERS_RIGHT, "leads to east");
@@ -291,7 +291,7 @@ TEST(test_health_checks, IN_FORCE) {
         test.status = rows[i].status;
         test.successes = rows[i].successes;
         test.done = false;
-        route53_read_check(test.driver, &test.zone, "a-1", on_check, NULL);
+        test.driver->ops->zone->read_check(test.driver, &test.zone, "a-1", on_check, NULL);
         run_until(&test.loop, &test.done);
         expect_part(test.check.words, rows[i].words);
         assert_int_equal(test.check.result, rows[i].result);
@@ -303,7 +303,7 @@ TEST(test_a_health_check_is_read_again_after_refused_keys, IN_FORCE) {
     create(NULL);
     test.settings = HTTPS DISABLED;
     test.refuses_keys_once = true;
-    route53_read_check(test.driver, &test.zone, "a-1", on_check, NULL);
+    test.driver->ops->zone->read_check(test.driver, &test.zone, "a-1", on_check, NULL);
     run_until(&test.loop, &test.done);
     assert_int_equal(test.check.result, SET_CHECK_PASSES);
     assert_int_equal(test.api.requests, 2);

@@ -29,7 +29,7 @@ static struct scene {
     uv_loop_t loop;
     struct stub_server server;
     struct driver *driver;
-    struct driver_target target;
+    struct capacity_target target;
     /* What the server answers: */
     const char *object, *scalers;
     int status; /* of a refusal; 0: none */
@@ -44,7 +44,7 @@ static struct scene {
     /* What the driver says: */
     bool done, closed, has_seen, is_inside;
     struct error error;
-    struct driver_seen seen;
+    struct capacity_seen seen;
     struct driver_sent sent;
 } scene;
 
@@ -111,7 +111,7 @@ static int end(void **state) {
     return uv_loop_close(&scene.loop);
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
     assert_ptr_equal(context, &scene);
     assert_false(scene.done || scene.is_inside);
     scene.done = true;
@@ -133,15 +133,15 @@ static void on_sent(void *context, const struct driver_sent *sent) {
 static void start_look(void) {
     scene.done = false;
     scene.is_inside = true;
-    driver_look(scene.driver, &scene.target, DRIVER_RAISED, "s/1.8/scale", on_look, &scene);
+    capacity_look(scene.driver, &scene.target, CAPACITY_RAISED, "s/1.8/scale", on_look, &scene);
     scene.is_inside = false;
 }
 
 static void start_act(uint64_t within_ms) {
     scene.done = false;
     scene.is_inside = true;
-    driver_act(scene.driver, &scene.target, DRIVER_RAISED, "s/1.8/scale",
-               clock_boottime_ms(&clock_system) + within_ms, on_sent, &scene);
+    capacity_act(scene.driver, &scene.target, CAPACITY_RAISED, "s/1.8/scale",
+                 clock_boottime_ms(&clock_system) + within_ms, on_sent, &scene);
     scene.is_inside = false;
 }
 
@@ -361,8 +361,8 @@ TEST(a_raise_that_met_another_change_reads_again, begin, end) {
     scene.object = OBJECT("20");
     scene.refusals_left = 1;
     scene.done = false;
-    driver_act(scene.driver, &scene.target, DRIVER_LOWERED, "s/1.8/scale",
-               clock_boottime_ms(&clock_system) + 5000, on_sent, &scene);
+    capacity_act(scene.driver, &scene.target, CAPACITY_LOWERED, "s/1.8/scale",
+                 clock_boottime_ms(&clock_system) + 5000, on_sent, &scene);
     run_until(&scene.loop, &scene.done);
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_REFUSED);
     assert_string_equal(scene.log, ROUND);
@@ -445,7 +445,7 @@ TEST(no_way_to_the_cluster_is_told, begin, end) {
 }
 
 TEST(preparing_asks_for_the_way_alone, begin, end) {
-    driver_prepare(scene.driver, &scene.target);
+    driver_prepare(scene.driver, &(struct driver_target){.capacity = scene.target});
     assert_int_equal(access_double.asked, 1);
     assert_string_equal(access_double.place.cluster, "eks/nocturnal");
     assert_string_equal(scene.log, "");

@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base64.h"
-#include "in_cluster.h"
+#include "login.h"
 #include "kubeconfig.h"
 #include "stub_server.h"
 #include "node_session.h"

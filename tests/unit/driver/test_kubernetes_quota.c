@@ -2,7 +2,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "quota.h"
+#include "want.h"
 
 /* Two pods run. Each requests 0.1 processors, and 1 GiB by its limit. */
 static const char object_text[] =
@@ -44,7 +44,7 @@ TEST(the_tightest_quota_is_told) {
     };
     json_t *object = json_loads(object_text, 0, NULL);
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        struct driver_seen seen = {.holds = false};
+        struct capacity_seen seen = {.holds = false};
         json_t *list = json_loads(rows[i].list, 0, NULL);
         assert_non_null(list);
         kubernetes_check_quotas(list, object, 6, &seen);

@@ -44,112 +44,112 @@ static json_t *load(const char *text) {
 TEST(each_aim_has_its_patch) {
     static const struct {
         const char *object, *scaler;
-        enum driver_aim aim;
+        enum capacity_aim aim;
         uint32_t number;
         const char *patch[KUBERNETES_PART_COUNT]; /* "": nothing to do */
     } rows[] = {
         /* up */
         {DEPLOYMENT("", "\"replicas\":3", ""),
          NULL,
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {"", "[" SAME "," ADD_FIRST "," REPLICAS("3", "12") "]"}},
         {DEPLOYMENT(NOTED, "\"replicas\":3", ""),
          NULL,
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {"", "[" ADD_MARK "," REPLICAS("3", "12") "]"}},
         {STATEFULSET(MARKED, "\"replicas\":0", ""),
          NULL,
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          1,
          {"", "[" TEST_MARK "," ADD_MARK "," REPLICAS("0", "1") "]"}},
-        {DEPLOYMENT(MARKED, "\"replicas\":12", ""), NULL, DRIVER_RAISED, 12, {"", MARK_ONLY}},
-        {DEPLOYMENT(MARKED, "\"replicas\":13", ""), NULL, DRIVER_RAISED, 12, {"", MARK_ONLY}},
-        {DEPLOYMENT(MARKED, "\"replicas\":0", ""), NULL, DRIVER_RAISED, 0, {"", MARK_ONLY}},
+        {DEPLOYMENT(MARKED, "\"replicas\":12", ""), NULL, CAPACITY_RAISED, 12, {"", MARK_ONLY}},
+        {DEPLOYMENT(MARKED, "\"replicas\":13", ""), NULL, CAPACITY_RAISED, 12, {"", MARK_ONLY}},
+        {DEPLOYMENT(MARKED, "\"replicas\":0", ""), NULL, CAPACITY_RAISED, 0, {"", MARK_ONLY}},
         /* up, with an autoscaler: its floor, and a lower maximum */
         {DEPLOYMENT(MARKED, "\"replicas\":3", ""),
          SCALER(MARKED, "\"minReplicas\":2,\"maxReplicas\":20"),
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {"[" TEST_MARK "," ADD_MARK "," MINIMUM("2", "12") "]", MARK_ONLY}},
         {DEPLOYMENT(MARKED, "\"replicas\":3", ""),
          SCALER("", "\"minReplicas\":2,\"maxReplicas\":5"),
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {"[" SAME "," ADD_FIRST "," MINIMUM("2", "12") "," MAXIMUM("5", "12") "]", MARK_ONLY}},
         {DEPLOYMENT(MARKED, "\"replicas\":30", ""),
          SCALER(NOTED, "\"maxReplicas\":50"),
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {"[" ADD_MARK "," ADD("/spec/minReplicas", "12") "]", MARK_ONLY}},
         {DEPLOYMENT(MARKED, "\"replicas\":3", ""),
          SCALER("", "\"minReplicas\":12,\"maxReplicas\":20"),
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {MARK_NEW_ONLY, MARK_ONLY}},
         /* asleep, it has to be woken, too */
         {DEPLOYMENT(MARKED, "\"replicas\":0", ""),
          SCALER(MARKED, "\"minReplicas\":2,\"maxReplicas\":20"),
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {"[" TEST_MARK "," ADD_MARK "," MINIMUM("2", "12") "]",
           "[" TEST_MARK "," ADD_MARK "," REPLICAS("0", "12") "]"}},
         {DEPLOYMENT(MARKED, "\"replicas\":0", ""),
          SCALER("", "\"minReplicas\":12,\"maxReplicas\":20"),
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {MARK_NEW_ONLY, "[" TEST_MARK "," ADD_MARK "," REPLICAS("0", "12") "]"}},
         /* down: a late one must find what it was made for */
         {DEPLOYMENT(MARKED, "\"replicas\":12", ""),
          NULL,
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          2,
          {"", "[" TEST_MARK "," ADD_MARK "," REPLICAS("12", "2") "]"}},
         {DEPLOYMENT(NOTED, "\"replicas\":12", ""),
          NULL,
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          2,
          {"", "[" SAME "," ADD_MARK "," REPLICAS("12", "2") "]"}},
-        {DEPLOYMENT(MARKED, "\"replicas\":2", ""), NULL, DRIVER_LOWERED, 2, {"", ""}},
-        {DEPLOYMENT(MARKED, "\"replicas\":1", ""), NULL, DRIVER_LOWERED, 2, {"", ""}},
+        {DEPLOYMENT(MARKED, "\"replicas\":2", ""), NULL, CAPACITY_LOWERED, 2, {"", ""}},
+        {DEPLOYMENT(MARKED, "\"replicas\":1", ""), NULL, CAPACITY_LOWERED, 2, {"", ""}},
         {DEPLOYMENT(MARKED, "\"replicas\":12", ""),
          SCALER(MARKED, "\"minReplicas\":12,\"maxReplicas\":20"),
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          2,
          {"[" TEST_MARK "," ADD_MARK "," MINIMUM("12", "2") "]", ""}},
         {DEPLOYMENT(MARKED, "\"replicas\":12", ""),
          SCALER(MARKED, "\"minReplicas\":1,\"maxReplicas\":20"),
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          2,
          {"", ""}},
         /* no autoscaler goes down to 0: it is put to sleep, and loses the floor that a move wrote
          */
         {DEPLOYMENT(MARKED, "\"replicas\":12", ""),
          SCALER(MARKED, "\"minReplicas\":12,\"maxReplicas\":20"),
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          0,
          {"[" TEST_MARK "," ADD_MARK "," MINIMUM("12", "1") "]",
           "[" TEST_MARK "," ADD_MARK "," REPLICAS("12", "0") "]"}},
         {DEPLOYMENT(MARKED, "\"replicas\":0", ""),
          SCALER(MARKED, "\"minReplicas\":1,\"maxReplicas\":20"),
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          0,
          {"", ""}},
         {DEPLOYMENT(MARKED, "\"replicas\":12", ""),
          SCALER(NOTED, "\"minReplicas\":12,\"maxReplicas\":20"),
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          0,
          {"", "[" TEST_MARK "," ADD_MARK "," REPLICAS("12", "0") "]"}},
         {DEPLOYMENT(MARKED, "\"replicas\":0", ""),
          SCALER(MARKED, "\"minReplicas\":12,\"maxReplicas\":20"),
-         DRIVER_LOWERED,
+         CAPACITY_LOWERED,
          2,
          {"[" TEST_MARK "," ADD_MARK "," MINIMUM("12", "2") "]", ""}},
         /* somebody else's text in the mark isn't tested, but replaced */
         {DEPLOYMENT(",\"annotations\":{\"noctua.io/capacity\":\"a\\\"b\"}", "\"replicas\":3", ""),
          NULL,
-         DRIVER_RAISED,
+         CAPACITY_RAISED,
          12,
          {"", "[" ADD_MARK "," REPLICAS("3", "12") "]"}},
     };
@@ -159,7 +159,7 @@ TEST(each_aim_has_its_patch) {
         const struct kubernetes_reading reading = {object, scaler};
         const struct kubernetes_want want = {rows[i].aim, rows[i].number, "s/1.8/scale",
                                              RUN_OUTAGE_REFUSE};
-        struct driver_seen seen;
+        struct capacity_seen seen;
         struct error error;
         assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_OK);
         bool is_done = true;
@@ -196,7 +196,7 @@ TEST(copies_are_counted) {
         struct {
             uint32_t asked, ready, floor;
             bool is_stuck;
-            const char *against, *manager;
+            const char *obstacle, *manager;
         } copies;
         const char *words;
     } rows[] = {
@@ -285,9 +285,9 @@ TEST(copies_are_counted) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
         const struct kubernetes_reading reading = {object, scaler};
-        const struct kubernetes_want want = {DRIVER_RAISED, 0, "", RUN_OUTAGE_REFUSE};
+        const struct kubernetes_want want = {CAPACITY_RAISED, 0, "", RUN_OUTAGE_REFUSE};
         const __typeof__(rows[i].copies) *wanted = &rows[i].copies;
-        struct driver_seen seen;
+        struct capacity_seen seen;
         struct error error;
         assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_OK);
         print_message("%s\n", seen.words);
@@ -296,7 +296,7 @@ TEST(copies_are_counted) {
         assert_int_equal(seen.copies.ready, wanted->ready);
         assert_int_equal(seen.copies.floor, wanted->floor);
         assert_int_equal(seen.copies.is_stuck, wanted->is_stuck);
-        assert_string_equal(seen.copies.against, wanted->against);
+        assert_string_equal(seen.copies.obstacle, wanted->obstacle);
         assert_string_equal(seen.copies.manager, wanted->manager);
         assert_non_null(strstr(seen.words, rows[i].words));
         json_decref(object);
@@ -346,8 +346,9 @@ TEST(a_restart_is_done_when_all_are_new) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         const struct kubernetes_reading reading = {object, NULL};
-        const struct kubernetes_want want = {DRIVER_RESTARTED, 0, "s/1.8/scale", RUN_OUTAGE_REFUSE};
-        struct driver_seen seen;
+        const struct kubernetes_want want = {CAPACITY_RESTARTED, 0, "s/1.8/scale",
+                                             RUN_OUTAGE_REFUSE};
+        struct capacity_seen seen;
         struct error error;
         struct buffer patch;
         buffer_init(&patch, 0);
@@ -404,14 +405,15 @@ TEST(a_restart_ends_several_pods_at_once_only_by_consent) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
         const struct kubernetes_reading reading = {object, NULL};
-        const struct kubernetes_want want = {DRIVER_RESTARTED, 0, "s/1.8/scale", RUN_OUTAGE_REFUSE};
+        const struct kubernetes_want want = {CAPACITY_RESTARTED, 0, "s/1.8/scale",
+                                             RUN_OUTAGE_REFUSE};
         struct kubernetes_objection objection = kubernetes_objection(&reading, &want);
         assert_int_equal(objection.words != NULL, rows[i].words != NULL);
         assert_int_equal(objection.for_good, rows[i].words != NULL);
         assert_true(rows[i].words == NULL ||
                     (objection.words != NULL && strstr(objection.words, rows[i].words) != NULL));
         /* No consent makes a rollout replace the pods that it leaves. */
-        const struct kubernetes_want accepted = {DRIVER_RESTARTED, 0, "s/1.8/scale",
+        const struct kubernetes_want accepted = {CAPACITY_RESTARTED, 0, "s/1.8/scale",
                                                  RUN_OUTAGE_ACCEPT};
         bool leaves_pods = objection.words != NULL && strstr(objection.words, "every pod") == NULL;
         assert_int_equal(kubernetes_objection(&reading, &accepted).words != NULL, leaves_pods);
@@ -456,8 +458,8 @@ TEST(a_deployment_that_backed_off_is_woken) {
                                      STATUS("2", "2", "2") ",\"conditions\":[" CONDITION(
                                          "ReplicaFailure", "True", "quota", "12:00:00") "]"));
     const struct kubernetes_reading reading = {object, NULL};
-    const struct kubernetes_want want = {DRIVER_RAISED, 3, "s/1.7/scale", RUN_OUTAGE_REFUSE};
-    struct driver_seen seen;
+    const struct kubernetes_want want = {CAPACITY_RAISED, 3, "s/1.7/scale", RUN_OUTAGE_REFUSE};
+    struct capacity_seen seen;
     struct buffer patch;
     assert_int_equal(kubernetes_see(&reading, &want, &seen, NULL), ERROR_OK);
     assert_true(seen.holds && seen.needs_waking);
@@ -489,8 +491,8 @@ TEST(a_later_raise_is_not_lowered) {
                        rows[i].scaler_mark);
         json_t *scaler = load(text);
         const struct kubernetes_reading reading = {object, scaler};
-        const struct kubernetes_want lowered = {DRIVER_LOWERED, 2, "s/1.8/0", RUN_OUTAGE_REFUSE};
-        const struct kubernetes_want raised = {DRIVER_RAISED, 12, "s/1.8/0", RUN_OUTAGE_REFUSE};
+        const struct kubernetes_want lowered = {CAPACITY_LOWERED, 2, "s/1.8/0", RUN_OUTAGE_REFUSE};
+        const struct kubernetes_want raised = {CAPACITY_RAISED, 12, "s/1.8/0", RUN_OUTAGE_REFUSE};
         assert_int_equal(kubernetes_objection(&reading, &lowered).words == NULL, rows[i].may);
         assert_null(kubernetes_objection(&reading, &raised).words);
         json_decref(object);
@@ -531,8 +533,8 @@ TEST(other_answers_are_refused) {
         json_t *object = load(rows[i].object);
         json_t *scaler = load(rows[i].scaler);
         const struct kubernetes_reading reading = {object, scaler};
-        const struct kubernetes_want want = {DRIVER_RAISED, 0, "", RUN_OUTAGE_REFUSE};
-        struct driver_seen seen;
+        const struct kubernetes_want want = {CAPACITY_RAISED, 0, "", RUN_OUTAGE_REFUSE};
+        struct capacity_seen seen;
         struct error error;
         assert_int_equal(kubernetes_see(&reading, &want, &seen, &error), ERROR_PROTOCOL);
         json_decref(object);

@@ -5,7 +5,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "checks.h"
+#include "latch_private.h"
 #include "object.h"
 #include "records.h"
 #include "stub_server.h"
@@ -20,7 +20,7 @@ static struct {
     uv_loop_t loop;
     struct stub_server server;
     struct driver *driver;
-    struct driver_target target;
+    struct latch_target target;
     bool done, closed;
     /* The object; "": there is none. */
     char text[8192];
@@ -33,7 +33,8 @@ static struct {
     struct error error;
     struct driver_reading reading;
     struct driver_sent sent;
-    struct driver_seen seen;
+    bool may_write;
+    char denial[256];
 } test;
 
 static void reply_error(struct buffer *reply, int status, const char *code) {
@@ -100,8 +101,8 @@ static int set_up(void **state) {
     assert_int_equal(latch_create(&options, &test.driver, NULL), ERROR_OK);
     aws_session_release(options.aws);
     (void)TEXT_COPY(test.target.service, "nocturnal");
-    (void)TEXT_COPY(test.target.zone, "latch-usw2");
-    (void)TEXT_COPY(test.target.fence_name, "latch-usw2.s3.us-west-2.amazonaws.com");
+    (void)TEXT_COPY(test.target.bucket.id, "latch-usw2");
+    (void)TEXT_COPY(test.target.bucket.fence_name, "latch-usw2.s3.us-west-2.amazonaws.com");
     (void)TEXT_COPY(test.target.home, "us-east-1");
     return 0;
 }
@@ -137,12 +138,11 @@ static void on_read(void *context, const struct error *error,
     }
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_tested(void *context, const struct error *error, const char *denial) {
     (void)context;
     take_error(error);
-    if (seen != NULL) {
-        test.seen = *seen;
-    }
+    test.may_write = error == NULL && denial == NULL;
+    (void)TEXT_COPY(test.denial, denial == NULL ? "" : denial);
 }
 
 static void on_sent(void *context, const struct driver_sent *sent) {
@@ -153,7 +153,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
 
 static enum error_code read_object(void) {
     test.done = false;
-    driver_read(test.driver, &test.target, "", on_read, NULL);
+    driver_read(test.driver, &(struct driver_target){.latch = test.target}, "", on_read, NULL);
     run_until(&test.loop, &test.done);
     return test.error.code;
 }
@@ -162,7 +162,7 @@ static enum driver_reply send_change(struct driver_change change) {
     test.done = false;
     change.comment = "c";
     change.deadline_boottime_ms = clock_boottime_ms(&clock_system) + 5000;
-    driver_send(test.driver, &test.target, &change, on_sent, NULL);
+    driver_send(test.driver, &(struct driver_target){.latch = test.target}, &change, on_sent, NULL);
     run_until(&test.loop, &test.done);
     return test.sent.reply;
 }
@@ -270,10 +270,10 @@ TEST(test_reads_that_fail, SERVED) {
 
 static bool may_write(void) {
     test.done = false;
-    driver_look(test.driver, &test.target, DRIVER_WRITABLE, "", on_look, NULL);
+    driver_test_write(test.driver, &(struct driver_target){.latch = test.target}, on_tested, NULL);
     run_until(&test.loop, &test.done);
     assert_int_equal(test.error.code, ERROR_OK);
-    return test.seen.holds;
+    return test.may_write;
 }
 
 TEST(test_a_look_changes_nothing, SERVED) {
@@ -283,13 +283,13 @@ TEST(test_a_look_changes_nothing, SERVED) {
     assert_string_equal(test.text, KEEPS "\n");
     test.status = 403;
     assert_false(may_write());
-    assert_non_null(strstr(test.seen.words, "AccessDenied"));
+    assert_non_null(strstr(test.denial, "AccessDenied"));
 }
 
 TEST(test_the_end_cancels, SERVED) {
     test.status = 0;
     test.done = false;
-    driver_read(test.driver, &test.target, "", on_read, NULL);
+    driver_read(test.driver, &(struct driver_target){.latch = test.target}, "", on_read, NULL);
     while (test.server.requests == 0) {
         uv_run(&test.loop, UV_RUN_ONCE);
     }
@@ -332,7 +332,7 @@ TEST(test_any_text_is_an_object) {
 TEST(test_states) {
     static struct driver_blob as_read, wanted;
     char diff[64], etag[64];
-    struct driver_target target = {.home = "us-east-1"};
+    struct latch_target target = {.home = "us-east-1"};
     latch_state_write(false, "us-east-1", "\"e\"", &as_read);
     latch_state_etag(&as_read, etag, sizeof etag);
     assert_string_equal(etag, "\"e\"");

@@ -177,7 +177,7 @@ static void on_sent(void *context, const struct driver_sent *result) {
 
 /* Promotes a member in the west. Returns the requests. */
 static const char *promote(bool may_depose) {
-    static struct driver_target target = {
+    static struct database_target target = {
         .set = {.used = true, .timeout_ms = 1000, .max_lag_ms = 10000, .region_tag = "region"},
         .regions = {"east", "west", "witness"},
         .region_count = 3,
@@ -193,7 +193,7 @@ static const char *promote(bool may_depose) {
     target.pauses_step_down = set.pauses_step_down;
     set.requests[0] = '\0';
     sent = (struct driver_sent){.reply = DRIVER_REPLY_UNKNOWN};
-    driver_act(driver, &target, DRIVER_PROMOTED, "svc/1.2/1", UINT64_MAX, on_sent, NULL);
+    database_act(driver, &target, DATABASE_PROMOTED, "svc/1.2/1", UINT64_MAX, on_sent, NULL);
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_not_equal(sent.reply, DRIVER_REPLY_UNKNOWN);
     driver_close(driver, NULL, NULL);

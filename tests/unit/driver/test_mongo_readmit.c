@@ -6,7 +6,7 @@
 static void on_read(void *context, const struct error *error,
                     const struct driver_reading *reading) {
     assert_null(error);
-    (void)snprintf(context, sizeof reading->against, "%s", reading->against);
+    (void)snprintf(context, sizeof reading->obstacle, "%s", reading->obstacle);
 }
 
 /* What stands against it; left_out NULL: it is in the config already. */
@@ -14,7 +14,7 @@ static const char *against_return(const char *host, const struct left_out *left_
     static char words[256];
     uv_loop_t loop;
     struct driver *driver;
-    struct driver_target target = the_set();
+    struct database_target target = the_set();
     target.change = DRIVER_SET_READMIT;
     target.host_count = 1;
     (void)TEXT_COPY(target.hosts[0], host);
@@ -22,7 +22,7 @@ static const char *against_return(const char *host, const struct left_out *left_
         target.left_out = *left_out;
     }
     open_driver(&loop, &driver);
-    driver_read(driver, &target, "", on_read, words);
+    driver_read(driver, &(struct driver_target){.database = target}, "", on_read, words);
     run_and_close(&loop, driver);
     return words;
 }
@@ -170,13 +170,13 @@ static const char *send_readmission(const struct driver_change *change,
     static char words[sizeof((struct driver_sent *)NULL)->message];
     uv_loop_t loop;
     struct driver *driver;
-    struct driver_target target = the_set();
+    struct database_target target = the_set();
     target.change = DRIVER_SET_READMIT;
     target.host_count = 1;
     target.left_out = *left_out;
     (void)TEXT_COPY(target.hosts[0], left_out->host);
     open_driver(&loop, &driver);
-    driver_send(driver, &target, change, on_sent, words);
+    driver_send(driver, &(struct driver_target){.database = target}, change, on_sent, words);
     run_and_close(&loop, driver);
     return words;
 }
@@ -224,12 +224,12 @@ static int64_t version_after(int64_t version, uint64_t forced_version) {
                                          .deadline_boottime_ms = UINT64_MAX};
     uv_loop_t loop;
     struct driver *driver;
-    struct driver_target target = the_set();
+    struct database_target target = the_set();
     target.forced_version = forced_version;
     play(5, version, NO_TERM);
     played.members[0].is_primary = true;
     open_driver(&loop, &driver);
-    driver_send(driver, &target, &change, on_sent, words);
+    driver_send(driver, &(struct driver_target){.database = target}, &change, on_sent, words);
     run_and_close(&loop, driver);
     return played.asked_version;
 }
@@ -249,7 +249,7 @@ TEST(test_who_hangs_over_a_config_is_given_up) {
     char words[sizeof((struct driver_sent *)NULL)->message];
     uv_loop_t loop;
     struct driver *driver;
-    struct driver_target target = the_set();
+    struct database_target target = the_set();
     play(5, 3, NO_TERM);
     played.members[0].is_primary = true;
     played.members[0].last_answers = 5;
@@ -260,7 +260,7 @@ TEST(test_who_hangs_over_a_config_is_given_up) {
     target.set.timeout_ms = 10;
     target.set.fall = 3;
     open_driver(&loop, &driver);
-    driver_send(driver, &target, &change, on_sent, words);
+    driver_send(driver, &(struct driver_target){.database = target}, &change, on_sent, words);
     run_and_close(&loop, driver);
     assert_string_equal(words, "m0:1 got the request and doesn't answer any more (timeout)");
     assert_int_equal(played.reconfigs, 1);
@@ -272,19 +272,19 @@ TEST(test_a_freeze_is_ended) {
     char words[sizeof((struct driver_sent *)NULL)->message];
     uv_loop_t loop;
     struct driver *driver;
-    struct driver_target target = the_set();
+    struct database_target target = the_set();
     play(5, 3, NO_TERM);
     played.members[0].is_primary = true;
     played.members[1].silent = true;
     played.thaws = 0;
     open_driver(&loop, &driver);
-    driver_act(driver, &target, DRIVER_UNFROZEN, "svc/5.1/0", UINT64_MAX, on_sent, words);
+    database_act(driver, &target, DATABASE_UNFROZEN, "svc/5.1/0", UINT64_MAX, on_sent, words);
     run_and_close(&loop, driver);
     assert_int_equal(played.thaws, 1u << 2);
     played.thaws = 0;
     played.members[2].rolls_back = true;
     open_driver(&loop, &driver);
-    driver_act(driver, &target, DRIVER_UNFROZEN, "svc/5.1/0", UINT64_MAX, on_sent, words);
+    database_act(driver, &target, DATABASE_UNFROZEN, "svc/5.1/0", UINT64_MAX, on_sent, words);
     run_and_close(&loop, driver);
     assert_int_equal(played.thaws, 1u << 2);
 }

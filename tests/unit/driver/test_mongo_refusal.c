@@ -2,7 +2,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "mongo_refusal.h"
+#include "op.h"
 
 TEST(test_refusals) {
     static const struct {

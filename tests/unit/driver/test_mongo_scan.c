@@ -4,7 +4,7 @@
 
 TEST(test_without_dns_the_roster_names_the_members) {
     static struct mongo_scan scan;
-    static struct driver_target target = {.roster = {.set_name = "rs0", .hosts = {"m1:1"}}};
+    static struct database_target target = {.roster = {.set_name = "rs0", .hosts = {"m1:1"}}};
     struct error why;
     bool is_done = false;
     play(2, 3, 2);
@@ -109,19 +109,19 @@ TEST(test_another_member_vouches_for_one_without_users) {
 
 /* --- a majority follows the primary --- */
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct database_seen *seen) {
     assert_null(error);
-    *(struct driver_seen *)context = *seen;
+    *(struct database_seen *)context = *seen;
 }
 
 static bool is_written(const char *write_check, const char *eid) {
     uv_loop_t loop;
     struct driver *driver;
-    struct driver_seen seen = {0};
-    struct driver_target target = the_set();
+    struct database_seen seen = {0};
+    struct database_target target = the_set();
     (void)TEXT_COPY(target.set.write_check, write_check);
     open_driver(&loop, &driver);
-    driver_look(driver, &target, DRIVER_WRITTEN, eid, on_look, &seen);
+    database_look(driver, &target, DATABASE_WRITTEN, eid, on_look, &seen);
     run_and_close(&loop, driver);
     return seen.holds;
 }
@@ -151,14 +151,14 @@ TEST(test_a_write_of_an_earlier_term_is_not_enough) {
 
 /* Why it doesn't hold; "": it does. */
 static const char *look_after_force(const char *fence) {
-    static struct driver_seen seen;
+    static struct database_seen seen;
     uv_loop_t loop;
     struct driver *driver;
-    struct driver_target target = the_set();
+    struct database_target target = the_set();
     target.forced_epoch = 3;
     played.fence = fence;
     open_driver(&loop, &driver);
-    driver_look(driver, &target, DRIVER_WRITTEN, "svc/5.4/0", on_look, &seen);
+    database_look(driver, &target, DATABASE_WRITTEN, "svc/5.4/0", on_look, &seen);
     run_and_close(&loop, driver);
     played.fence = NULL;
     return seen.holds ? "" : seen.words;

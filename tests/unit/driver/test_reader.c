@@ -7,7 +7,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "records.h"
-#include "route53_reader.h"
+#include "reader.h"
 
 enum { LISTED_MAX = 64 };
 
@@ -24,7 +24,7 @@ static struct {
     void (*on_query)(unsigned number);
 } zone;
 
-static struct driver_target target;
+static struct zone_target target;
 static struct driver_reading reading;
 static struct error error;
 
@@ -180,7 +180,7 @@ TEST(test_no_fence_is_asked_for_by_its_name, set_up) {
 /* They stand against a change; the fence is known all the same. */
 static void assert_missing(const char *words) {
     assert_int_equal(read_all(), ERROR_OK);
-    assert_non_null(strstr(reading.against, words));
+    assert_non_null(strstr(reading.obstacle, words));
     assert_int_equal(reading.state.size_bytes, 0);
 }
 
@@ -330,7 +330,7 @@ enum { SHARERS = 4 };
 
 /* Several targets of one zone: each page goes to all readers that aren't through yet. The first is
  * asked for from the zone's beginning, each further one by the oldest of them. */
-static void read_together(const struct driver_target targets[SHARERS],
+static void read_together(const struct zone_target targets[SHARERS],
                           struct driver_reading readings[SHARERS]) {
     struct route53_reader *readers[SHARERS];
     bool done[SHARERS] = {false};
@@ -366,7 +366,7 @@ static void read_together(const struct driver_target targets[SHARERS],
     }
 }
 
-static void make_targets(struct driver_target targets[SHARERS]) {
+static void make_targets(struct zone_target targets[SHARERS]) {
     set_up(NULL);
     fill_zone();
     for (unsigned i = 0; i < SHARERS; i++) {
@@ -376,7 +376,7 @@ static void make_targets(struct driver_target targets[SHARERS]) {
     records_add_key(&targets[0], "w.nocturnal.com", "A", "c");
     records_add_key(&targets[1], "nocturnal.com", "A", "");
     records_add_key(&targets[1], "z.nocturnal.com", "A", "");
-    (void)TEXT_COPY(targets[2].fence_name, "_noctua-new.nocturnal.com"); /* not there yet */
+    (void)TEXT_COPY(targets[2].spec.fence_name, "_noctua-new.nocturnal.com"); /* not there yet */
     records_add_key(&targets[2], "api.nocturnal.com", "A", "");
     records_add_key(&targets[3], "w.nocturnal.com", "A", "b");
     records_add_key(&targets[3], "api.nocturnal.com", "A", "");
@@ -384,7 +384,7 @@ static void make_targets(struct driver_target targets[SHARERS]) {
 
 /* Whatever others ask for, each reads what it would read alone. */
 TEST(test_shared_pages) {
-    static struct driver_target targets[SHARERS];
+    static struct zone_target targets[SHARERS];
     static struct driver_reading together[SHARERS];
     for (unsigned size = 1; size < 10; size++) {
         make_targets(targets);
@@ -394,7 +394,7 @@ TEST(test_shared_pages) {
         for (unsigned i = 0; i < SHARERS; i++) {
             target = targets[i];
             assert_int_equal(read_all(), ERROR_OK);
-            assert_string_equal(together[i].against, "");
+            assert_string_equal(together[i].obstacle, "");
             assert_int_equal(together[i].fence_present, i != 2);
             assert_string_equal(together[i].fence, reading.fence);
             assert_memory_equal(&together[i].state, &reading.state, sizeof reading.state);
@@ -404,7 +404,7 @@ TEST(test_shared_pages) {
 
 /* The fence of before and the records of after are never shown together, whoever asked for them. */
 TEST(test_a_change_between_shared_pages) {
-    static struct driver_target targets[SHARERS];
+    static struct zone_target targets[SHARERS];
     static struct driver_reading together[SHARERS];
     for (unsigned size = 1; size < 10; size++) {
         make_targets(targets);
@@ -445,7 +445,7 @@ static struct route53_reader *make_reader(void) {
 
 static void assert_both(struct route53_reader *reader) {
     route53_reader_result(reader, &reading);
-    assert_string_equal(reading.against, "");
+    assert_string_equal(reading.obstacle, "");
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.4"));
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.6"));
     route53_reader_destroy(reader);
@@ -477,12 +477,12 @@ TEST(test_the_rest_of_a_name_is_not_all_of_it, set_up) {
     zone_add("w.nocturnal.com.", "A", "b", "192.0.2.5");
     zone_add("w.nocturnal.com.", "A", "c", "192.0.2.6");
     zone_add("zz.nocturnal.com.", "TXT", "", "&quot;t/s/1.1/1&quot;");
-    (void)TEXT_COPY(target.fence_name, "zz.nocturnal.com");
+    (void)TEXT_COPY(target.spec.fence_name, "zz.nocturnal.com");
     records_add_key(&target, "w.nocturnal.com", "A", "a");
     records_add_key(&target, "w.nocturnal.com", "A", "c");
     zone.page_size = 2;
     assert_int_equal(read_all(), ERROR_OK);
-    assert_string_equal(reading.against, "");
+    assert_string_equal(reading.obstacle, "");
     assert_string_equal(reading.fence, "t/s/1.1/1");
     assert_int_equal(zone.queries, 4);
 }
@@ -535,14 +535,14 @@ TEST(test_a_pair_in_place_of_a_simple_record, set_up) {
     assert_missing("where there is a failover record, set primary");
     zone_add("nocturnal.com.", "A", "secondary", "192.0.2.2");
     assert_int_equal(read_all(), ERROR_OK);
-    assert_string_equal(reading.against, "");
+    assert_string_equal(reading.obstacle, "");
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.1"));
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.2"));
     assert_non_null(strstr(reading.summary, "[primary]"));
     assert_non_null(strstr(reading.summary, "[secondary]"));
     zone.page_size = 1; /* passes forget what they found */
     assert_int_equal(read_all(), ERROR_OK);
-    assert_string_equal(reading.against, "");
+    assert_string_equal(reading.obstacle, "");
     zone_add("nocturnal.com.", "A", "third", "192.0.2.3");
     assert_int_equal(read_all(), ERROR_PROTOCOL);
 }

@@ -6,7 +6,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "records.h"
-#include "route53_record.h"
+#include "record.h"
 
 TEST(test_names) {
     static const struct {
@@ -28,19 +28,19 @@ TEST(test_names) {
         {"a.com..", NULL},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
-        char name[ROUTE53_NAME_SIZE] = "untouched";
+        char name[ZONE_NAME_SIZE] = "untouched";
         struct error error;
-        enum error_code code = route53_name_canonicalize(table[i].text, name, &error);
+        enum error_code code = zone_name_canonicalize(table[i].text, name, &error);
         assert_int_equal(code, table[i].canonical == NULL ? ERROR_INVALID : ERROR_OK);
         assert_string_equal(name, table[i].canonical == NULL ? "untouched" : table[i].canonical);
     }
-    char longest[ROUTE53_NAME_SIZE + 1], name[ROUTE53_NAME_SIZE];
+    char longest[ZONE_NAME_SIZE + 1], name[ZONE_NAME_SIZE];
     memset(longest, 'a', sizeof longest);
-    longest[ROUTE53_NAME_SIZE - 2] = '\0';
-    assert_int_equal(route53_name_canonicalize(longest, name, NULL), ERROR_OK);
-    longest[ROUTE53_NAME_SIZE - 2] = 'a';
-    longest[ROUTE53_NAME_SIZE - 1] = '\0';
-    assert_int_equal(route53_name_canonicalize(longest, name, NULL), ERROR_INVALID);
+    longest[ZONE_NAME_SIZE - 2] = '\0';
+    assert_int_equal(zone_name_canonicalize(longest, name, NULL), ERROR_OK);
+    longest[ZONE_NAME_SIZE - 2] = 'a';
+    longest[ZONE_NAME_SIZE - 1] = '\0';
+    assert_int_equal(zone_name_canonicalize(longest, name, NULL), ERROR_INVALID);
 }
 
 TEST(test_same_records_same_bytes) {
@@ -82,23 +82,22 @@ TEST(test_golden_bytes) {
 TEST(test_round_trip) {
     static struct driver_blob before, after;
     records_make_state(SET_A SET_ALIAS SET_CNAME SET_TXT SET_FAILOVER("a", "PRIMARY", ""), &before);
-    struct route53_records *records;
+    struct zone_records *records;
     struct error error;
-    assert_int_equal(route53_records_from_blob(&before, &records, &error), ERROR_OK);
+    assert_int_equal(zone_records_from_blob(&before, &records, &error), ERROR_OK);
     assert_int_equal(records->count, 5);
-    assert_int_equal(route53_records_to_blob(records, &after, &error), ERROR_OK);
+    assert_int_equal(zone_records_to_blob(records, &after, &error), ERROR_OK);
     assert_int_equal(before.size_bytes, after.size_bytes);
     assert_memory_equal(before.bytes, after.bytes, sizeof before.bytes);
-    route53_records_destroy(records);
+    zone_records_destroy(records);
 }
 
 static void expect_set_refused(const char *set, enum error_code expected) {
     struct xml_document document;
-    struct route53_record record;
+    struct zone_record record;
     struct error error;
     assert_int_equal(xml_parse(set, strlen(set), &document, &error), ERROR_OK);
-    assert_int_equal(route53_record_read(&document, xml_root(&document), &record, &error),
-                     expected);
+    assert_int_equal(zone_record_read(&document, xml_root(&document), &record, &error), expected);
     xml_finish(&document);
 }
 
@@ -126,18 +125,18 @@ TEST(test_value_count_at_limit_and_beyond) {
     for (unsigned extra = 0; extra <= 1; extra++) {
         struct buffer text;
         struct xml_document document;
-        struct route53_record record;
+        struct zone_record record;
         buffer_init(&text, 0);
         buffer_append_text(&text, "<ResourceRecordSet>" NAME_TYPE("a.", "A") "<ResourceRecords>");
-        for (unsigned i = 0; i < ROUTE53_VALUE_COUNT_MAX + extra; i++) {
+        for (unsigned i = 0; i < ZONE_VALUE_COUNT_MAX + extra; i++) {
             buffer_append_format(&text, VALUE("%u"), i);
         }
         buffer_append_text(&text, "</ResourceRecords></ResourceRecordSet>");
         assert_int_equal(xml_parse(text.data, text.size_bytes, &document, NULL), ERROR_OK);
-        enum error_code code = route53_record_read(&document, xml_root(&document), &record, NULL);
+        enum error_code code = zone_record_read(&document, xml_root(&document), &record, NULL);
         assert_int_equal(code, extra == 0 ? ERROR_OK : ERROR_LIMIT);
         if (code == ERROR_OK) {
-            route53_record_finish(&record);
+            zone_record_finish(&record);
         }
         xml_finish(&document);
         buffer_finish(&text);
@@ -146,21 +145,21 @@ TEST(test_value_count_at_limit_and_beyond) {
 
 TEST(test_state_that_is_too_large) {
     static struct driver_blob blob = {.size_bytes = 7};
-    struct route53_records *records = route53_records_create();
+    struct zone_records *records = zone_records_create();
     char value[4001];
     memset(value, 'x', sizeof value - 1);
     value[sizeof value - 1] = '\0';
     struct error error;
     for (uint32_t i = 0; i < 5; i++) {
-        struct route53_record *record = &records->items[i];
+        struct zone_record *record = &records->items[i];
         (void)snprintf(record->name, sizeof record->name, "r%u.", i);
         (void)TEXT_COPY(record->type, "TXT");
-        assert_int_equal(route53_record_set_values(record, value, &error), ERROR_OK);
+        assert_int_equal(zone_record_set_values(record, value, &error), ERROR_OK);
         records->count++;
     }
-    assert_int_equal(route53_records_to_blob(records, &blob, &error), ERROR_LIMIT);
+    assert_int_equal(zone_records_to_blob(records, &blob, &error), ERROR_LIMIT);
     assert_int_equal(blob.size_bytes, 7);
-    route53_records_destroy(records);
+    zone_records_destroy(records);
 }
 
 TEST(test_corrupt_states) {
@@ -168,21 +167,21 @@ TEST(test_corrupt_states) {
         "", "x", "<a/>", "<ResourceRecordSets>", "<ResourceRecordSets><x/></ResourceRecordSets>",
     };
     static struct driver_blob blob;
-    struct route53_records *records = NULL;
+    struct zone_records *records = NULL;
     for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++) {
         blob.size_bytes = (uint32_t)strlen(wrong[i]);
         memcpy(blob.bytes, wrong[i], blob.size_bytes);
-        assert_int_not_equal(route53_records_from_blob(&blob, &records, NULL), ERROR_OK);
+        assert_int_not_equal(zone_records_from_blob(&blob, &records, NULL), ERROR_OK);
         assert_null(records);
     }
     blob.size_bytes = DRIVER_STATE_MAX + 1;
-    assert_int_equal(route53_records_from_blob(&blob, &records, NULL), ERROR_CORRUPT);
+    assert_int_equal(zone_records_from_blob(&blob, &records, NULL), ERROR_CORRUPT);
 }
 
 TEST(test_more_records_than_the_limit) {
     static struct driver_blob blob;
     struct buffer text;
-    struct route53_records *records = NULL;
+    struct zone_records *records = NULL;
     buffer_init(&text, 0);
     buffer_append_text(&text, "<ResourceRecordSets>");
     for (int i = 0; i < DRIVER_RECORD_MAX + 1; i++) {
@@ -192,42 +191,42 @@ TEST(test_more_records_than_the_limit) {
     assert_true(text.size_bytes < sizeof blob.bytes);
     blob.size_bytes = (uint32_t)text.size_bytes;
     memcpy(blob.bytes, text.data, text.size_bytes);
-    assert_int_equal(route53_records_from_blob(&blob, &records, NULL), ERROR_LIMIT);
+    assert_int_equal(zone_records_from_blob(&blob, &records, NULL), ERROR_LIMIT);
     buffer_finish(&text);
 }
 
 static void assert_fence(const char *sets, const char *wanted) {
     static struct driver_blob blob;
-    struct route53_records *records = NULL;
-    struct route53_records *again = NULL;
+    struct zone_records *records = NULL;
+    struct zone_records *again = NULL;
     struct error error;
     char fence[DRIVER_FENCE_MAX];
     char form[DRIVER_FENCE_FORM_MAX];
     records_make_state(sets, &blob);
-    assert_int_equal(route53_records_from_blob(&blob, &records, &error), ERROR_OK);
-    assert_int_equal(route53_fence_read(records, fence, form, &error), ERROR_OK);
+    assert_int_equal(zone_records_from_blob(&blob, &records, &error), ERROR_OK);
+    assert_int_equal(zone_fence_read(records, fence, form, &error), ERROR_OK);
     assert_string_equal(fence, wanted);
     assert_true(driver_fence_is_valid(fence));
     /* What is to be deleted is all of it, word for word. */
-    assert_int_equal(route53_fence_sets(form, &again, &error), ERROR_OK);
+    assert_int_equal(zone_fence_sets(form, &again, &error), ERROR_OK);
     assert_int_equal(again->count, records->count);
     assert_int_equal(strlen(form), blob.size_bytes);
     assert_memory_equal(form, blob.bytes, blob.size_bytes);
-    route53_records_destroy(records);
-    route53_records_destroy(again);
+    zone_records_destroy(records);
+    zone_records_destroy(again);
 }
 
 TEST(test_fence_record) {
-    struct route53_record record;
+    struct zone_record record;
     struct error error;
-    assert_int_equal(route53_fence_make(FENCE_NAME, "test/nocturnal/1.2/3", &record, &error),
+    assert_int_equal(zone_fence_make(FENCE_NAME, "test/nocturnal/1.2/3", &record, &error),
                      ERROR_OK);
     assert_string_equal(record.name, FENCE_NAME ".");
     assert_string_equal(record.ttl, "60");
-    assert_string_equal(route53_record_value(&record, NULL), "\"test/nocturnal/1.2/3\"");
-    route53_record_finish(&record);
-    assert_int_equal(route53_fence_make(FENCE_NAME, "a b", &record, &error), ERROR_INVALID);
-    assert_int_equal(route53_fence_make("", "a", &record, &error), ERROR_INVALID);
+    assert_string_equal(zone_record_value(&record, NULL), "\"test/nocturnal/1.2/3\"");
+    zone_record_finish(&record);
+    assert_int_equal(zone_fence_make(FENCE_NAME, "a b", &record, &error), ERROR_INVALID);
+    assert_int_equal(zone_fence_make("", "a", &record, &error), ERROR_INVALID);
 }
 
 #define WEIGHTED_TXT(identifier, value)                                                            \
@@ -267,7 +266,7 @@ TEST(test_what_is_no_fence) {
 
 /* Half of it couldn't be deleted. */
 TEST(test_a_fence_below_too_much) {
-    struct route53_records *records = route53_records_create();
+    struct zone_records *records = zone_records_create();
     struct error error;
     char value[DRIVER_FENCE_FORM_MAX];
     char fence[DRIVER_FENCE_MAX];
@@ -276,8 +275,8 @@ TEST(test_a_fence_below_too_much) {
     value[sizeof value - 1] = '\0';
     (void)TEXT_COPY(records->items[0].name, FENCE_NAME ".");
     (void)TEXT_COPY(records->items[0].type, "TXT");
-    assert_int_equal(route53_record_set_values(&records->items[0], value, &error), ERROR_OK);
+    assert_int_equal(zone_record_set_values(&records->items[0], value, &error), ERROR_OK);
     records->count = 1;
-    assert_int_equal(route53_fence_read(records, fence, form, &error), ERROR_LIMIT);
-    route53_records_destroy(records);
+    assert_int_equal(zone_fence_read(records, fence, form, &error), ERROR_LIMIT);
+    zone_records_destroy(records);
 }

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "records.h"
-#include "route53_budget.h"
+#include "budget.h"
 #include "stub_server.h"
 #include "node_session.h"
 
@@ -18,7 +18,7 @@ static struct {
     uv_loop_t loop;
     struct stub_server server;
     struct driver *driver;
-    struct driver_target target;
+    struct zone_target target;
     bool closed;
     bool inside_call;
     /* The server. */
@@ -149,7 +149,8 @@ static void on_sent(void *context, const struct driver_sent *sent) {
 static void begin_read(struct outcome *outcome, const char *change_id) {
     memset(outcome, 0, sizeof *outcome);
     test.inside_call = true;
-    driver_read(test.driver, &test.target, change_id, on_read, outcome);
+    driver_read(test.driver, &(struct driver_target){.zone = test.target}, change_id, on_read,
+                outcome);
     test.inside_call = false;
 }
 
@@ -162,7 +163,8 @@ static void begin_send(struct outcome *outcome, const char *fence_after, uint64_
         .deadline_boottime_ms = clock_boottime_ms(&clock_system) + in_ms,
     };
     test.inside_call = true;
-    driver_send(test.driver, &test.target, &change, on_sent, outcome);
+    driver_send(test.driver, &(struct driver_target){.zone = test.target}, &change, on_sent,
+                outcome);
     test.inside_call = false;
 }
 
@@ -196,14 +198,14 @@ TEST(test_bad_arguments_come_back_as_replies, set_up, tear_down) {
     begin_send(&o, "not a fence", 5000);
     wait_for(&o);
     assert_int_equal(o.sent.reply, DRIVER_REPLY_NOT_SENT);
-    (void)TEXT_COPY(test.target.zone, "Z1/../x");
+    (void)TEXT_COPY(test.target.spec.id, "Z1/../x");
     begin_read(&o, "");
     wait_for(&o);
     assert_int_equal(o.error.code, ERROR_INVALID);
     begin_send(&o, "t/s/1.2/1", 5000);
     wait_for(&o);
     assert_int_equal(o.sent.reply, DRIVER_REPLY_NOT_SENT);
-    (void)TEXT_COPY(test.target.zone, "/hostedzone/Z1234567890ABC");
+    (void)TEXT_COPY(test.target.spec.id, "/hostedzone/Z1234567890ABC");
     begin_read(&o, "");
     wait_for(&o);
     assert_int_equal(o.error.code, ERROR_OK);
@@ -261,7 +263,7 @@ TEST(test_one_listing_a_zone, set_up, tear_down) {
     wait_for_requests(&test.lists, 1);
     begin_read(&second, "");
     begin_send(&effect, "t/s/1.2/1", 5000);
-    (void)TEXT_COPY(test.target.zone, "ZOTHER");
+    (void)TEXT_COPY(test.target.spec.id, "ZOTHER");
     test.list_status = 200;
     begin_read(&other, "");
     wait_for(&other);
@@ -282,7 +284,7 @@ TEST(test_one_change_a_zone, set_up, tear_down) {
     begin_send(&first, "t/s/1.2/1", 5000);
     wait_for_requests(&test.changes, 1);
     begin_send(&late, "t/s/1.2/1", 20);
-    (void)TEXT_COPY(test.target.zone, "ZOTHER");
+    (void)TEXT_COPY(test.target.spec.id, "ZOTHER");
     test.change_status = 200;
     begin_send(&other, "t/s/1.2/1", 5000);
     wait_for(&other);
@@ -317,7 +319,7 @@ TEST(test_a_listing_serves_all_who_wait, set_up, tear_down) {
 TEST(test_a_listing_is_not_shared_between_roles, set_up, tear_down) {
     static struct outcome own, other;
     begin_read(&own, "");
-    (void)TEXT_COPY(test.target.role_arn, "arn:aws:iam::111122223333:role/dns");
+    (void)TEXT_COPY(test.target.spec.role, "arn:aws:iam::111122223333:role/dns");
     begin_read(&other, "");
     wait_for(&own);
     assert_int_equal(own.error.code, ERROR_OK);
@@ -381,7 +383,7 @@ TEST(test_close_at_every_moment, set_up, tear_down) {
     for (int turns = 0; turns < 40; turns++) {
         begin_read(&read, "C1");
         begin_send(&effect, "t/s/1.2/1", 5000);
-        (void)TEXT_COPY(test.target.zone, "ZOTHER");
+        (void)TEXT_COPY(test.target.spec.id, "ZOTHER");
         test.list_status = turns % 2 == 0 ? 200 : 400;
         begin_read(&throttled, "");
         for (int i = 0; i < turns; i++) {
@@ -401,7 +403,7 @@ TEST(test_close_at_every_moment, set_up, tear_down) {
 
 TEST(test_prepare_warms_the_keys, set_up, tear_down) {
     static struct outcome o;
-    driver_prepare(test.driver, &test.target);
+    driver_prepare(test.driver, &(struct driver_target){.zone = test.target});
     begin_read(&o, "");
     wait_for(&o);
     assert_int_equal(o.error.code, ERROR_OK);

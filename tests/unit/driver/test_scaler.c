@@ -22,13 +22,13 @@ static struct scene {
     uv_loop_t loop;
     struct stub_server server;
     struct driver *driver;
-    struct driver_target target;
+    struct capacity_target target;
     struct answer answers[ANSWER_MAX];
     char log[4096];     /* "OPERATION BODY\n" ... */
     char headers[2048]; /* of the last request */
     bool is_silent, done, closed, is_inside, has_seen;
     struct error error;
-    struct driver_seen seen;
+    struct capacity_seen seen;
     struct driver_sent sent;
 } scene;
 
@@ -141,7 +141,7 @@ static int end(void **state) {
     return uv_loop_close(&scene.loop);
 }
 
-static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
+static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
     assert_ptr_equal(context, &scene);
     assert_false(scene.done || scene.is_inside);
     scene.done = true;
@@ -160,59 +160,59 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     scene.sent = *sent;
 }
 
-static void start_look(enum driver_aim aim) {
+static void start_look(enum capacity_aim aim) {
     scene.done = false;
     scene.is_inside = true;
-    driver_look(scene.driver, &scene.target, aim, "s/1.8/scale", on_look, &scene);
+    capacity_look(scene.driver, &scene.target, aim, "s/1.8/scale", on_look, &scene);
     scene.is_inside = false;
 }
 
-static void start_act(enum driver_aim aim, uint64_t within_ms) {
+static void start_act(enum capacity_aim aim, uint64_t within_ms) {
     scene.done = false;
     scene.is_inside = true;
-    driver_act(scene.driver, &scene.target, aim, "s/1.8/scale",
-               clock_boottime_ms(&clock_system) + within_ms, on_sent, &scene);
+    capacity_act(scene.driver, &scene.target, aim, "s/1.8/scale",
+                 clock_boottime_ms(&clock_system) + within_ms, on_sent, &scene);
     scene.is_inside = false;
 }
 
-static void look(enum driver_aim aim) {
+static void look(enum capacity_aim aim) {
     start_look(aim);
     run_until(&scene.loop, &scene.done);
 }
 
-static void act(enum driver_aim aim) {
+static void act(enum capacity_aim aim) {
     start_act(aim, 5000);
     run_until(&scene.loop, &scene.done);
 }
 
 TEST(ecs_changes_what_its_number_follows, begin, end) {
     static const struct {
-        enum driver_aim aim;
+        enum capacity_aim aim;
         bool holds;                             /* before the change */
         const char *service, *scaling, *change; /* NULL: nothing */
     } rows[] = {
-        {DRIVER_RAISED, false, SERVICE("2", "2", NO_MORE), NO_SCALING,
+        {CAPACITY_RAISED, false, SERVICE("2", "2", NO_MORE), NO_SCALING,
          UPDATE "\"desiredCount\":6}\n"},
-        {DRIVER_RAISED, true, SERVICE("9", "2", NO_MORE), NO_SCALING, NULL},
-        {DRIVER_RAISED, false, SERVICE("2", "2", NO_MORE), SCALING("2", "10"),
+        {CAPACITY_RAISED, true, SERVICE("9", "2", NO_MORE), NO_SCALING, NULL},
+        {CAPACITY_RAISED, false, SERVICE("2", "2", NO_MORE), SCALING("2", "10"),
          REGISTER "\"MinCapacity\":6}\n"},
-        {DRIVER_RAISED, false, SERVICE("9", "9", NO_MORE), SCALING("2", "10"),
+        {CAPACITY_RAISED, false, SERVICE("9", "9", NO_MORE), SCALING("2", "10"),
          REGISTER "\"MinCapacity\":6}\n"},
-        {DRIVER_RAISED, false, SERVICE("2", "2", NO_MORE), SCALING("2", "4"),
+        {CAPACITY_RAISED, false, SERVICE("2", "2", NO_MORE), SCALING("2", "4"),
          REGISTER "\"MinCapacity\":6,\"MaxCapacity\":6}\n"},
         /* Somebody went past the ceiling: AWS would take those away. */
-        {DRIVER_RAISED, false, SERVICE("9", "9", NO_MORE), SCALING("2", "4"),
+        {CAPACITY_RAISED, false, SERVICE("9", "9", NO_MORE), SCALING("2", "4"),
          REGISTER "\"MinCapacity\":6,\"MaxCapacity\":9}\n"},
         /* Or below the floor: any change lets AWS add them. */
-        {DRIVER_RAISED, false, SERVICE("1", "1", NO_MORE), SCALING("8", "9"),
+        {CAPACITY_RAISED, false, SERVICE("1", "1", NO_MORE), SCALING("8", "9"),
          REGISTER "\"MinCapacity\":8}\n"},
-        {DRIVER_RAISED, true, SERVICE("8", "1", NO_MORE), SCALING("8", "9"), NULL},
-        {DRIVER_LOWERED, false, SERVICE("9", "9", NO_MORE), NO_SCALING,
+        {CAPACITY_RAISED, true, SERVICE("8", "1", NO_MORE), SCALING("8", "9"), NULL},
+        {CAPACITY_LOWERED, false, SERVICE("9", "9", NO_MORE), NO_SCALING,
          UPDATE "\"desiredCount\":6}\n"},
-        {DRIVER_LOWERED, true, SERVICE("2", "2", NO_MORE), NO_SCALING, NULL},
-        {DRIVER_LOWERED, false, SERVICE("9", "9", NO_MORE), SCALING("8", "9"),
+        {CAPACITY_LOWERED, true, SERVICE("2", "2", NO_MORE), NO_SCALING, NULL},
+        {CAPACITY_LOWERED, false, SERVICE("9", "9", NO_MORE), SCALING("8", "9"),
          REGISTER "\"MinCapacity\":6}\n"},
-        {DRIVER_LOWERED, true, SERVICE("9", "9", NO_MORE), SCALING("5", "9"), NULL},
+        {CAPACITY_LOWERED, true, SERVICE("9", "9", NO_MORE), SCALING("5", "9"), NULL},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char wanted[1024];
@@ -232,18 +232,18 @@ TEST(ecs_changes_what_its_number_follows, begin, end) {
 
 TEST(each_service_is_asked_by_its_own_name, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
-    act(DRIVER_RAISED);
+    act(CAPACITY_RAISED);
     assert_non_null(strstr(scene.headers, "/us-west-2/ecs/aws4_request"));
     assert_non_null(strstr(scene.headers, "Content-Type: application/x-amz-json-1.1\r\n"));
     play_ecs(SERVICE("2", "2", NO_MORE), SCALING("1", "9"));
-    act(DRIVER_RAISED);
+    act(CAPACITY_RAISED);
     assert_non_null(strstr(scene.headers, "/us-west-2/application-autoscaling/aws4_request"));
     assert_non_null(strstr(scene.headers, "X-Amz-Target: AnyScaleFrontendService.Register"));
 }
 
 TEST(copies_are_counted, begin, end) {
     play_ecs(SERVICE("4", "3", NO_MORE), SCALING("6", "9"));
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_int_equal(scene.seen.copies.asked, 4);
     assert_int_equal(scene.seen.copies.ready, 3);
     assert_int_equal(scene.seen.copies.floor, 6);
@@ -261,11 +261,11 @@ TEST(copies_are_counted, begin, end) {
 
 static void expect_obstacle(const char *words, bool is_stuck) {
     const struct driver_copies *copies = &scene.seen.copies;
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_true(scene.has_seen);
-    if (strstr(copies->against, words) == NULL || copies->is_stuck != is_stuck ||
-        (words[0] == '\0' && copies->against[0] != '\0')) {
-        fail_msg("'%s', stuck %d; wanted '%s', %d", copies->against, copies->is_stuck, words,
+    if (strstr(copies->obstacle, words) == NULL || copies->is_stuck != is_stuck ||
+        (words[0] == '\0' && copies->obstacle[0] != '\0')) {
+        fail_msg("'%s', stuck %d; wanted '%s', %d", copies->obstacle, copies->is_stuck, words,
                  is_stuck);
     }
 }
@@ -296,10 +296,10 @@ TEST(ecs_tells_why_tasks_are_missing, begin, end) {
 TEST(ecs_foresees_a_raise, begin, end) {
     scene.target.rehearses = true;
     play_ecs(SERVICE("2", "2", NO_MORE), SCALING("2", "6"));
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_true(scene.seen.warning[0] == '\0' && scene.seen.caution[0] == '\0');
     play_ecs(SERVICE("2", "2", BROKEN("PRIMARY") NO_MORE), SCALING("2", "4"));
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_non_null(strstr(scene.seen.warning, "the deployment has failed"));
     assert_non_null(strstr(scene.seen.caution, "the maximum is 4"));
 }
@@ -316,7 +316,7 @@ TEST(ecs_takes_no_missing_number_for_zero, begin, end) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_ecs(rows[i].service, rows[i].scaling);
-        act(DRIVER_RAISED);
+        act(CAPACITY_RAISED);
         assert_int_equal(scene.sent.reply, DRIVER_REPLY_NOT_SENT);
         assert_non_null(strstr(scene.sent.message, rows[i].key));
     }
@@ -326,35 +326,35 @@ TEST(ecs_takes_no_missing_number_for_zero, begin, end) {
 TEST(a_restart_is_done_once, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     scene.target.asked_ms_ago = 100;
-    look(DRIVER_RESTARTED);
+    look(CAPACITY_RESTARTED);
     assert_false(scene.seen.holds);
     assert_string_equal(scene.seen.words, "2 asked for, 2 ready, not started again yet");
     scene.log[0] = '\0';
-    act(DRIVER_RESTARTED);
+    act(CAPACITY_RESTARTED);
     assert_string_equal(scene.log, ASK_SERVICE ASK_SCALING UPDATE "\"forceNewDeployment\":true}\n");
     scene.target.asked_ms_ago = 5000;
-    look(DRIVER_RESTARTED);
+    look(CAPACITY_RESTARTED);
     assert_true(scene.seen.holds);
     scene.log[0] = '\0';
-    act(DRIVER_RESTARTED);
+    act(CAPACITY_RESTARTED);
     assert_string_equal(scene.log, ASK_SERVICE ASK_SCALING);
     assert_string_equal(scene.sent.message, "it is so already");
     /* Tasks of the older deployment are still there. */
     play_ecs(SERVICE("2", "2", ",{\"status\":\"ACTIVE\",\"createdAt\":1}]"), NO_SCALING);
-    look(DRIVER_RESTARTED);
+    look(CAPACITY_RESTARTED);
     assert_false(scene.seen.holds);
     assert_string_equal(scene.seen.words, "2 asked for, 2 ready, starting again");
     assert_false(scene.seen.is_undone);
     /* The circuit breaker has rolled it back. */
     play_ecs(SERVICE("2", "2", ",{\"rolloutState\":\"FAILED\",\"createdAt\":1795467784}]"),
              NO_SCALING);
-    look(DRIVER_RESTARTED);
+    look(CAPACITY_RESTARTED);
     assert_true(scene.seen.is_undone && !scene.seen.holds);
     /* A single task is restarted like several. */
     play_ecs(SERVICE("1", "1", NO_MORE), NO_SCALING);
     scene.target.asked_ms_ago = 100;
     scene.log[0] = '\0';
-    act(DRIVER_RESTARTED);
+    act(CAPACITY_RESTARTED);
     assert_string_equal(scene.log, ASK_SERVICE ASK_SCALING UPDATE "\"forceNewDeployment\":true}\n");
 }
 
@@ -388,7 +388,7 @@ TEST(refusals_are_told, begin, end) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
         play(rows[i].to, rows[i].body, rows[i].status);
-        act(DRIVER_RAISED);
+        act(CAPACITY_RAISED);
         if (scene.sent.reply != rows[i].reply || scene.sent.retry_later != rows[i].retry_later ||
             scene.sent.for_good != rows[i].for_good ||
             strstr(scene.sent.message, rows[i].words) == NULL) {
@@ -396,7 +396,7 @@ TEST(refusals_are_told, begin, end) {
                      scene.sent.retry_later, scene.sent.for_good, scene.sent.message);
         }
     }
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_int_equal(scene.error.code, ERROR_PROTOCOL);
 }
 
@@ -404,7 +404,7 @@ TEST(refusals_are_told, begin, end) {
 TEST(old_keys_are_renewed, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     play("DescribeServices", "{\"__type\":\"ExpiredTokenException\",\"message\":\"old\"}", 400);
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_int_equal(scene.error.code, ERROR_DENIED);
     assert_string_equal(scene.log, ASK_SERVICE ASK_SERVICE);
 }
@@ -413,7 +413,7 @@ TEST(old_keys_are_renewed, begin, end) {
 TEST(a_change_is_repeated_once_with_new_keys, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
     play("UpdateService", "{\"__type\":\"ExpiredTokenException\",\"message\":\"old\"}", 400);
-    act(DRIVER_RAISED);
+    act(CAPACITY_RAISED);
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_REFUSED);
     assert_false(scene.sent.for_good);
     assert_int_equal(scene.server.requests, 4); /* two questions, and the change twice */
@@ -421,27 +421,27 @@ TEST(a_change_is_repeated_once_with_new_keys, begin, end) {
 
 TEST(nothing_leaves_without_a_place_or_in_time, begin, end) {
     play_ecs(SERVICE("2", "2", NO_MORE), NO_SCALING);
-    start_act(DRIVER_RAISED, 0);
+    start_act(CAPACITY_RAISED, 0);
     run_until(&scene.loop, &scene.done);
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_NOT_SENT);
     assert_null(strstr(scene.log, "Update"));
     scene.log[0] = '\0';
     (void)TEXT_COPY(scene.target.region, "frankfurt");
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_string_equal(scene.error.message, "api in frankfurt: AWS has no region of that name");
     (void)TEXT_COPY(scene.target.settings, "rollout x\n");
-    act(DRIVER_RAISED);
+    act(CAPACITY_RAISED);
     assert_string_equal(scene.sent.message, "'rollout' is no setting of this version");
     assert_string_equal(scene.log, "");
 }
 
 TEST(closing_ends_what_is_under_way, begin, end) {
     scene.is_silent = true;
-    start_look(DRIVER_RAISED);
+    start_look(CAPACITY_RAISED);
     while (scene.log[0] == '\0') {
         (void)uv_run(&scene.loop, UV_RUN_ONCE);
     }
-    driver_prepare(scene.driver, &scene.target);
+    driver_prepare(scene.driver, &(struct driver_target){.capacity = scene.target});
     driver_close(scene.driver, on_closed, NULL);
     run_until(&scene.loop, &scene.closed);
     assert_true(scene.done);
@@ -450,7 +450,7 @@ TEST(closing_ends_what_is_under_way, begin, end) {
 
 /* Before it had its keys. */
 TEST(closing_ends_what_has_just_begun, begin, end) {
-    start_act(DRIVER_RAISED, 5000);
+    start_act(CAPACITY_RAISED, 5000);
     driver_close(scene.driver, on_closed, NULL);
     run_until(&scene.loop, &scene.closed);
     assert_true(scene.done);
@@ -491,17 +491,17 @@ static void play_group(const char *group, const char *policies) {
 
 TEST(a_groups_minimum_is_changed, begin_group, end) {
     static const struct {
-        enum driver_aim aim;
+        enum capacity_aim aim;
         const char *group, *policies, *change; /* NULL: nothing */
     } rows[] = {
-        {DRIVER_RAISED, GROUP("2", "2", "9", ""), "", "MinSize=6&"},
-        {DRIVER_RAISED, GROUP("2", "8", "9", ""), "", "MinSize=6&"},
-        {DRIVER_RAISED, GROUP("2", "2", "4", ""), "", "MaxSize=6&MinSize=6&"},
-        {DRIVER_RAISED, GROUP("6", "8", "9", ""), "", NULL},
-        {DRIVER_LOWERED, GROUP("8", "8", "9", ""), POLICIES("<member/>"), "MinSize=6&"},
-        {DRIVER_LOWERED, GROUP("8", "8", "9", ""), POLICIES(""), "DesiredCapacity=6&MinSize=6&"},
-        {DRIVER_LOWERED, GROUP("2", "8", "9", ""), POLICIES(""), "DesiredCapacity=6&"},
-        {DRIVER_LOWERED, GROUP("2", "8", "9", ""), POLICIES("<member/>"), NULL},
+        {CAPACITY_RAISED, GROUP("2", "2", "9", ""), "", "MinSize=6&"},
+        {CAPACITY_RAISED, GROUP("2", "8", "9", ""), "", "MinSize=6&"},
+        {CAPACITY_RAISED, GROUP("2", "2", "4", ""), "", "MaxSize=6&MinSize=6&"},
+        {CAPACITY_RAISED, GROUP("6", "8", "9", ""), "", NULL},
+        {CAPACITY_LOWERED, GROUP("8", "8", "9", ""), POLICIES("<member/>"), "MinSize=6&"},
+        {CAPACITY_LOWERED, GROUP("8", "8", "9", ""), POLICIES(""), "DesiredCapacity=6&MinSize=6&"},
+        {CAPACITY_LOWERED, GROUP("2", "8", "9", ""), POLICIES(""), "DesiredCapacity=6&"},
+        {CAPACITY_LOWERED, GROUP("2", "8", "9", ""), POLICIES("<member/>"), NULL},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char wanted[256] = "";
@@ -529,7 +529,7 @@ TEST(healthy_instances_in_service_are_ready, begin_group, end) {
     INSTANCE("InService", "Healthy", "<WeightedCapacity>4</WeightedCapacity>")                     \
     INSTANCE("InService", "Unhealthy", "") INSTANCE("Pending", "Healthy", "")
     play_group(GROUP("2", "9", "9", "<Instances>" INSTANCES "</Instances>"), "");
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_int_equal(scene.seen.copies.asked, 9);
     assert_int_equal(scene.seen.copies.ready, 5);
     assert_string_equal(
@@ -577,11 +577,11 @@ TEST(a_failed_launch_is_told, begin_group, end) {
 TEST(a_group_foresees_a_raise, begin_group, end) {
     scene.target.rehearses = true;
     play_group(GROUP("0", "0", "4", SUSPENDED("Launch")), "");
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_non_null(strstr(scene.seen.warning, "Launch is suspended"));
     assert_non_null(strstr(scene.seen.caution, "the maximum is 4"));
     play_group(GROUP("0", "0", "6", SUSPENDED("AddToLoadBalancer")), "");
-    look(DRIVER_RAISED);
+    look(CAPACITY_RAISED);
     assert_string_equal(scene.seen.warning, "");
     assert_non_null(strstr(scene.seen.caution, "would get no traffic"));
 }
@@ -593,27 +593,27 @@ TEST(a_group_is_refreshed_once, begin_group, end) {
     play_group(GROUP("2", "2", "9", ""), "");
     scene.target.asked_ms_ago = 2000;
     play("DescribeInstanceRefreshes", REFRESH("Successful", ""), 0);
-    act(DRIVER_RESTARTED);
+    act(CAPACITY_RESTARTED);
     assert_string_equal(scene.log, ASK_GROUP ASK_NEWEST("DescribeInstanceRefreshes")
                                        FORM("StartInstanceRefresh") "Version=2011-01-01\n");
     scene.target.asked_ms_ago = 5000;
-    look(DRIVER_RESTARTED);
+    look(CAPACITY_RESTARTED);
     assert_true(scene.seen.holds);
     play("DescribeInstanceRefreshes", REFRESH("Failed", "<StatusReason>unhealthy</StatusReason>"),
          0);
-    look(DRIVER_RESTARTED);
+    look(CAPACITY_RESTARTED);
     assert_false(scene.seen.holds);
     assert_true(scene.seen.is_undone);
     assert_string_equal(scene.seen.words,
                         "2 asked for, 0 ready, the restart has failed or was undone: unhealthy");
     scene.log[0] = '\0';
-    act(DRIVER_RESTARTED);
+    act(CAPACITY_RESTARTED);
     assert_null(strstr(scene.log, "Start"));
     static const char *const ended[] = {REFRESH("Cancelled", ""), REFRESH("RollbackFailed", ""),
                                         REFRESH("RollbackSuccessful", "")};
     for (size_t i = 0; i < ARRAY_LENGTH(ended); i++) {
         play("DescribeInstanceRefreshes", ended[i], 0);
-        look(DRIVER_RESTARTED);
+        look(CAPACITY_RESTARTED);
         assert_true(scene.seen.is_undone && !scene.seen.holds);
     }
     /* An older one is under way: this one has to wait. */
@@ -622,7 +622,7 @@ TEST(a_group_is_refreshed_once, begin_group, end) {
          "<ErrorResponse><Error><Code>InstanceRefreshInProgress</Code><Message>An Instance Refresh "
          "is already in progress</Message></Error></ErrorResponse>",
          400);
-    act(DRIVER_RESTARTED);
+    act(CAPACITY_RESTARTED);
     assert_int_equal(scene.sent.reply, DRIVER_REPLY_REFUSED);
     assert_true(scene.sent.retry_later);
 }
@@ -643,7 +643,7 @@ TEST(strange_answers_are_told, begin_group, end) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         play_group(rows[i].group, "");
-        look(DRIVER_RAISED);
+        look(CAPACITY_RAISED);
         assert_int_equal(scene.error.code, rows[i].code);
         assert_non_null(strstr(scene.error.message, rows[i].words));
     }

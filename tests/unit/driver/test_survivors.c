@@ -6,7 +6,7 @@
 #include "test.h"
 #include "base/text.h"
 #include "driver/mongo.h"
-#include "mongo_config.h"
+#include "set_config.h"
 
 #define REGION(...) (&(const struct mongo_region){.name = __VA_ARGS__})
 
@@ -85,7 +85,7 @@ TEST(test_survivors_only) {
  * landed: the next one is above that. */
 TEST(test_the_next_one_is_above_it) {
     const struct driver_blob before = state_of(CONFIG); /* version 3 */
-    struct driver_target target = {.forced_version = 0};
+    struct database_target target = {.forced_version = 0};
     assert_int_equal(mongo_driver_forced_version(&target, &before), 4);
     target.forced_version = 4;
     assert_int_equal(mongo_driver_forced_version(&target, &before), 110005);
@@ -277,13 +277,13 @@ TEST(test_a_delay_gets_the_name_of_today) {
 
 TEST(test_a_slow_survivor_loses_its_vote_until_it_is_readmitted) {
     const struct driver_blob before = state_of(CONFIG);
-    const struct driver_target target = {.change = DRIVER_SET_FORCE,
-                                         .set = {.region_tag = "region"},
-                                         .regions = {"west"},
-                                         .host_count = 1,
-                                         .hosts = {"e1:1"},
-                                         .voteless_count = 2,
-                                         .voteless = {"e2:1", "w2:1"}};
+    const struct database_target target = {.change = DRIVER_SET_FORCE,
+                                           .set = {.region_tag = "region"},
+                                           .regions = {"west"},
+                                           .host_count = 1,
+                                           .hosts = {"e1:1"},
+                                           .voteless_count = 2,
+                                           .voteless = {"e2:1", "w2:1"}};
     struct driver_blob forced;
     struct driver_blob back;
     struct error error;

@@ -6,9 +6,9 @@
 #include "test.h"
 #include "base/text.h"
 #include "records.h"
-#include "route53_wire.h"
+#include "api_xml.h"
 
-static struct driver_target target;
+static struct zone_target target;
 static struct driver_blob before, after;
 static struct driver_change change;
 static struct error error;
@@ -67,7 +67,7 @@ TEST(test_a_fence_in_another_form, set_up) {
     change.fence_before = "t/s/1.1/2"; /* it isn't what the change expects */
     assert_refused(ERROR_INVALID, "form");
     change.fence_before = "t/s/1.1/1";
-    (void)TEXT_COPY(target.fence_name, "another.nocturnal.com");
+    (void)TEXT_COPY(target.spec.fence_name, "another.nocturnal.com");
     assert_refused(ERROR_INVALID, "form");
     change.fence_form = "<ResourceRecordSets>" SET_A "</ResourceRecordSets>";
     assert_refused(ERROR_INVALID, "form");
@@ -143,7 +143,7 @@ TEST(test_contradictions, set_up) {
     change.comment = "\xff";
     assert_refused(ERROR_INVALID, "comment");
     set_up(NULL);
-    assert_true(TEXT_COPY(target.fence_name, "a..b"));
+    assert_true(TEXT_COPY(target.spec.fence_name, "a..b"));
     assert_refused(ERROR_INVALID, "DNS name");
 }
 

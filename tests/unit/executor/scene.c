@@ -109,22 +109,35 @@ void scene_commit(struct scene *scene, enum command_kind kind) {
 
 /* --- the driver --- */
 
-static struct played_request *ask(struct driver *driver, const struct driver_target *target,
+static struct played_request *ask(struct driver *driver, const char *service, const char *zone,
                                   void *context) {
     struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
     struct played_request *request = calloc(1, sizeof *request);
     assert_non_null(request);
     assert_true(scene->request_count < SCENE_REQUEST_MAX);
     scene->requests[scene->request_count++] = request;
-    request->target = scene_target(scene, target->service, target->zone);
+    request->target = scene_target(scene, service, zone);
     request->context = context;
     return request;
+}
+
+static struct played_request *ask_fenced(struct driver *driver, const struct driver_target *target,
+                                         void *context) {
+    switch (target->family) {
+    case FAMILY_ZONE:
+        return ask(driver, target->zone.service, target->zone.spec.id, context);
+    case FAMILY_LATCH:
+        return ask(driver, target->latch.service, target->latch.bucket.id, context);
+    default:
+        assert_int_equal(target->family, FAMILY_DATABASE);
+        return ask(driver, target->database.service, "", context);
+    }
 }
 
 static void driver_reads(struct driver *driver, const struct driver_target *target,
                          const char *change_id, driver_read_cb on_read, void *context) {
     struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
-    struct played_request *request = ask(driver, target, context);
+    struct played_request *request = ask_fenced(driver, target, context);
     (void)TEXT_COPY(request->change_id, change_id);
     request->on_read = on_read;
     scene->reads++;
@@ -134,7 +147,7 @@ static void driver_sends(struct driver *driver, const struct driver_target *targ
                          const struct driver_change *change, driver_send_cb on_sent,
                          void *context) {
     struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
-    struct played_request *request = ask(driver, target, context);
+    struct played_request *request = ask_fenced(driver, target, context);
     request->is_send = true;
     request->expects_fence = change->fence_before != NULL;
     (void)TEXT_COPY(request->fence_before,
@@ -153,32 +166,61 @@ static void driver_sends(struct driver *driver, const struct driver_target *targ
     scene->sends++;
 }
 
-static void driver_looks(struct driver *driver, const struct driver_target *target,
-                         enum driver_aim aim, const char *eid, driver_look_cb on_look,
-                         void *context) {
-    struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
-    (void)aim;
-    (void)eid;
-    ask(driver, target, context)->on_look = on_look;
-    scene->reads++;
+static struct played_request *ask_to_look(struct driver *driver, const char *service,
+                                          void *context) {
+    ((struct scene *)((char *)driver - offsetof(struct scene, driver)))->reads++;
+    return ask(driver, service, "", context);
 }
 
-static void driver_acts(struct driver *driver, const struct driver_target *target,
-                        enum driver_aim aim, const char *eid, uint64_t deadline_boottime_ms,
-                        driver_send_cb on_sent, void *context) {
+static struct played_request *ask_to_act(struct driver *driver, const char *service,
+                                         const char *eid, uint64_t deadline_boottime_ms,
+                                         driver_send_cb on_sent, void *context) {
     struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
-    struct played_request *request = ask(driver, target, context);
-    request->aim = aim;
-    request->pauses_step_down = target->pauses_step_down;
+    struct played_request *request = ask(driver, service, "", context);
     request->is_send = true;
     (void)TEXT_COPY(request->comment, eid);
     request->deadline_ms = deadline_boottime_ms;
     request->on_sent = on_sent;
     scene->sends++;
+    return request;
 }
 
-static const struct driver_ops played_ops = {
-    .read = driver_reads, .send = driver_sends, .look = driver_looks, .act = driver_acts};
+static void database_looks(struct driver *driver, const struct database_target *target,
+                           enum database_aim aim, const char *eid, database_look_cb on_look,
+                           void *context) {
+    (void)aim, (void)eid;
+    ask_to_look(driver, target->service, context)->on_database_look = on_look;
+}
+
+static void database_acts(struct driver *driver, const struct database_target *target,
+                          enum database_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                          driver_send_cb on_sent, void *context) {
+    struct played_request *request =
+        ask_to_act(driver, target->service, eid, deadline_boottime_ms, on_sent, context);
+    request->aim = aim;
+    request->pauses_step_down = target->pauses_step_down;
+}
+
+static void capacity_looks(struct driver *driver, const struct capacity_target *target,
+                           enum capacity_aim aim, const char *eid, capacity_look_cb on_look,
+                           void *context) {
+    (void)aim, (void)eid;
+    ask_to_look(driver, target->service, context)->on_look = on_look;
+}
+
+static void capacity_acts(struct driver *driver, const struct capacity_target *target,
+                          enum capacity_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                          driver_send_cb on_sent, void *context) {
+    (void)aim;
+    (void)ask_to_act(driver, target->service, eid, deadline_boottime_ms, on_sent, context);
+}
+
+static const struct database_ops played_database = {.look = database_looks, .act = database_acts};
+static const struct capacity_ops played_capacity = {.look = capacity_looks, .act = capacity_acts};
+static const struct driver_ops played_ops = {.read = driver_reads,
+                                             .send = driver_sends,
+                                             .database = &played_database,
+                                             .capacity = &played_capacity};
 
 static struct played_request *oldest(struct scene *scene, bool is_send) {
     if (scene->request_count == 0) {
@@ -235,20 +277,27 @@ void scene_answer(struct scene *scene, struct played_request *request) {
 }
 
 void scene_show_seen(struct scene *scene, struct played_request *request,
-                     const struct driver_seen *seen) {
+                     const struct capacity_seen *seen) {
     take_out(scene, request);
-    request->on_look(request->context, NULL, seen);
+    if (request->on_database_look != NULL) {
+        request->on_database_look(request->context, NULL,
+                                  &(const struct database_seen){.holds = seen->holds});
+    } else {
+        request->on_look(request->context, NULL, seen);
+    }
     free(request);
     scene_turn(scene);
 }
 
 void scene_show(struct scene *scene, struct played_request *request, bool holds) {
-    scene_show_seen(scene, request, &(const struct driver_seen){.holds = holds});
+    scene_show_seen(scene, request, &(const struct capacity_seen){.holds = holds});
 }
 
 static void answer_error(const struct played_request *request, const struct error *error) {
     if (request->on_look != NULL) {
         request->on_look(request->context, error, NULL);
+    } else if (request->on_database_look != NULL) {
+        request->on_database_look(request->context, error, NULL);
     } else {
         request->on_read(request->context, error, NULL);
     }
@@ -347,7 +396,7 @@ static void answer_everything(struct scene *scene) {
         } else if (request->target->dead) {
             scene_fail_read(scene, request, request->target->denies ? ERROR_DENIED : ERROR_TIMEOUT,
                             "nobody answers");
-        } else if (request->on_look != NULL) {
+        } else if (request->on_look != NULL || request->on_database_look != NULL) {
             scene_show(scene, request, true);
         } else if (!request->is_send) {
             scene_answer(scene, request);

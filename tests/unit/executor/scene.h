@@ -9,6 +9,8 @@
 #include <uv.h>
 
 #include "driver/driver.h"
+#include "driver/capacity.h"
+#include "driver/database.h"
 #include "executor/executor.h"
 #include "group.h"
 
@@ -29,8 +31,8 @@ struct played_target {
 
 /* What the executor asked of the driver, until it is answered. */
 struct played_request {
-    bool is_send;        /* or an act */
-    enum driver_aim aim; /* of an act */
+    bool is_send;          /* or an act */
+    enum database_aim aim; /* of an act on a replica set */
     bool pauses_step_down;
     struct played_target *target;
     char change_id[DRIVER_CHANGE_ID_MAX]; /* read: whose sync is asked */
@@ -39,7 +41,8 @@ struct played_request {
     struct driver_blob state_before, state_after;
     uint64_t deadline_ms;
     driver_read_cb on_read;
-    driver_look_cb on_look; /* of a look: instead of on_read */
+    capacity_look_cb on_look; /* of a look: one of these two, instead of on_read */
+    database_look_cb on_database_look;
     driver_send_cb on_sent;
     void *context;
 };
@@ -124,7 +127,7 @@ void scene_answer(struct scene *scene, struct played_request *request);
 /* A look shows whether what it looks for is so. Then the executor looks again. */
 void scene_show(struct scene *scene, struct played_request *request, bool holds);
 void scene_show_seen(struct scene *scene, struct played_request *request,
-                     const struct driver_seen *seen);
+                     const struct capacity_seen *seen);
 void scene_fail_read(struct scene *scene, struct played_request *request, enum error_code code,
                      const char *words);
 /* A change takes effect, if the target is as it expects. Can be done again, and late: give a copy.

@@ -10,8 +10,8 @@ static struct {
     void *sent_context;
 } leader;
 
-static void act_silently(struct driver *driver, const struct driver_target *target,
-                         enum driver_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+static void act_silently(struct driver *driver, const struct capacity_target *target,
+                         enum capacity_aim aim, const char *eid, uint64_t deadline_boottime_ms,
                          driver_send_cb on_sent, void *context) {
     (void)driver, (void)target, (void)aim, (void)eid, (void)deadline_boottime_ms;
     leader.on_sent = on_sent;
@@ -61,7 +61,8 @@ static void on_closed(void *context) {
 
 static int setup_leader(void **state) {
     static const struct clock clock = {.boottime_ms = stopwatch_ms, .wall_ms = wall_ms};
-    static const struct driver_ops ops = {.act = act_silently};
+    static const struct capacity_ops capacity = {.act = act_silently};
+    static const struct driver_ops ops = {.capacity = &capacity};
     static struct driver cluster = {.ops = &ops};
     const struct runs_options options = {.loop = &leader.loop,
                                          .clock = &clock,

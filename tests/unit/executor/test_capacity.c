@@ -162,11 +162,11 @@ TEST(test_a_move_that_is_committed_late_waits_too, SCALED) {
 }
 
 /* One of the two copies that the standby runs is ready, and nothing more can come. */
-static const struct driver_seen stuck = {
+static const struct capacity_seen stuck = {
     .copies = {.asked = 2, .ready = 1, .floor = NONE_INDEX, .is_stuck = true}};
 
 /* For so long the capacity's API shows `seen`, and answers each change with `reply`. */
-static void play_api(struct scene *scene, uint32_t for_ms, const struct driver_seen *seen,
+static void play_api(struct scene *scene, uint32_t for_ms, const struct capacity_seen *seen,
                      enum driver_reply reply) {
     for (uint32_t ms = 0; ms < for_ms; ms += 250) {
         while (scene->proposal_count > 0) {
@@ -206,7 +206,7 @@ TEST(test_an_old_obstacle_is_no_verdict, SCALED) {
 
 TEST(test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere, SCALED) {
     struct scene *scene = *state;
-    const struct driver_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
+    const struct capacity_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
     begin_failover(scene);
     group_service(&scene->group)->execution.turn = TURN_UNDO;
     play_api(scene, 3000, &seen, DRIVER_REPLY_ACCEPTED);
@@ -219,8 +219,8 @@ TEST(test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere, SCALED) {
 /* A quota has room for 11 of 12. */
 TEST(test_copies_that_come_are_waited_for, SCALED) {
     struct scene *scene = *state;
-    struct driver_seen seen = {.holds = true,
-                               .copies = {.asked = 12, .ready = 1, .against = "quota"}};
+    struct capacity_seen seen = {.holds = true,
+                                 .copies = {.asked = 12, .ready = 1, .obstacle = "quota"}};
     begin_failover(scene);
     /* The refusal shows before the copies that start are counted. */
     seen.copies.is_stuck = true;
@@ -240,7 +240,7 @@ TEST(test_copies_that_come_are_waited_for, SCALED) {
 /* Enough is asked for already, and only Noctua's mark is refused. */
 TEST(test_copies_come_without_the_right_to_write, SCALED) {
     struct scene *scene = *state;
-    const struct driver_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
+    const struct capacity_seen seen = {.holds = true, .copies = {.asked = 12, .ready = 1}};
     begin_failover(scene);
     play_api(scene, READY_WITHIN_MS - 2000, &seen, DRIVER_REPLY_REFUSED);
     assert_true(waits(scene));
@@ -251,7 +251,7 @@ TEST(test_copies_come_without_the_right_to_write, SCALED) {
 /* The controller is quicker than any look. Attempts that got no answer don't count. */
 TEST(test_a_number_is_raised_again_three_times, SCALED) {
     struct scene *scene = *state;
-    const struct driver_seen seen = {.copies = {.asked = 2, .ready = 2, .manager = "argocd"}};
+    const struct capacity_seen seen = {.copies = {.asked = 2, .ready = 2, .manager = "argocd"}};
     begin_failover(scene);
     const struct step *step = scene_step(scene, 0, SCALE);
     play_api(scene, 20000, &seen, DRIVER_REPLY_UNKNOWN);
@@ -265,7 +265,7 @@ TEST(test_a_number_is_raised_again_three_times, SCALED) {
 
 TEST(test_a_target_that_backed_off_is_woken, SCALED) {
     struct scene *scene = *state;
-    struct driver_seen raised = stuck;
+    struct capacity_seen raised = stuck;
     raised.holds = true;
     begin_failover(scene);
     play_api(scene, 50000, &raised, DRIVER_REPLY_ACCEPTED);
@@ -307,7 +307,7 @@ static void tick_after(struct scene *scene, uint64_t ms) {
     assert_int_equal(group_tick(&scene->group), CORE_OK);
 }
 
-static const struct driver_seen all_ready = {
+static const struct capacity_seen all_ready = {
     .holds = true, .copies = {.asked = 12, .ready = 12, .floor = NONE_INDEX}};
 
 TEST(test_a_cold_standby_is_waited_for_until_its_checks_pass, SCALED) {
@@ -356,7 +356,8 @@ static void on_watch_closed(void *context) {
 TEST(test_pods_in_excess_are_no_peak, SCALED) {
     struct scene *scene = *state;
     bool closed = false;
-    const struct driver_seen rolling = {.copies = {.asked = 12, .ready = 15, .floor = NONE_INDEX}};
+    const struct capacity_seen rolling = {
+        .copies = {.asked = 12, .ready = 15, .floor = NONE_INDEX}};
     struct capacity_watch *watch = capacity_watch_create(&(const struct capacity_watch_options){
         .loop = &scene->loop,
         .clock = &scene->clock,

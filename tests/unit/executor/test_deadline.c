@@ -103,7 +103,7 @@ TEST(test_no_thaw_spoils_a_handover) {
     promote_behind_a_config(&scene);
     scene_answer(&scene, scene_read(&scene));
     assert_int_equal(scene_proposal(&scene, COMMAND_OUTCOME)->command.step.outcome, STEP_DONE);
-    assert_int_equal(scene_send(&scene)->aim, DRIVER_PROMOTED);
+    assert_int_equal(scene_send(&scene)->aim, DATABASE_PROMOTED);
     assert_int_equal(scene.request_count, 1);
     scene_close(&scene);
 }
@@ -149,7 +149,7 @@ TEST(test_the_others_are_unfrozen_behind_a_config) {
         scene_answer(&scene, scene_read(&scene));
         assert_int_equal(scene.proposal_count, 0);
         struct played_request *thaw = scene.requests[1];
-        assert_int_equal(thaw->aim, DRIVER_UNFROZEN);
+        assert_int_equal(thaw->aim, DATABASE_UNFROZEN);
         expect_deadline(thaw, scene.group.now_ms + LOG_MS + LOOK_TIMEOUTS * 1000);
         scene_reply(&scene, thaw, replies[i], "");
         const struct command *outcome = &scene_proposal(&scene, COMMAND_OUTCOME)->command;

@@ -11,7 +11,7 @@
 static struct {
     struct group group;
     struct clock clock;
-    struct driver driver;
+    struct driver driver, latch;
     struct route_watch *watch;
     struct driver *watched[TARGET_KIND_COUNT];
     struct report report;
@@ -22,7 +22,8 @@ static struct {
     uint32_t reads, looks, passed;
     struct asked {
         driver_read_cb on_read;
-        driver_look_cb on_look;
+        capacity_look_cb on_look;
+        driver_tested_cb on_tested;
         void *context;
     } asked[ASKED_MAX];
     uint32_t asked_count;
@@ -40,8 +41,8 @@ static void played_read(struct driver *driver, const struct driver_target *targe
     ask((struct asked){.on_read = on_read, .context = context});
 }
 
-static void played_look(struct driver *driver, const struct driver_target *target,
-                        enum driver_aim aim, const char *eid, driver_look_cb on_look,
+static void played_look(struct driver *driver, const struct capacity_target *target,
+                        enum capacity_aim aim, const char *eid, capacity_look_cb on_look,
                         void *context) {
     (void)driver, (void)aim, (void)eid;
     node.rehearses = target->rehearses;
@@ -49,19 +50,31 @@ static void played_look(struct driver *driver, const struct driver_target *targe
     ask((struct asked){.on_look = on_look, .context = context});
 }
 
+static void played_test_write(struct driver *driver, const struct driver_target *target,
+                              driver_tested_cb on_tested, void *context) {
+    (void)driver, (void)target;
+    node.looks++;
+    ask((struct asked){.on_tested = on_tested, .context = context});
+}
+
 /* Without `send` and `act`: a test that changed something would crash. */
-static const struct driver_ops played_ops = {.read = played_read, .look = played_look};
+static const struct capacity_ops played_capacity = {.look = played_look};
+static const struct driver_ops played_ops = {.read = played_read, .capacity = &played_capacity};
+static const struct driver_ops played_latch = {.read = played_read,
+                                               .test_write = played_test_write};
 
 static void answer_last(void) {
     static const struct driver_reading reading;
-    const struct driver_seen seen = {.holds = !node.may_not_write,
-                                     .words = "AccessDenied",
-                                     .lacks_rights = node.may_not_write && node.rehearses,
-                                     .warning = "cannot patch"};
+    const struct capacity_seen seen = {.holds = !node.may_not_write,
+                                       .words = "AccessDenied",
+                                       .lacks_rights = node.may_not_write && node.rehearses,
+                                       .warning = "cannot patch"};
     const struct error *error = node.failure.code == ERROR_OK ? NULL : &node.failure;
     struct asked asked = node.asked[--node.asked_count];
     if (asked.on_read != NULL) {
         asked.on_read(asked.context, error, error == NULL ? &reading : NULL);
+    } else if (asked.on_tested != NULL) {
+        asked.on_tested(asked.context, error, error == NULL && !seen.holds ? seen.words : NULL);
     } else {
         asked.on_look(asked.context, error, error == NULL ? &seen : NULL);
     }
@@ -98,10 +111,12 @@ static void begin(struct spec *spec) {
     free(spec);
     node.clock = (struct clock){.boottime_ms = boottime_ms};
     node.driver.ops = &played_ops;
-    const struct route_watch_options options = {.clock = &node.clock,
-                                                .drivers = SCENE_DRIVERS(&node),
-                                                .state = state_of,
-                                                .every_ms = EVERY_MS};
+    struct route_watch_options options = {.clock = &node.clock,
+                                          .drivers = SCENE_DRIVERS(&node),
+                                          .state = state_of,
+                                          .every_ms = EVERY_MS};
+    node.latch.ops = &played_latch;
+    options.drivers[KIND_LATCH] = &node.latch;
     node.watch = route_watch_create(&options);
     assert_non_null(node.watch);
     route_watch_drivers(node.watch, node.watched);
@@ -140,8 +155,8 @@ static void on_passed(void *context, const struct error *error,
 
 /* As the leader's executor does. */
 static void read_zone(const char *zone) {
-    static struct driver_target target;
-    (void)TEXT_COPY(target.zone, zone);
+    static struct driver_target target = {.family = FAMILY_ZONE};
+    (void)TEXT_COPY(target.zone.spec.id, zone);
     driver_read(node.watched[KIND_ROUTE53], &target, "", on_passed, NULL);
 }
 

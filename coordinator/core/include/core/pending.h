@@ -42,7 +42,7 @@ struct target_reading {
     bool state_as_before; /* the records are exactly INTENT's `before` */
     bool late;            /* force: it had its time to show; readmit: what stands against it had
                              its time to pass */
-    const char *against;  /* readmit: what stands against sending it; NULL: nothing does */
+    const char *obstacle; /* readmit: why it can't be sent now; NULL: it can */
 };
 
 enum step_action {

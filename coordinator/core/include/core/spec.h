@@ -46,6 +46,16 @@ enum target_kind {
     TARGET_KIND_COUNT
 };
 
+enum target_family { FAMILY_NONE, FAMILY_ZONE, FAMILY_DATABASE, FAMILY_CAPACITY, FAMILY_LATCH };
+
+/* The columns of target_kinds.def. TARGET_KIND_COUNT means "no target", and has an empty row. */
+struct target_kind_row {
+    const char *word;
+    enum target_family family;
+    bool needs_sync, is_rationed;
+};
+extern const struct target_kind_row target_kinds[TARGET_KIND_COUNT + 1];
+
 /* The length of "scale-", which precedes a capacity's name in the name of its step. */
 #define CAPACITY_STEP_PREFIX 6
 
@@ -175,6 +185,8 @@ static inline bool spec_has_latch(const struct spec_service *service) {
  * Returns the kind of the target with this number, or TARGET_KIND_COUNT if there is no such target.
  */
 enum target_kind spec_target_kind(const struct spec_service *service, uint32_t place);
+/* The kind of a zone, in the spec or in a debt. */
+enum target_kind spec_zone_kind(const struct spec_zone *zone);
 
 /* Returns how long resolvers may cache an answer about the service, or 0 if it has no records. */
 uint64_t spec_longest_ttl_ms(const struct spec_service *service);

@@ -25,7 +25,7 @@ enum error_code latch_create(const struct latch_options *options, struct driver 
                              struct error *error);
 
 /* The state that says what target->evicts does. diff: for people, "" when nothing changes. Pure. */
-void latch_desired(const struct driver_target *target, const struct driver_blob *as_read,
+void latch_desired(const struct latch_target *target, const struct driver_blob *as_read,
                    struct driver_blob *ret, char *diff, size_t diff_size);
 
 /* Whether a reading's state says that traffic leaves the home region. Pure. */
@@ -54,13 +54,13 @@ typedef void (*latch_checks_cb)(void *context, const struct error *error,
                                 const struct latch_checks *checks);
 
 /* Asks Route 53. `driver` is one that latch_create made; fires as its other callbacks. */
-void latch_read_checks(struct driver *driver, const struct driver_target *target,
+void latch_read_checks(struct driver *driver, const struct latch_target *target,
                        latch_checks_cb on_read, void *context);
 
 /* How the caller references of its checks begin, as Route 53 keeps them: a repeated creation gives
  * the same check. Pure. */
 #define LATCH_REFERENCE_SIZE 64
-void latch_reference(const char *cluster, const struct driver_target *target, bool proves,
+void latch_reference(const char *cluster, const struct latch_target *target, bool proves,
                      char reference[LATCH_REFERENCE_SIZE]);
 
 /* A zone whose records aren't pairs yet. */
@@ -72,7 +72,7 @@ struct latch_zone {
 /* What an admin runs with rights that no node should have: bucket, policy, checks, and the pairs,
  * which keep traffic where it is. It can be run again. NO_MEMORY, and what the records' state may
  * be. Pure. */
-enum error_code latch_write_script(const char *cluster, const struct driver_target *target,
+enum error_code latch_write_script(const char *cluster, const struct latch_target *target,
                                    const struct latch_zone *zones, uint32_t zone_count,
                                    struct buffer *ret_script, struct error *error);
 

@@ -16,7 +16,7 @@
  * side that has elected a primary in a newer term imposes its own config (4.4 and later).
  *
  * A change goes to the primary, on a connection of its own, once. The requests of a promotion
- * (mongo_elect.c) and the write of `write_check` have no condition at the target. Sent twice or
+ * (elect.c) and the write of `write_check` have no condition at the target. Sent twice or
  * late they lose no majority write: the set elects only a member that has all of those, and the
  * priorities bring the primary back. With `steer: primary` the priorities are somebody else's, and
  * a late step-down or step-up may move the primary for good.
@@ -38,7 +38,7 @@
 #include <uv.h>
 
 #include "base/clock.h"
-#include "driver/driver.h"
+#include "driver/database.h"
 #include "mongo/address_book.h"
 #include "mongo/client.h"
 
@@ -59,18 +59,18 @@ enum error_code mongo_driver_create(const struct mongo_driver_options *options,
 
 /* The state that a step wants, by target->change. diff: for people, "" when nothing changes. Pure.
  */
-enum error_code mongo_driver_desired(const struct driver_target *target,
+enum error_code mongo_driver_desired(const struct database_target *target,
                                      const struct driver_blob *as_read, struct driver_blob *ret,
                                      char *diff, size_t diff_size, struct error *error);
 
 /* The version that DRIVER_SET_FORCE will ask for; target->forced_version: of the one before.
  * Servers add up to MONGO_FORCE_JUMP to it. Pure. */
-uint64_t mongo_driver_forced_version(const struct driver_target *target,
+uint64_t mongo_driver_forced_version(const struct database_target *target,
                                      const struct driver_blob *as_read);
 
 /* What DRIVER_SET_FORCE leaves out of the config that was read. ERROR_LIMIT: a document too large
  * to be kept. Pure. */
-enum error_code mongo_driver_left_out(const struct driver_target *target,
+enum error_code mongo_driver_left_out(const struct database_target *target,
                                       const struct driver_blob *as_read,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
                                       struct error *error);

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "executor/executor.h"
-#include "driver/driver.h"
+#include "driver/capacity.h"
 
 struct capacity_watch_options {
     uv_loop_t *loop;

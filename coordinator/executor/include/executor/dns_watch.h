@@ -15,7 +15,7 @@
 struct dns_watch_options {
     uv_loop_t *loop;
     const struct clock *clock;
-    struct driver *route53; /* the caller's; closed after the watch */
+    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller's; closed after the watch */
     const struct state *(*state)(void *context);
     void *context;
     uint64_t every_ms; /* between two looks at a service */

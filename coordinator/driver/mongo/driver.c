@@ -1,0 +1,572 @@
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/allocate.h"
+#include "core/mongo_count.h"
+#include "op.h"
+
+/* 4.4 answers ok when a majority has the config, a heartbeat (2 s) later or two; before that it
+ * asks every member, and one that hangs costs it 32 to 64 s. Asking again would begin that anew. */
+#define RECONFIG_TIMEOUT_MS 100000
+/* What a connection of its own may take, in blocking steps of the target's timeout. */
+#define CONNECT_STEPS 2
+/* To the version of a forced config a server adds as much, and up to MONGO_FORCE_JUMP. */
+#define FORCE_JUMP_LEAST 10000
+
+/* --- the end of an operation --- */
+
+static void finish_if_closed(struct mongo_driver *driver) {
+    if (driver->closing && driver->open_count == 0) {
+        driver_closed_cb on_closed = driver->on_closed;
+        void *context = driver->closed_context;
+        free(driver);
+        if (on_closed != NULL) {
+            on_closed(context);
+        }
+    }
+}
+
+static void on_timer_closed(uv_handle_t *handle) {
+    struct mongo_op *op = handle->data;
+    struct mongo_driver *driver = op->driver;
+    free(op->before);
+    free(op->after);
+    free(op);
+    driver->open_count--;
+    finish_if_closed(driver);
+}
+
+/* Before the answer: whoever gets it may close the driver. */
+static void leave(struct mongo_op *op) {
+    TAILQ_REMOVE(&op->driver->ops, op, link);
+    assert(op->driver->closing || op->open_freezes == 0);
+    if (!op->driver->closing) {
+        scan_keep_links(&op->scan);
+    }
+    scan_end(&op->scan);
+    mongo_link_destroy(op->sender);
+    mongo_link_destroy(op->listener);
+    op->sender = NULL;
+    op->listener = NULL;
+    uv_close((uv_handle_t *)&op->timer, on_timer_closed);
+}
+
+void mongo_op_answer(struct mongo_op *op, struct driver_sent *sent) {
+    if (sent->reply == DRIVER_REPLY_ACCEPTED) {
+        (void)snprintf(sent->change_id, sizeof sent->change_id, "version %" PRIu64, op->version);
+    }
+    sent->asked_step_down = op->election.asked_step_down;
+    leave(op);
+    op->on_sent(op->context, sent);
+}
+
+void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool retry_later,
+                          const char *message) {
+    struct driver_sent sent = {.reply = reply, .retry_later = retry_later};
+    (void)snprintf(sent.message, sizeof sent.message, "%s", message);
+    mongo_op_answer(op, &sent);
+}
+
+void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
+    struct error kept = *error;
+    switch (op->kind) {
+    case OP_READ:
+        leave(op);
+        op->on_read(op->context, &kept, NULL);
+        break;
+    case OP_LOOK:
+        leave(op);
+        op->on_look(op->context, &kept, NULL);
+        break;
+    case OP_SEND:
+    case OP_ACT:
+        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, kept.message);
+        break;
+    }
+}
+
+void mongo_op_answer_look(struct mongo_op *op, bool holds, const char *words) {
+    struct database_seen seen = {.holds = holds};
+    (void)snprintf(seen.words, sizeof seen.words, "%s", words);
+    leave(op);
+    op->on_look(op->context, NULL, &seen);
+}
+
+/* --- sending --- */
+
+/* What a reply to something that was sent once says. */
+static enum driver_reply reply_of(enum mongo_result result) {
+    switch (result) {
+    case MONGO_RESULT_OK:
+        return DRIVER_REPLY_ACCEPTED;
+    case MONGO_RESULT_SERVER:
+        return DRIVER_REPLY_REFUSED;
+    case MONGO_RESULT_TIMEOUT_CONNECT:
+    case MONGO_RESULT_REFUSED:
+    case MONGO_RESULT_DNS:
+    case MONGO_RESULT_TLS:
+    case MONGO_RESULT_AUTH:
+    case MONGO_RESULT_CREDENTIALS:
+    case MONGO_RESULT_KEY_ENCRYPTED:
+    case MONGO_RESULT_BUSY:
+        return DRIVER_REPLY_NOT_SENT;
+    default:
+        return DRIVER_REPLY_UNKNOWN;
+    }
+}
+
+void mongo_op_on_command_reply(void *context, const struct mongo_reply *reply) {
+    struct mongo_op *op = context;
+    struct driver_sent sent = {.reply = reply_of(reply->result)};
+    if (reply->result != MONGO_RESULT_CANCELLED) {
+        mongo_refusal_explain(op->host, reply, &sent);
+        mongo_op_answer(op, &sent);
+    }
+}
+
+static struct mongo_link *open_link(const struct mongo_op *op) {
+    return scan_open_link(&op->scan, op->host);
+}
+
+/* A link of its own: an old connection may hold an older request back. */
+bool mongo_op_open_sender(struct mongo_op *op, const char *host) {
+    (void)TEXT_COPY(op->host, host);
+    mongo_link_destroy(op->sender);
+    op->sender = open_link(op);
+    return op->sender != NULL;
+}
+
+static void listen_again(struct mongo_op *op, uint32_t wait_ms);
+
+static void on_sign_of_life(void *context, const struct mongo_reply *reply) {
+    struct mongo_op *op = context;
+    char message[256];
+    if (reply->result == MONGO_RESULT_CANCELLED) {
+        return;
+    }
+    bool waited =
+        reply->result == MONGO_RESULT_TIMEOUT || reply->result == MONGO_RESULT_TIMEOUT_CONNECT;
+    bool is_silent =
+        waited || reply->result == MONGO_RESULT_REFUSED || reply->result == MONGO_RESULT_RESET;
+    op->silences = is_silent ? op->silences + 1 : 0;
+    if (op->silences > 0 && op->silences >= op->target.set.fall) {
+        (void)snprintf(message, sizeof message,
+                       "%.120s got the request and doesn't answer any more (%s)", op->host,
+                       mongo_result_text(reply->result));
+        mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, message);
+        return;
+    }
+    listen_again(op, waited ? 0 : op->scan.target.timeout_ms);
+}
+
+static void on_listen(uv_timer_t *timer) {
+    struct mongo_op *op = timer->data;
+    bson_t question = BSON_INITIALIZER;
+    BSON_APPEND_INT32(&question, "hello", 1);
+    op->listener = op->listener == NULL ? open_link(op) : op->listener;
+    if (op->listener != NULL) {
+        mongo_link_ask(op->listener, "admin", &question, MONGO_REPEATABLE,
+                       op->scan.target.timeout_ms, on_sign_of_life, op);
+    }
+    bson_destroy(&question);
+}
+
+static void listen_again(struct mongo_op *op, uint32_t wait_ms) {
+    (void)uv_timer_start(&op->timer, on_listen, wait_ms, 0);
+}
+
+void mongo_op_stop_listening(struct mongo_op *op) {
+    (void)uv_timer_stop(&op->timer);
+    mongo_link_destroy(op->listener);
+    op->listener = NULL;
+    op->silences = 0;
+}
+
+/* No byte may leave after the deadline: connecting has to fit in front of it as well. */
+bool mongo_op_ends_too_late(struct mongo_op *op) {
+    uint64_t now_ms = clock_boottime_ms(op->driver->options.clock);
+    if (now_ms + CONNECT_STEPS * (uint64_t)op->scan.target.timeout_ms <= op->deadline_ms) {
+        return false;
+    }
+    mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false,
+                         "too late to send: reading the set took too long");
+    return true;
+}
+
+void mongo_op_send_once(struct mongo_op *op, const char *database, const bson_t *command,
+                        uint32_t timeout_ms, mongo_reply_cb callback) {
+    if (mongo_op_ends_too_late(op)) {
+        return;
+    }
+    /* A member may take its time, also over others that hang; not when it hangs itself. */
+    listen_again(op, op->scan.target.timeout_ms);
+    mongo_link_ask(op->sender, database, command, MONGO_ONCE, timeout_ms, callback, op);
+}
+
+/* --- the fence and the config --- */
+
+/* From 4.4 on a primary takes a new config only when a majority has its writes. Until then it
+ * would keep each request, also after the sender has given up. */
+static void find_stalled_writes(const struct mongo_op *op, const struct scan_member *primary,
+                                struct driver_reading *ret) {
+    struct mongo_view view;
+    mongo_op_view(op, &view);
+    struct mongo_count count = mongo_count(&view.facts, (struct mongo_premise){0});
+    if (count.data_alive < count.data_need && !scan_commits_in_its_term(primary) &&
+        mongo_version_of_wire(primary->answer.hello.wire_version) >= MONGO_TERM_FIRST_VERSION) {
+        (void)snprintf(ret->obstacle, sizeof ret->obstacle,
+                       "the set takes no new config until majority writes work again: %u of the %u "
+                       "members that they need can acknowledge",
+                       count.data_alive, count.data_need);
+        ret->obstacle_is_temporary = true;
+    }
+}
+
+/* A readmission beside an arbiter takes two configs (mongo_config_readmit). The first one carries
+ * the fence. Until the second one is there, the fence is not in sync, and its touch is that second
+ * config. */
+static bool lacks_second_config(const struct mongo_op *op, const struct driver_reading *reading) {
+    struct fence fence;
+    return op->target.change == DRIVER_SET_READMIT && reading->fence_present &&
+           fence_parse(reading->fence, op->driver->cluster, &fence) && !fence.burnt &&
+           mongo_config_owes_priority(&reading->state, op->target.hosts[0]);
+}
+
+static enum error_code read_config(const struct mongo_op *op, struct driver_reading *ret,
+                                   struct error *error) {
+    memset(ret, 0, sizeof *ret);
+    const bson_t *config = scan_config(&op->scan, error);
+    if (config == NULL) {
+        return error->code;
+    }
+    const struct scan_member *primary = scan_primary(&op->scan, &ret->database.primary_region);
+    ret->sync = DRIVER_SYNC_INSYNC; /* read on a majority */
+    ret->database.write_concern = primary == NULL ? MONGO_CONCERN_UNNEEDED : primary->concern;
+    for (uint32_t i = 0; i < op->scan.set.member_count; i++) {
+        ret->database.has_arbiter =
+            ret->database.has_arbiter || op->scan.set.members[i].config.arbiter;
+    }
+    (void)snprintf(ret->summary, sizeof ret->summary, "%.60s config %" PRIu64 ", primary %.120s",
+                   op->scan.set.name, op->scan.set.config.version,
+                   primary == NULL ? "none" : primary->host);
+    ret->database.has_primary = primary != NULL;
+    if (op->target.change == DRIVER_SET_READMIT) {
+        mongo_op_find_obstacle_to_return(op, primary, ret);
+    }
+    if (op->kind == OP_READ && primary != NULL && ret->obstacle[0] == '\0') {
+        find_stalled_writes(op, primary, ret);
+    }
+    enum error_code code = mongo_config_split(config, ret, error);
+    if (code == ERROR_OK && lacks_second_config(op, ret)) {
+        ret->sync = DRIVER_SYNC_NOT_ASKED;
+    }
+    return code;
+}
+
+static void after_scan_to_read(struct mongo_op *op) {
+    struct driver_reading reading;
+    struct error error;
+    bool forces = op->target.change == DRIVER_SET_FORCE;
+    if ((forces ? mongo_op_read_survivors : read_config)(op, &reading, &error) != ERROR_OK) {
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    leave(op);
+    op->on_read(op->context, NULL, &reading);
+}
+
+static bool same_blob(const struct driver_blob *a, const struct driver_blob *b) {
+    return a->size_bytes == b->size_bytes && memcmp(a->bytes, b->bytes, a->size_bytes) == 0;
+}
+
+/* The target refuses only another version; what it doesn't compare is compared here. */
+static bool is_as_expected(const struct mongo_op *op, const struct driver_reading *reading) {
+    return reading->fence_present == op->expects_fence &&
+           text_equal(reading->fence, op->fence_before) &&
+           (!op->has_states || same_blob(&reading->state, op->before));
+}
+
+/* Also above whatever a forced one that was sent may become: it then is refused where a server
+ * compares, and loses to this one where it landed on a member that comes back. */
+static uint64_t next_version(const struct driver_blob *state, uint64_t forced_version) {
+    uint64_t next = mongo_config_version(state) + 1;
+    uint64_t least = forced_version == 0 ? 0 : forced_version + MONGO_FORCE_JUMP + 1;
+    return next > least ? next : least;
+}
+
+/* An old side that somebody adopts must win also against the forced side, whose versions have gone
+ * on from next_version: before 4.4 versions alone decide, and with equal ones both would stay. */
+static uint64_t version_to_send(const struct mongo_op *op, const struct driver_blob *state) {
+    uint64_t forced_version = op->target.forced_version;
+    uint64_t next = next_version(state, forced_version);
+    bool is_old_side =
+        forced_version != 0 && mongo_config_version(state) < forced_version + FORCE_JUMP_LEAST;
+    return is_old_side ? next + MONGO_FORCE_JUMP : next;
+}
+
+/* To the primary; a forced one to whom the step has pinned. */
+static void send_config(struct mongo_op *op, const struct driver_blob *state, const char *host) {
+    const char *fence = op->writes_fence ? op->fence_after : NULL;
+    bool forces = op->target.change == DRIVER_SET_FORCE;
+    struct error error;
+    bson_t config;
+    op->version = forces ? op->target.forced_version : version_to_send(op, state);
+    if (mongo_config_join(state, fence, op->version, &config, &error) != ERROR_OK ||
+        !mongo_op_open_sender(op, host)) {
+        bson_destroy(&config);
+        (void)error_set(&error, ERROR_NO_MEMORY, "the config can't be written");
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_DOCUMENT(&command, "replSetReconfig", &config);
+    if (forces) {
+        BSON_APPEND_BOOL(&command, "force", true);
+    }
+    mongo_op_send_once(op, "admin", &command, RECONFIG_TIMEOUT_MS, mongo_op_on_command_reply);
+    bson_destroy(&command);
+    bson_destroy(&config);
+}
+
+static void send_second_config(struct mongo_op *op, const struct driver_blob *state,
+                               const char *host) {
+    struct driver_blob wanted;
+    struct error error;
+    char diff[REASON_SIZE];
+    if (mongo_driver_desired(&op->target, state, &wanted, diff, sizeof diff, &error) != ERROR_OK) {
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    send_config(op, &wanted, host);
+}
+
+static void after_scan_to_send(struct mongo_op *op) {
+    struct driver_reading reading;
+    struct error error;
+    uint32_t region;
+    bool forces = op->target.change == DRIVER_SET_FORCE;
+    const struct scan_member *primary = scan_primary(&op->scan, &region);
+    enum error_code code = (forces ? mongo_op_read_survivors : read_config)(op, &reading, &error);
+    if (code == ERROR_OK && primary == NULL && !forces) {
+        mongo_op_thaw_candidate(op);
+        return;
+    }
+    if (code != ERROR_OK) {
+        mongo_op_answer_error(op, &error);
+    } else if (op->has_states && reading.obstacle[0] != '\0') { /* a burn brings nobody in */
+        mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, reading.obstacle_is_temporary,
+                             reading.obstacle);
+    } else if (!is_as_expected(op, &reading)) {
+        mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, false,
+                             "the fence or the config has changed: nothing was sent");
+    } else if (text_equal(op->fence_before, op->fence_after) && lacks_second_config(op, &reading)) {
+        send_second_config(op, &reading.state, primary->host);
+    } else {
+        send_config(op, op->has_states ? op->after : &reading.state,
+                    forces ? op->target.pinned : primary->host);
+    }
+}
+
+/* --- the beginning of an operation --- */
+
+static void on_scanned(void *context) {
+    struct mongo_op *op = context;
+    switch (op->kind) {
+    case OP_READ:
+        after_scan_to_read(op);
+        break;
+    case OP_SEND:
+        after_scan_to_send(op);
+        break;
+    case OP_LOOK:
+        mongo_op_look(op);
+        break;
+    case OP_ACT:
+        mongo_op_act(op);
+        break;
+    }
+}
+
+static void on_begin(uv_timer_t *timer) {
+    struct mongo_op *op = timer->data;
+    const struct mongo_driver_options *options = &op->driver->options;
+    const struct address_book *book =
+        options->find_addresses == NULL
+            ? NULL
+            : options->find_addresses(options->context, op->target.service);
+    if (book != NULL) {
+        op->scan.book = *book;
+    }
+    op->scan.asks_concern = op->kind == OP_READ;
+    if (op->kind == OP_LOOK || op->kind == OP_ACT) { /* users wait for these */
+        op->scan.skips_dead = true;
+        op->scan.kept = &op->driver->kept;
+    }
+    scan_begin(&op->scan, op->driver->options.loop, op->driver->options.clock,
+               op->driver->options.client, &op->target, op->driver->secrets, on_scanned, op);
+}
+
+/* A callback must come, and none may come from inside this call: without memory for the operation
+ * the process ends, as in libuv. The next leader goes on. */
+static struct mongo_op *begin(struct driver *base, enum op_kind kind,
+                              const struct database_target *target, void *context) {
+    struct mongo_driver *driver = (struct mongo_driver *)base;
+    assert(!driver->closing);
+    struct mongo_op *op = allocate_zeroed(sizeof *op);
+    op->driver = driver;
+    op->kind = kind;
+    op->target = *target;
+    op->context = context;
+    (void)uv_timer_init(driver->options.loop, &op->timer);
+    op->timer.data = op;
+    driver->open_count++;
+    TAILQ_INSERT_TAIL(&driver->ops, op, link);
+    (void)uv_timer_start(&op->timer, on_begin, 0, 0);
+    return op;
+}
+
+static void read_set(struct driver *base, const struct driver_target *target, const char *change_id,
+                     driver_read_cb on_read, void *context) {
+    (void)change_id; /* a read on a majority proves itself */
+    begin(base, OP_READ, &target->database, context)->on_read = on_read;
+}
+
+static struct driver_blob *copy_blob(const struct driver_blob *blob) {
+    struct driver_blob *copy = allocate_zeroed(sizeof *copy);
+    copy->size_bytes = blob->size_bytes;
+    memcpy(copy->bytes, blob->bytes, blob->size_bytes);
+    return copy;
+}
+
+static void send_change(struct driver *base, const struct driver_target *target,
+                        const struct driver_change *change, driver_send_cb on_sent, void *context) {
+    struct mongo_op *op = begin(base, OP_SEND, &target->database, context);
+    op->on_sent = on_sent;
+    op->expects_fence = change->fence_before != NULL;
+    op->writes_fence = change->fence_after != NULL;
+    (void)TEXT_COPY(op->fence_before, change->fence_before != NULL ? change->fence_before : "");
+    (void)TEXT_COPY(op->fence_after, change->fence_after != NULL ? change->fence_after : "");
+    op->has_states = change->state_before != NULL;
+    if (op->has_states) {
+        op->before = copy_blob(change->state_before);
+        op->after = copy_blob(change->state_after);
+    }
+    op->deadline_ms = change->deadline_boottime_ms;
+}
+
+static void look(struct driver *base, const struct database_target *target, enum database_aim aim,
+                 const char *eid, database_look_cb on_look, void *context) {
+    struct mongo_op *op = begin(base, OP_LOOK, target, context);
+    op->on_look = on_look;
+    op->aim = aim;
+    (void)TEXT_COPY(op->eid, eid);
+}
+
+static void act(struct driver *base, const struct database_target *target, enum database_aim aim,
+                const char *eid, uint64_t deadline_boottime_ms, driver_send_cb on_sent,
+                void *context) {
+    struct mongo_op *op = begin(base, OP_ACT, target, context);
+    op->on_sent = on_sent;
+    op->aim = aim;
+    op->deadline_ms = deadline_boottime_ms;
+    (void)TEXT_COPY(op->eid, eid);
+}
+
+static void on_kept_links_closed(uv_handle_t *handle) {
+    struct mongo_driver *driver = handle->data;
+    driver->open_count--;
+    finish_if_closed(driver);
+}
+
+static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
+    struct mongo_driver *driver = (struct mongo_driver *)base;
+    const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
+    driver->on_closed = on_closed;
+    driver->closed_context = context;
+    driver->open_count++; /* the timer of the kept links */
+    driver->closing = true;
+    while (!TAILQ_EMPTY(&driver->ops)) {
+        struct mongo_op *op = TAILQ_FIRST(&driver->ops);
+        if (op->sender != NULL && (op->kind == OP_SEND || op->kind == OP_ACT)) {
+            mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, cancelled.message);
+        } else {
+            mongo_op_answer_error(op, &cancelled);
+        }
+    }
+    kept_links_clear(&driver->kept);
+    driver->kept.timer.data = driver;
+    uv_close((uv_handle_t *)&driver->kept.timer, on_kept_links_closed);
+}
+
+enum error_code mongo_driver_create(const struct mongo_driver_options *options,
+                                    struct driver **ret_driver, struct error *error) {
+    static const struct database_ops database = {.look = look, .act = act};
+    static const struct driver_ops ops = {
+        .read = read_set, .send = send_change, .database = &database, .close = close_driver};
+    struct mongo_driver *driver = calloc(1, sizeof *driver);
+    if (driver == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "no memory for the driver of replica sets");
+    }
+    driver->base.ops = &ops;
+    driver->options = *options;
+    (void)TEXT_COPY(driver->cluster, options->cluster);
+    (void)TEXT_COPY(driver->secrets, options->secrets);
+    TAILQ_INIT(&driver->ops);
+    kept_links_init(&driver->kept, options->loop);
+    *ret_driver = &driver->base;
+    return ERROR_OK;
+}
+
+static enum error_code desire_forced(const struct database_target *target,
+                                     const struct mongo_region *region,
+                                     const struct driver_blob *as_read, struct driver_blob *ret,
+                                     char *diff, size_t diff_size, struct error *error) {
+    struct mongo_hosts dead = {.count = target->host_count};
+    struct mongo_hosts voteless = {.count = target->voteless_count};
+    struct driver_blob changed;
+    memcpy(dead.hosts, target->hosts, sizeof dead.hosts);
+    memcpy(voteless.hosts, target->voteless, sizeof voteless.hosts);
+    enum error_code code = mongo_config_take_votes(as_read, &voteless, &changed, error);
+    return code != ERROR_OK ? code
+                            : mongo_config_force(&changed, &dead, target->set.region_tag, region,
+                                                 ret, diff, diff_size, error);
+}
+
+enum error_code mongo_driver_desired(const struct database_target *target,
+                                     const struct driver_blob *as_read, struct driver_blob *ret,
+                                     char *diff, size_t diff_size, struct error *error) {
+    const char *tag = target->set.region_tag;
+    const char *names[REGION_MAX];
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        names[r] = target->regions[r];
+    }
+    const struct mongo_region region = mongo_region_at(names, target->region_count, target->to);
+    switch (target->change) {
+    case DRIVER_SET_FORCE:
+        return desire_forced(target, &region, as_read, ret, diff, diff_size, error);
+    case DRIVER_SET_READMIT:
+        return mongo_config_readmit(as_read, target->hosts[0], &target->left_out, tag, &region, ret,
+                                    diff, diff_size, error);
+    case DRIVER_SET_PREFER:
+        break;
+    }
+    return mongo_config_prefer(as_read, tag, &region, ret, diff, diff_size, error);
+}
+
+uint64_t mongo_driver_forced_version(const struct database_target *target,
+                                     const struct driver_blob *as_read) {
+    return next_version(as_read, target->forced_version);
+}
+
+enum error_code mongo_driver_left_out(const struct database_target *target,
+                                      const struct driver_blob *as_read,
+                                      struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
+                                      struct error *error) {
+    struct mongo_hosts dead = {.count = target->host_count};
+    memcpy(dead.hosts, target->hosts, sizeof dead.hosts);
+    return mongo_config_left_out(as_read, &dead, list, ret_count, error);
+}

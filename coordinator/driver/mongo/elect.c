@@ -1,0 +1,335 @@
+/* Makes a member of the target region primary. The rules are in docs/internals/protocol.md,
+ * "Promotion", and tests/model/promote.pml checks them.
+ *
+ * A voter refuses a candidate that lacks the voter's newest write. While a primary takes writes,
+ * every candidate lacks one by the time its request arrives. So the primary has to stop first:
+ *
+ *   1. Freeze the other secondaries, so that the primary can't hand over to one of them.
+ *   2. Step the primary down. It stops taking writes, and waits until a majority has them all.
+ *   3. Step the candidate up, as soon as the voters would elect it.
+ *   4. End the new primary's catch-up, if it only waits for dead members.
+ *
+ * A set without a primary needs only 3 and 4. Between these requests the members are read again. */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/text.h"
+#include "core/mongo_count.h"
+#include "op.h"
+#include "op.h"
+
+#define READ_AGAIN_MS 100
+/* How long one attempt tries in a set that had no primary. The next attempt chooses anew. */
+#define ELECTION_TRIES_MS 2000
+/* A member with a higher priority takes over by itself if it lags by no more than this
+ * (MongoDB's priorityTakeoverFreshnessWindowSeconds). */
+#define TAKEOVER_LAG_MS 2000
+
+static uint64_t now_ms(const struct mongo_op *op) {
+    return clock_boottime_ms(op->driver->options.clock);
+}
+
+__attribute__((format(printf, 2, 3))) static void note_obstacle(struct mongo_op *op,
+                                                                const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(op->election.obstacle, sizeof op->election.obstacle, format, arguments);
+    va_end(arguments);
+}
+
+enum retry { RETRY_AFTER_BACK_OFF, RETRY_NOW };
+
+static void give_up(struct mongo_op *op, enum retry retry) {
+    struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_now = retry == RETRY_NOW};
+    (void)TEXT_COPY(sent.message, op->election.obstacle);
+    mongo_op_answer(op, &sent);
+}
+
+/* --- what the members' answers say --- */
+
+static bool is_ahead(const struct mongo_member *member, const struct mongo_member *of) {
+    return mongo_optime_compare(&member->optime, &of->optime) > 0;
+}
+
+/* An election that can't be won must not begin: the candidate would wait for the votes of dead
+ * members for 10 s, and take no other request to stand meanwhile. */
+static bool would_be_elected(const struct mongo_view *view, const struct mongo_member *candidate) {
+    uint32_t voters = 0;
+    uint32_t votes = 0;
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        voters += member->votes;
+        votes += member->votes && member->answers && !is_ahead(member, candidate);
+    }
+    return votes >= mongo_vote_majority(voters);
+}
+
+/* Whether a new primary may still fetch writes from a member that is alive. Of a member that
+ * answers only the primary's heartbeats, the newest write isn't known. */
+static bool can_catch_up(const struct mongo_view *view, const struct mongo_member *primary) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        bool is_heard = !member->arbiter && (primary->unheard >> i & 1) == 0;
+        if (member->answers ? is_ahead(member, primary) : is_heard) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The verdict names the member with the newest data. After a step-down no member lacks data, so a
+ * handover prefers a higher priority: that member would otherwise take over some seconds later, by
+ * an election that rolls `w: 1` writes back. */
+static const struct mongo_member *choose_candidate(const struct mongo_op *op,
+                                                   const struct mongo_view *view,
+                                                   const struct mongo_verdict *verdict) {
+    const struct mongo_member *chosen = &view->facts.members[verdict->member];
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        if (member->region != op->target.to || !mongo_member_is_electable(member) ||
+            !mongo_member_has_data(member)) {
+            continue;
+        }
+        if (verdict->kind == MONGO_CASE_ELECTION && member->state == MONGO_PRIMARY &&
+            member->term >= chosen->term) {
+            return member; /* elected already, and not writable yet */
+        }
+        uint64_t lag_ms = mongo_lag_ms(&view->head, &member->optime);
+        if (verdict->kind == MONGO_CASE_HANDOVER && lag_ms <= TAKEOVER_LAG_MS &&
+            lag_ms <= op->target.set.max_lag_ms &&
+            member->priority_milli > chosen->priority_milli) {
+            chosen = member;
+        }
+    }
+    return chosen;
+}
+
+/* A member that may take writes at any moment, although the view has no writable primary: the
+ * member is just elected, or still stepping down, or answers the other members but not this node.
+ */
+static const struct mongo_member *find_possible_primary(const struct mongo_op *op,
+                                                        const struct mongo_view *view) {
+    uint32_t heard = 0; /* bits of places */
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        heard |= mongo_member_has_data(member) ? ~member->unheard : 0;
+    }
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        bool is_said =
+            (heard >> i & 1) != 0 && op->scan.set.members[i].heard_state == MONGO_PRIMARY;
+        if (member->answers ? member->state == MONGO_PRIMARY : is_said) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+static const struct mongo_member *find_member(const struct mongo_view *view, const char *host) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        if (text_equal(view->facts.members[i].host, host)) {
+            return &view->facts.members[i];
+        }
+    }
+    return NULL;
+}
+
+/* --- the election --- */
+
+static void continue_election(void *context);
+
+static void read_again(struct mongo_op *op) {
+    scan_again(&op->scan, continue_election);
+}
+
+static void on_pause_over(uv_timer_t *timer) {
+    read_again(timer->data);
+}
+
+/* A reply proves nothing, whatever it says: the members are read again. */
+static void on_request_answered(void *context, const struct mongo_reply *reply) {
+    struct mongo_op *op = context;
+    struct driver_sent sent = {0};
+    if (reply->result == MONGO_RESULT_CANCELLED) {
+        return;
+    }
+    mongo_op_stop_listening(op);
+    if (reply->result == MONGO_RESULT_OK) {
+        read_again(op);
+        return;
+    }
+    mongo_refusal_explain(op->host, reply, &sent);
+    note_obstacle(op, "%s", sent.message);
+    if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
+        /* A missing right, for example. Asking again at once won't help. */
+        give_up(op, RETRY_AFTER_BACK_OFF);
+        return;
+    }
+    (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
+}
+
+/* On the scan's connection, since a new login would lengthen the gap in the writes. A request that
+ * arrives twice does no harm, and an election goes on if the reply takes too long. */
+static void ask_candidate(struct mongo_op *op, const char *name) {
+    if (mongo_op_ends_too_late(op)) {
+        return;
+    }
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_INT32(&command, name, 1);
+    (void)TEXT_COPY(op->host, op->election.candidate);
+    mongo_link_ask(scan_find(&op->scan, op->host)->link, "admin", &command, MONGO_REPEATABLE,
+                   op->scan.target.timeout_ms, on_request_answered, op);
+    bson_destroy(&command);
+}
+
+/* Whether the election can't go on because of a writable primary; then the operation has ended. */
+static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *primary) {
+    const struct election_try *election = &op->election;
+    bool has_stayed = primary->term == election->old_term;
+    if (primary->region == op->target.to) {
+        mongo_op_on_promoted(op);
+    } else if (has_stayed && op->target.may_depose) {
+        return false;
+    } else {
+        if (!has_stayed) {
+            note_obstacle(op, "the set has elected %.120s instead", primary->host);
+        }
+        give_up(op, RETRY_AFTER_BACK_OFF);
+    }
+    return true;
+}
+
+static void continue_election(void *context) {
+    struct mongo_op *op = context;
+    struct election_try *election = &op->election;
+    struct mongo_view view;
+    mongo_op_view(op, &view);
+    if (view.primary != NONE_INDEX && ends_at_primary(op, &view.facts.members[view.primary])) {
+        return;
+    }
+    const struct mongo_member *candidate = find_member(&view, election->candidate);
+    if (candidate == NULL || !mongo_member_has_data(candidate)) {
+        note_obstacle(op, "%.120s can't be promoted any more", election->candidate);
+        give_up(op, RETRY_NOW);
+        return;
+    }
+    const struct mongo_member *other = find_possible_primary(op, &view);
+    bool has_time = now_ms(op) < election->until_ms;
+    if (candidate->state == MONGO_PRIMARY) {
+        note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
+        if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
+            /* A new primary takes no writes until every member has answered its heartbeat. A member
+             * whose packets vanish would cost 10 s. */
+            election->has_ended_catch_up = true;
+            ask_candidate(op, "replSetAbortPrimaryCatchUp");
+            return;
+        }
+    } else if (other != NULL && !op->target.may_depose) {
+        note_obstacle(op, "%.120s is primary, and %s", other->host,
+                      other->answers ? "takes no writes" : "doesn't answer the leader");
+    } else if (!would_be_elected(&view, candidate)) {
+        note_obstacle(op, "%.120s lacks writes that the voters have", candidate->host);
+    } else if (has_time || !election->has_stood) {
+        election->has_stood = true;
+        ask_candidate(op, "replSetStepUp");
+        return;
+    }
+    if (has_time) {
+        (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
+    } else {
+        give_up(op, other == NULL || other == candidate ? RETRY_NOW : RETRY_AFTER_BACK_OFF);
+    }
+}
+
+static void begin_election(struct mongo_op *op) {
+    continue_election(op);
+}
+
+/* --- the handover --- */
+
+static void step_down(struct mongo_op *op) {
+    struct mongo_view view;
+    struct mongo_verdict verdict;
+    mongo_op_view(op, &view);
+    mongo_judge(&op->target.set, &view, op->target.to, &verdict);
+    const char *primary = view.facts.members[view.primary].host;
+    uint32_t wait_s = mongo_hold_s(&view.facts) / 2;
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_INT32(&command, "replSetStepDown", (int32_t)mongo_hold_s(&view.facts));
+    BSON_APPEND_INT32(&command, "secondaryCatchUpPeriodSecs", (int32_t)wait_s);
+    if (verdict.data_alive < verdict.data_need) {
+        /* No majority can get the last writes. The candidate gets them during the wait. */
+        BSON_APPEND_BOOL(&command, "force", true);
+    }
+    note_obstacle(op, "%.120s hasn't stepped down", primary);
+    op->election.asked_step_down = true;
+    if (mongo_op_open_sender(op, primary)) {
+        mongo_op_send_once(op, "admin", &command, 1000 * wait_s + 3 * op->scan.target.timeout_ms,
+                           on_request_answered);
+    } else {
+        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, "out of memory");
+    }
+    bson_destroy(&command);
+}
+
+static void freeze_the_others(struct mongo_op *op, const struct mongo_view *view,
+                              const struct mongo_member *candidate) {
+    for (uint32_t i = 0; i < view->facts.member_count; i++) {
+        const struct mongo_member *member = &view->facts.members[i];
+        if (member != candidate && member->state == MONGO_SECONDARY &&
+            mongo_member_is_electable(member)) {
+            mongo_op_freeze(op, member->host, mongo_hold_s(&view->facts));
+        }
+    }
+}
+
+static void promote_member(struct mongo_op *op, const struct mongo_view *view,
+                           const struct mongo_member *candidate) {
+    uint64_t hold_ms = UINT64_C(1000) * mongo_hold_s(&view->facts);
+    bool has_primary = view->primary != NONE_INDEX;
+    /* A step-down for a candidate that can't catch up in time would stop the writes in vain. */
+    bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
+    bool hands_over = has_primary && is_near && !op->target.pauses_step_down;
+    if (has_primary && !hands_over && !op->target.may_depose) {
+        if (!is_near) { /* otherwise the executor keeps the obstacle of the last handover */
+            note_obstacle(op,
+                          "%.120s is more than %u s behind the primary, which goes on taking "
+                          "writes until that member has caught up",
+                          candidate->host, mongo_hold_s(&view->facts));
+        }
+        give_up(op, RETRY_AFTER_BACK_OFF);
+        return;
+    }
+    (void)TEXT_COPY(op->election.candidate, candidate->host);
+    op->election.old_term = has_primary ? view->facts.members[view->primary].term : 0;
+    op->election.until_ms = now_ms(op) + (hands_over ? hold_ms : ELECTION_TRIES_MS);
+    mongo_op_freeze(op, candidate->host, 0); /* an earlier move may have frozen the candidate */
+    if (hands_over) {
+        freeze_the_others(op, view, candidate);
+    }
+    mongo_op_after_freezes(op, hands_over ? step_down : begin_election);
+}
+
+void mongo_op_promote(struct mongo_op *op) {
+    struct mongo_view view;
+    struct mongo_verdict verdict;
+    struct error error;
+    mongo_op_view(op, &view);
+    mongo_judge(&op->target.set, &view, op->target.to, &verdict);
+    if (verdict.kind == MONGO_CASE_THERE) {
+        mongo_op_on_promoted(op);
+        return;
+    }
+    if (verdict.kind != MONGO_CASE_HANDOVER && verdict.kind != MONGO_CASE_ELECTION) {
+        (void)error_set(&error, ERROR_UNAVAILABLE,
+                        verdict.kind == MONGO_CASE_FORCED
+                            ? "%u of %u voters answer: without a majority nobody can be elected"
+                            : "no member of the region could be promoted (%u of %u voters answer)",
+                        verdict.voters_alive, verdict.voters);
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    if (!mongo_op_ends_too_late(op)) {
+        promote_member(op, &view, choose_candidate(op, &view, &verdict));
+    }
+}

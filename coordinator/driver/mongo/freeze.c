@@ -1,0 +1,88 @@
+/* Keeps members out of elections with replSetFreeze, and lets them stand again. No read shows a
+ * freeze, and every freeze ends by itself. So a member that refuses (a primary does) or is silent
+ * isn't asked twice. */
+#include "op.h"
+
+/* As long as a reconfiguration may take that a hung member holds up, and some more. */
+#define RIVAL_FREEZE_S 120
+/* Without `prefer` nothing ends a freeze early, and a frozen member can't replace a primary that
+ * fails. So the freeze lasts only until the next attempt of the write. */
+#define RIVAL_SHORT_FREEZE_S 20
+
+static void continue_if_answered(struct mongo_op *op) {
+    void (*next)(struct mongo_op * op) = op->after_freezes;
+    if (op->open_freezes == 0 && next != NULL) {
+        op->after_freezes = NULL;
+        next(op);
+    }
+}
+
+static void on_freeze_answered(void *context, const struct mongo_reply *reply) {
+    struct mongo_op *op = context;
+    if (reply->result != MONGO_RESULT_CANCELLED) {
+        op->open_freezes--;
+        continue_if_answered(op);
+    }
+}
+
+void mongo_op_freeze(struct mongo_op *op, const char *host, uint32_t seconds) {
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_INT32(&command, "replSetFreeze", (int32_t)seconds);
+    op->open_freezes++;
+    mongo_link_ask(scan_find(&op->scan, host)->link, "admin", &command, MONGO_REPEATABLE,
+                   op->scan.target.timeout_ms, on_freeze_answered, op);
+    bson_destroy(&command);
+}
+
+void mongo_op_after_freezes(struct mongo_op *op, void (*next)(struct mongo_op *op)) {
+    op->after_freezes = next;
+    continue_if_answered(op);
+}
+
+void mongo_op_freeze_rivals(struct mongo_op *op) {
+    struct mongo_view view;
+    mongo_op_view(op, &view);
+    uint32_t seconds = spec_writes_config(&op->target.set) ? RIVAL_FREEZE_S : RIVAL_SHORT_FREEZE_S;
+    for (uint32_t i = 0; i < view.facts.member_count && view.primary != NONE_INDEX; i++) {
+        const struct mongo_member *member = &view.facts.members[i];
+        if (member->state == MONGO_SECONDARY && member->region != op->target.to &&
+            member->priority_milli > view.facts.members[view.primary].priority_milli) {
+            mongo_op_freeze(op, member->host, seconds);
+        }
+    }
+}
+
+static void answer_unfrozen(struct mongo_op *op) {
+    mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "members elsewhere may stand again");
+}
+
+/* Thaws all members elsewhere, not only the rivals: another leader may have frozen others, and a
+ * member that rolls back now will be able to stand later. */
+void mongo_op_thaw_rivals(struct mongo_op *op) {
+    struct mongo_view view;
+    mongo_op_view(op, &view);
+    for (uint32_t i = 0; i < view.facts.member_count; i++) {
+        const struct mongo_member *member = &view.facts.members[i];
+        if (member->answers && !member->arbiter && member->region != op->target.to) {
+            mongo_op_freeze(op, member->host, 0);
+        }
+    }
+    mongo_op_after_freezes(op, answer_unfrozen);
+}
+
+static void answer_no_primary(struct mongo_op *op) {
+    struct error error;
+    (void)error_set(&error, ERROR_UNAVAILABLE, "the set has no primary to change its config");
+    mongo_op_answer_error(op, &error);
+}
+
+void mongo_op_thaw_candidate(struct mongo_op *op) {
+    struct mongo_view view;
+    struct mongo_verdict verdict;
+    mongo_op_view(op, &view);
+    mongo_judge(&op->target.set, &view, op->target.to, &verdict);
+    if (verdict.kind == MONGO_CASE_ELECTION) {
+        mongo_op_freeze(op, view.facts.members[verdict.member].host, 0);
+    }
+    mongo_op_after_freezes(op, answer_no_primary);
+}

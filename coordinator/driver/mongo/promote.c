@@ -1,0 +1,242 @@
+/* Who is primary, and the write that proves a promotion. elect.c does the promotion. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "op.h"
+
+#define WRITE_TIMEOUT_MS 5000
+
+/* What stands in the way of the aim as far as the members' own words tell; true: the writable
+ * primary is in the region, or anywhere for a service that promotes nobody. */
+static bool primary_is_there(const struct mongo_op *op, const struct scan_member **ret_primary,
+                             char *words, size_t size) {
+    uint32_t region;
+    const struct scan_member *primary = scan_primary(&op->scan, &region);
+    *ret_primary = primary;
+    if (primary == NULL) {
+        (void)snprintf(words, size, "no member is a writable primary (%.120s)",
+                       op->scan.trouble[0] == '\0' ? "all answer" : op->scan.trouble);
+        return false;
+    }
+    bool is_there = region == op->target.to || !spec_promotes(&op->target.set);
+    (void)snprintf(words, size, "primary is %.120s%s", primary->host,
+                   is_there ? "" : ", elsewhere");
+    return is_there;
+}
+
+static void split_collection(const struct mongo_op *op, char database[DNS_NAME_SIZE],
+                             const char **ret_collection) {
+    (void)text_copy(database, DNS_NAME_SIZE, op->target.set.write_check);
+    char *dot = strchr(database, '.');
+    *ret_collection = dot == NULL ? "noctua" : dot + 1;
+    if (dot != NULL) {
+        *dot = '\0';
+    }
+}
+
+/* A document of its own for each move: a write of an older one that comes late overwrites nothing.
+ */
+static void write_id(const struct mongo_op *op, char id[NAME_SIZE + EID_SIZE]) {
+    (void)snprintf(id, NAME_SIZE + EID_SIZE, "%s/%s", op->driver->cluster, op->eid);
+}
+
+#define WRITTEN_ALONE "w:1 only: no majority has the new primary's writes"
+
+/* {cursor: {firstBatch: [{_id, eid}]}} */
+static void on_found(void *context, const struct mongo_reply *reply) {
+    struct mongo_op *op = context;
+    bson_iter_t iter;
+    bson_iter_t at;
+    if (reply->result == MONGO_RESULT_CANCELLED) {
+        return;
+    }
+    if (reply->result != MONGO_RESULT_OK) {
+        struct error error;
+        (void)error_set(&error, ERROR_UNAVAILABLE, "%.120s: %.100s", op->host, reply->detail);
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    bool holds = bson_iter_init(&iter, reply->document) &&
+                 bson_iter_find_descendant(&iter, "cursor.firstBatch.0.eid", &at) &&
+                 BSON_ITER_HOLDS_UTF8(&at) && text_equal(bson_iter_utf8(&at, NULL), op->eid);
+    const char *proof = op->target.writes_alone ? WRITTEN_ALONE : "a majority has the write";
+    mongo_op_answer_look(op, holds, holds ? proof : "the write isn't there yet");
+}
+
+static void find_write(struct mongo_op *op, const struct scan_member *primary) {
+    char database[DNS_NAME_SIZE];
+    char id[NAME_SIZE + EID_SIZE];
+    const char *collection;
+    bson_t inner;
+    bson_t question = BSON_INITIALIZER;
+    split_collection(op, database, &collection);
+    write_id(op, id);
+    BSON_APPEND_UTF8(&question, "find", collection);
+    BSON_APPEND_DOCUMENT_BEGIN(&question, "filter", &inner);
+    BSON_APPEND_UTF8(&inner, "_id", id);
+    bson_append_document_end(&question, &inner);
+    BSON_APPEND_INT32(&question, "limit", 1);
+    BSON_APPEND_BOOL(&question, "singleBatch", true);
+    BSON_APPEND_DOCUMENT_BEGIN(&question, "readConcern", &inner);
+    BSON_APPEND_UTF8(&inner, "level", op->target.writes_alone ? "local" : "majority");
+    bson_append_document_end(&question, &inner);
+    BSON_APPEND_INT32(&question, "maxTimeMS", (int32_t)op->scan.target.timeout_ms);
+    (void)TEXT_COPY(op->host, primary->host);
+    mongo_link_ask(primary->link, database, &question, MONGO_REPEATABLE, WRITE_TIMEOUT_MS, on_found,
+                   op);
+    bson_destroy(&question);
+}
+
+/* Those that a forced config left out elect and write among themselves: what was written since then
+ * isn't there. */
+static bool is_old_side(const struct mongo_op *op, struct error *error) {
+    struct driver_reading reading;
+    struct fence fence;
+    bool committed;
+    const bson_t *config = scan_newest_config(&op->scan, &committed, error);
+    if (config == NULL || mongo_config_split(config, &reading, error) != ERROR_OK ||
+        !reading.fence_present || !fence_parse(reading.fence, op->driver->cluster, &fence) ||
+        !fence_is_of_old_side(&fence, op->target.forced_epoch)) {
+        return false;
+    }
+    (void)error_set(error, ERROR_CONFLICT,
+                    "the members that answer have a config older than the forced one: the old side "
+                    "is up. Keep it cut off, or cancel this and adopt it (%.100s)",
+                    reading.fence);
+    return true;
+}
+
+void mongo_op_look(struct mongo_op *op) {
+    char words[256];
+    struct error error;
+    const struct scan_member *primary;
+    if (is_old_side(op, &error)) {
+        mongo_op_answer_look(op, false, error.message); /* an answer: a cancel may end by it */
+        return;
+    }
+    bool there = primary_is_there(op, &primary, words, sizeof words);
+    if (!there || op->aim == DATABASE_PROMOTED) {
+        mongo_op_answer_look(op, there, words);
+        return;
+    }
+    /* Also beside a write: an earlier primary may have taken that one. */
+    if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {
+        mongo_op_answer_look(op, false, "no majority follows the new primary yet");
+        return;
+    }
+    if (op->target.set.write_check[0] == '\0') {
+        mongo_op_answer_look(op, true,
+                             op->target.writes_alone ? WRITTEN_ALONE
+                                                     : "a majority follows the new primary");
+        return;
+    }
+    find_write(op, primary);
+}
+
+void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret) {
+    struct mongo_facts facts;
+    uint64_t now_ms = clock_boottime_ms(op->driver->options.clock);
+    replica_set_facts(&op->scan.set, now_ms, &facts);
+    mongo_view_of(&facts, now_ms - op->scan.start_ms, ret);
+}
+
+static void on_write_reply(void *context, const struct mongo_reply *reply) {
+    struct mongo_op *op = context;
+    const char *trouble = "";
+    if (reply->result == MONGO_RESULT_OK && !mongo_read_write(reply->document, &trouble)) {
+        mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false,
+                             trouble); /* ok: 1 alone says nothing */
+        return;
+    }
+    mongo_op_on_command_reply(context, reply);
+}
+
+static void write_once(struct mongo_op *op) {
+    char database[DNS_NAME_SIZE];
+    char id[NAME_SIZE + EID_SIZE];
+    const char *collection;
+    struct error error;
+    bson_t list;
+    bson_t update;
+    bson_t inner;
+    bson_t set;
+    uint32_t region;
+    const struct scan_member *primary = scan_primary(&op->scan, &region);
+    if (op->target.set.write_check[0] == '\0') {
+        mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "the primary writes by itself");
+        return;
+    }
+    if (primary == NULL) { /* two members claim one term */
+        (void)error_set(&error, ERROR_UNAVAILABLE, "the set has no single writable primary");
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    if (!mongo_op_open_sender(op, primary->host)) {
+        (void)error_set(&error, ERROR_NO_MEMORY, "out of memory");
+        mongo_op_answer_error(op, &error);
+        return;
+    }
+    split_collection(op, database, &collection);
+    write_id(op, id);
+    bson_t command = BSON_INITIALIZER;
+    BSON_APPEND_UTF8(&command, "update", collection);
+    BSON_APPEND_ARRAY_BEGIN(&command, "updates", &list);
+    BSON_APPEND_DOCUMENT_BEGIN(&list, "0", &update);
+    BSON_APPEND_DOCUMENT_BEGIN(&update, "q", &inner);
+    BSON_APPEND_UTF8(&inner, "_id", id);
+    bson_append_document_end(&update, &inner);
+    BSON_APPEND_DOCUMENT_BEGIN(&update, "u", &inner);
+    BSON_APPEND_DOCUMENT_BEGIN(&inner, "$set", &set);
+    BSON_APPEND_UTF8(&set, "eid", op->eid);
+    bson_append_document_end(&inner, &set);
+    bson_append_document_end(&update, &inner);
+    BSON_APPEND_BOOL(&update, "upsert", true);
+    bson_append_document_end(&list, &update);
+    bson_append_array_end(&command, &list);
+    BSON_APPEND_DOCUMENT_BEGIN(&command, "writeConcern", &inner);
+    if (op->target.writes_alone) {
+        BSON_APPEND_INT32(&inner, "w", 1);
+    } else {
+        BSON_APPEND_UTF8(&inner, "w", "majority");
+    }
+    BSON_APPEND_INT32(&inner, "wtimeout", WRITE_TIMEOUT_MS / 2);
+    bson_append_document_end(&command, &inner);
+    mongo_op_send_once(op, database, &command, WRITE_TIMEOUT_MS, on_write_reply);
+    bson_destroy(&command);
+}
+
+static void answer_promoted(struct mongo_op *op) {
+    char words[256];
+    const struct scan_member *primary;
+    (void)primary_is_there(op, &primary, words, sizeof words);
+    mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, words);
+}
+
+/* The rivals are frozen also where the set has elected the primary by itself: the write may take
+ * long while members hang, and so may `prefer`. */
+void mongo_op_on_promoted(struct mongo_op *op) {
+    if (spec_promotes(&op->target.set)) {
+        mongo_op_freeze_rivals(op);
+    }
+    mongo_op_after_freezes(op, op->aim == DATABASE_WRITTEN ? write_once : answer_promoted);
+}
+
+void mongo_op_act(struct mongo_op *op) {
+    char words[256];
+    struct error error;
+    const struct scan_member *primary;
+    if (op->aim == DATABASE_UNFROZEN) {
+        mongo_op_thaw_rivals(op);
+    } else if (is_old_side(op, &error)) {
+        mongo_op_answer_error(op, &error);
+    } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, &primary, words, sizeof words)) {
+        mongo_op_on_promoted(op);
+    } else if (spec_promotes(&op->target.set)) {
+        mongo_op_promote(op); /* also for a write, if the primary has left the region again */
+    } else {
+        (void)error_set(&error, ERROR_UNAVAILABLE,
+                        "the set has no writable primary, and `steer: none` promotes nobody");
+        mongo_op_answer_error(op, &error);
+    }
+}

@@ -1,0 +1,83 @@
+/* Source of the codes: MongoDB, error_codes.yml. */
+#include "op.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+
+enum remedy {
+    REMEDY_WAIT,   /* the set has to change first; the step goes on */
+    REMEDY_RETRY,  /* the next attempt reads the set anew, and may succeed */
+    REMEDY_PERSON, /* the same request would be refused again: the step is closed */
+};
+
+/* The first row that matches counts. */
+static const struct refusal {
+    int32_t code;
+    enum remedy remedy;
+    const char *words; /* that the server's message holds; NULL: any */
+    const char *advice;
+} refusals[] = {
+    /* Closing the step takes a reconfiguration, too, which needs the same right. */
+    {13, REMEDY_WAIT, NULL,
+     "give Noctua's user the role of docs/topics/mongodb.md"},     /* Unauthorized */
+    {74, REMEDY_WAIT, NULL, "too few members answer the primary"}, /* NodeNotFound */
+    {109, REMEDY_WAIT, NULL, ""},                                  /* ConfigurationInProgress */
+    {117, REMEDY_WAIT, NULL, ""},    /* ConflictingOperationInProgress */
+    {308, REMEDY_WAIT, NULL, ""},    /* CurrentConfigNotCommittedYet */
+    {50, REMEDY_RETRY, NULL, ""},    /* MaxTimeMSExpired */
+    {64, REMEDY_RETRY, NULL, ""},    /* WriteConcernTimeout */
+    {90, REMEDY_RETRY, NULL, ""},    /* CallbackCanceled */
+    {91, REMEDY_RETRY, NULL, ""},    /* ShutdownInProgress */
+    {94, REMEDY_RETRY, NULL, ""},    /* NotYetInitialized */
+    {125, REMEDY_RETRY, NULL, ""},   /* CommandFailed: a lost election */
+    {189, REMEDY_RETRY, NULL, ""},   /* PrimarySteppedDown */
+    {262, REMEDY_RETRY, NULL, ""},   /* ExceededTimeLimit */
+    {10107, REMEDY_RETRY, NULL, ""}, /* NotWritablePrimary */
+    {11600, REMEDY_RETRY, NULL, ""}, /* InterruptedAtShutdown */
+    {11601, REMEDY_RETRY, NULL, ""}, /* Interrupted */
+    {11602, REMEDY_RETRY, NULL, ""}, /* InterruptedDueToReplStateChange */
+    {13435, REMEDY_RETRY, NULL, ""}, /* NotPrimaryNoSecondaryOk */
+    {13436, REMEDY_RETRY, NULL, ""}, /* NotPrimaryOrSecondary */
+    /* NewReplicaSetConfigurationIncompatible. When another config took the version, the next read
+     * shows that config. */
+    {103, REMEDY_PERSON, "default write concern",
+     "run setDefaultRWConcern as `noctuactl ready` shows"},
+    {103, REMEDY_PERSON, NULL, ""},
+    {93, REMEDY_PERSON, NULL, ""}, /* InvalidReplicaSetConfig */
+};
+
+static const struct refusal *find_refusal(const struct mongo_reply *reply) {
+    static const struct refusal unknown = {0, REMEDY_PERSON, NULL, ""};
+    for (size_t i = 0; i < ARRAY_LENGTH(refusals); i++) {
+        const struct refusal *row = &refusals[i];
+        if (row->code == reply->server_code &&
+            (row->words == NULL || strstr(reply->detail, row->words) != NULL)) {
+            return row;
+        }
+    }
+    return &unknown;
+}
+
+/* A server puts the cause last, behind a context that may fill the whole line. */
+static const char *cause_of(const char *message) {
+    static const char mark[] = ":: caused by :: ";
+    for (const char *at = strstr(message, mark); at != NULL; at = strstr(message, mark)) {
+        message = at + sizeof mark - 1;
+    }
+    return message;
+}
+
+void mongo_refusal_explain(const char *host, const struct mongo_reply *reply,
+                           struct driver_sent *ret) {
+    const struct refusal *row = find_refusal(reply);
+    bool advises = row->advice[0] != '\0';
+    ret->retry_later = row->remedy == REMEDY_WAIT;
+    ret->for_good = row->remedy == REMEDY_PERSON && reply->result == MONGO_RESULT_SERVER;
+    (void)snprintf(ret->message, sizeof ret->message, "%.40s: %.*s (%" PRId32 ")%s%.55s", host,
+                   advises ? 140 : 195,
+                   reply->result == MONGO_RESULT_OK ? "ok" : cause_of(reply->detail),
+                   reply->server_code, advises ? ": " : "", row->advice);
+}

@@ -1,0 +1,99 @@
+#include "budget.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+enum {
+    LEAST_PER_S = 2,   /* a move must get on, whoever else uses the account */
+    SLOW_MS = 10000,   /* after the last refusal */
+    REFUSED_MS = 1000, /* refusals so close to each other are one */
+    QUESTIONS_LEAVE_S = 2,
+    ONE = 1000,
+};
+
+/* "arn:aws:iam::111122223333:role/dns": the fifth part. */
+static void find_account_id(const char *role_arn, char id[16]) {
+    const char *from = role_arn;
+    for (int colons = 0; colons < 4 && from != NULL; colons++) {
+        from = strchr(from, ':');
+        from = from == NULL ? NULL : from + 1;
+    }
+    size_t length = from == NULL ? 0 : strcspn(from, ":");
+    memset(id, 0, 16);
+    memcpy(id, from == NULL ? "" : from, length < 16 ? length : 15);
+}
+
+/* The one that was used longest ago makes room: it has saved up everything again. */
+static struct route53_account *find_account(struct route53_budget *budget, const char *role_arn,
+                                            uint64_t now_ms) {
+    char id[16];
+    struct route53_account *oldest = &budget->accounts[0];
+    find_account_id(role_arn, id);
+    for (uint32_t i = 0; i < ROUTE53_ACCOUNT_MAX; i++) {
+        struct route53_account *account = &budget->accounts[i];
+        if (account->filled_ms != 0 && text_equal(account->id, id)) {
+            return account;
+        }
+        oldest = account->filled_ms < oldest->filled_ms ? account : oldest;
+    }
+    *oldest = (struct route53_account){
+        .filled_ms = now_ms,
+        .requests_per_s = ROUTE53_REQUESTS_PER_S,
+        .millirequests = (uint64_t)ROUTE53_REQUESTS_PER_S * ROUTE53_BURST_S * ONE,
+    };
+    memcpy(oldest->id, id, sizeof id);
+    return oldest;
+}
+
+static struct route53_account *fill(struct route53_budget *budget, const char *role_arn,
+                                    uint64_t now_ms) {
+    struct route53_account *account = find_account(budget, role_arn, now_ms);
+    if (now_ms - account->refused_ms >= SLOW_MS) {
+        account->requests_per_s = ROUTE53_REQUESTS_PER_S;
+    }
+    uint64_t most = (uint64_t)account->requests_per_s * ROUTE53_BURST_S * ONE;
+    account->millirequests += (now_ms - account->filled_ms) * account->requests_per_s;
+    account->millirequests = account->millirequests < most ? account->millirequests : most;
+    account->filled_ms = now_ms;
+    return account;
+}
+
+static uint64_t needed(const struct route53_account *account, enum route53_need need) {
+    uint32_t left = need == ROUTE53_QUESTION ? account->requests_per_s * QUESTIONS_LEAVE_S : 0;
+    return (uint64_t)(1 + left) * ONE;
+}
+
+uint64_t route53_budget_wait_ms(struct route53_budget *budget, const char *role_arn,
+                                enum route53_need need, uint64_t now_ms) {
+    const struct route53_account *account = fill(budget, role_arn, now_ms);
+    uint64_t least = needed(account, need);
+    return account->millirequests >= least
+               ? 0
+               : (least - account->millirequests - 1) / account->requests_per_s + 1;
+}
+
+bool route53_budget_take(struct route53_budget *budget, const char *role_arn,
+                         enum route53_need need, uint64_t now_ms) {
+    struct route53_account *account = fill(budget, role_arn, now_ms);
+    if (account->millirequests < needed(account, need)) {
+        return false;
+    }
+    account->millirequests -= ONE;
+    return true;
+}
+
+/* The first time it may be that the leader before has just used everything up: then the usual rate
+ * is right, and only the burst is gone. */
+void route53_budget_refused(struct route53_budget *budget, const char *role_arn, uint64_t now_ms) {
+    struct route53_account *account = fill(budget, role_arn, now_ms);
+    uint64_t since_ms = account->refused_ms == 0 ? SLOW_MS : now_ms - account->refused_ms;
+    account->millirequests = 0;
+    if (since_ms < REFUSED_MS) {
+        return;
+    }
+    account->refused_ms = now_ms;
+    if (since_ms < SLOW_MS && account->requests_per_s > LEAST_PER_S) {
+        account->requests_per_s /= 2;
+    }
+}

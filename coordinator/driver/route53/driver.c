@@ -1,0 +1,331 @@
+/* The driver itself: calls wait in line for their account's budget, send one HTTP request, and what
+ * comes back either ends them or puts them in line again. Of a zone one change is under way at a
+ * time, since Route 53 refuses a second one; and one listing, which serves all who waited for one
+ * when it was sent. */
+#include "driver/route53.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "aws/text.h"
+#include "call.h"
+#include "api_xml.h"
+
+enum {
+    CALL_MAX = 256, /* waiting and under way */
+    REQUEST_TIMEOUT_MS = 15000,
+    READ_TIMEOUT_MS = 60000,
+    ZONE_ID_MAX = 32,
+};
+
+static void schedule(struct route53 *route53);
+
+static void on_timer(uv_timer_t *timer) {
+    schedule(timer->data);
+}
+
+static void schedule_soon(struct route53 *route53) {
+    uv_timer_start(&route53->timer, on_timer, 0, 0);
+}
+
+/* --- the end of a call ---------------------------------------------------------------------- */
+
+static void call_free(struct route53_call *call) {
+    call->owner->call_count--;
+    route53_reader_destroy(call->reader);
+    buffer_finish(&call->body);
+    free(call);
+}
+
+/* It is out of the line already. */
+static void tell_end(struct route53_call *call) {
+    if (call->kind == CALL_SEND) {
+        if (call->end.code != ERROR_OK) { /* before a byte of it left */
+            call->sent.reply = DRIVER_REPLY_NOT_SENT;
+            (void)snprintf(call->sent.message, sizeof call->sent.message, "%s", call->end.message);
+        }
+        call->on_sent(call->context, &call->sent);
+    } else if (call->kind == CALL_GET) {
+        bool failed = call->end.code != ERROR_OK;
+        call->on_got(call->context, failed ? &call->end : NULL, failed ? NULL : &call->body);
+    } else if (call->end.code != ERROR_OK) {
+        call->on_read(call->context, &call->end, NULL);
+    } else {
+        struct driver_reading reading = {.sync = call->sync};
+        route53_reader_result(call->reader, &reading);
+        call->on_read(call->context, NULL, &reading);
+    }
+    call_free(call);
+}
+
+/* Told when the line is looked at next: who is told may change the line. */
+void route53_call_end(struct route53_call *call, const struct error *error) {
+    call->state = CALL_OVER;
+    call->end = *error;
+    schedule_soon(call->owner);
+}
+
+void route53_call_again(struct route53_call *call, uint64_t delay_ms) {
+    call->state = CALL_WAITING;
+    call->not_before_ms = route53_now_ms(call->owner) + delay_ms;
+    schedule_soon(call->owner);
+}
+
+/* --- the line ------------------------------------------------------------------------------- */
+
+static enum route53_need need_of(const struct route53_call *call) {
+    return call->kind == CALL_SEND                         ? ROUTE53_CHANGE
+           : call->kind == CALL_GET || call->asks_for_sync ? ROUTE53_QUESTION
+                                                           : ROUTE53_READING;
+}
+
+/* One change and one listing at a time; whether a change is in sync can be asked any time. */
+static bool zone_is_busy(const struct route53_call *other) {
+    if (other->kind == CALL_GET || (other->kind == CALL_READ && other->change_id[0] != '\0')) {
+        return false;
+    }
+    for (const struct route53_call *call = other->owner->first; call != NULL; call = call->next) {
+        if (call->state == CALL_BUSY && call->kind == other->kind && call->change_id[0] == '\0' &&
+            route53_is_same_zone(call, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A call that ends without its turn: what came wrong, or too late. */
+static bool ends_early(struct route53_call *call) {
+    if (call->end.code != ERROR_OK) {
+        return true;
+    }
+    if (call->owner->closing) {
+        error_set(&call->end, ERROR_CANCELLED, "cancelled");
+    } else if (route53_now_ms(call->owner) >= call->deadline_ms) {
+        error_set(&call->end, ERROR_TIMEOUT, "the deadline passed before its turn");
+    }
+    return call->end.code != ERROR_OK;
+}
+
+/* Takes one that is over out of the line; NULL: there is none. */
+static struct route53_call *take_over(struct route53 *route53) {
+    struct route53_call **at = &route53->first;
+    while (*at != NULL && (*at)->state != CALL_OVER &&
+           ((*at)->state != CALL_WAITING || !ends_early(*at))) {
+        at = &(*at)->next;
+    }
+    struct route53_call *call = *at;
+    if (call != NULL) {
+        *at = call->next;
+    }
+    return call;
+}
+
+/* What is told of an end may add calls, or close. */
+static void end_what_is_over(struct route53 *route53) {
+    struct route53_call *call;
+    while ((call = take_over(route53)) != NULL) {
+        tell_end(call);
+    }
+}
+
+static bool can_start(const struct route53_call *call, uint64_t now) {
+    return call->state == CALL_WAITING && now >= call->not_before_ms && !zone_is_busy(call);
+}
+
+/* The first in line of the most urgent that its account can afford. */
+static struct route53_call *find_startable(struct route53 *route53) {
+    uint64_t now = route53_now_ms(route53);
+    for (enum route53_need need = 0; need < ROUTE53_NEED_COUNT; need++) {
+        for (struct route53_call *call = route53->first; call != NULL; call = call->next) {
+            if (need_of(call) == need && can_start(call, now) &&
+                route53_budget_take(&route53->budget, call->target.spec.role, need, now)) {
+                return call;
+            }
+        }
+    }
+    return NULL;
+}
+
+static void set_alarm(struct route53 *route53) {
+    uint64_t now = route53_now_ms(route53), soonest = UINT64_MAX;
+    for (const struct route53_call *call = route53->first; call != NULL; call = call->next) {
+        if (call->state != CALL_WAITING) {
+            continue;
+        }
+        uint64_t due = call->not_before_ms > now ? call->not_before_ms : call->deadline_ms;
+        if (can_start(call, now)) { /* but for its budget */
+            due = now + route53_budget_wait_ms(&route53->budget, call->target.spec.role,
+                                               need_of(call), now);
+        }
+        due = due < call->deadline_ms ? due : call->deadline_ms;
+        soonest = due < soonest ? due : soonest;
+    }
+    if (soonest != UINT64_MAX) {
+        uv_update_time(route53->options.loop);
+        uv_timer_start(&route53->timer, on_timer, soonest > now ? soonest - now : 0, 0);
+    }
+}
+
+static void begin_close(struct route53 *route53);
+
+static void schedule(struct route53 *route53) {
+    struct route53_call *call;
+    end_what_is_over(route53);
+    if (route53->closing) {
+        begin_close(route53);
+        return;
+    }
+    while ((call = find_startable(route53)) != NULL) {
+        call->state = CALL_BUSY;
+        route53_call_request(call);
+    }
+    set_alarm(route53);
+}
+
+static struct route53_call *add_call(struct route53 *route53, enum route53_call_kind kind,
+                                     const struct zone_target *target, void *context) {
+    struct route53_call *call = calloc(1, sizeof *call);
+    assert(call != NULL && !route53->closing);
+    call->owner = route53;
+    call->kind = kind;
+    call->target = *target;
+    call->context = context;
+    struct route53_call **at = &route53->first;
+    while (*at != NULL) {
+        at = &(*at)->next;
+    }
+    *at = call;
+    route53->call_count++;
+    if (route53->call_count > CALL_MAX) {
+        error_set(&call->end, ERROR_UNAVAILABLE, "more than %d calls at once", CALL_MAX);
+    } else if (!aws_is_id(route53_zone_id(target), ZONE_ID_MAX)) {
+        error_set(&call->end, ERROR_INVALID, "'%s' is not the id of a hosted zone",
+                  target->spec.id);
+    }
+    schedule_soon(route53);
+    return call;
+}
+
+static void route53_read(struct driver *driver, const struct driver_target *target,
+                         const char *change_id, driver_read_cb on_read, void *context) {
+    struct route53 *route53 = (struct route53 *)driver;
+    struct route53_call *call = add_call(route53, CALL_READ, &target->zone, context);
+    call->on_read = on_read;
+    call->deadline_ms = route53_now_ms(route53) + route53->options.read_timeout_ms;
+    call->sync = DRIVER_SYNC_NOT_ASKED;
+    call->asks_for_sync = change_id[0] != '\0';
+    if (text_starts_with(change_id, "/change/")) {
+        change_id += strlen("/change/");
+    }
+    if (call->end.code == ERROR_OK && change_id[0] != '\0' &&
+        (!aws_is_id(change_id, DRIVER_CHANGE_ID_MAX - 1) ||
+         !TEXT_COPY(call->change_id, change_id))) {
+        error_set(&call->end, ERROR_INVALID, "'%.64s' is not the id of a change", change_id);
+    }
+    if (call->end.code == ERROR_OK) {
+        route53_reader_create(&call->target, &call->reader, &call->end);
+    }
+}
+
+static void route53_send(struct driver *driver, const struct driver_target *target,
+                         const struct driver_change *change, driver_send_cb on_sent,
+                         void *context) {
+    struct route53 *route53 = (struct route53 *)driver;
+    struct route53_call *call = add_call(route53, CALL_SEND, &target->zone, context);
+    call->on_sent = on_sent;
+    call->deadline_ms = change->deadline_boottime_ms;
+    if (call->end.code == ERROR_OK) {
+        route53_write_change(&target->zone, change, &call->body, &call->end);
+    }
+}
+
+void route53_get(struct route53 *route53, const struct zone_target *zone, const char *path,
+                 route53_get_cb on_got, void *context) {
+    struct route53_call *call = add_call(route53, CALL_GET, zone, context);
+    call->on_got = on_got;
+    call->deadline_ms = route53_now_ms(route53) + route53->options.request_timeout_ms;
+    (void)TEXT_COPY(call->path, path);
+}
+
+static void route53_prepare(struct driver *driver, const struct driver_target *target) {
+    struct route53 *route53 = (struct route53 *)driver;
+    assert(!route53->closing);
+    aws_prefetch_keys(route53->aws, target->zone.spec.role, target->zone.spec.external_id);
+    (void)zone_servers_learn(driver, &target->zone);
+}
+
+/* --- life ----------------------------------------------------------------------------------- */
+
+static void on_timer_closed(uv_handle_t *handle) {
+    struct route53 *route53 = handle->data;
+    driver_closed_cb on_closed = route53->on_closed;
+    void *context = route53->close_context;
+    assert(route53->first == NULL);
+    zone_lookup_finish(&route53->base.lookup);
+    free(route53);
+    if (on_closed != NULL) {
+        on_closed(context);
+    }
+}
+
+static void on_client_closed(void *context) {
+    struct route53 *route53 = context;
+    end_what_is_over(route53);
+    uv_close((uv_handle_t *)&route53->timer, on_timer_closed);
+}
+
+static void begin_close(struct route53 *route53) {
+    if (route53->aws != NULL) {
+        aws_client_close(route53->aws, on_client_closed, route53);
+        route53->aws = NULL;
+    }
+}
+
+static void route53_close(struct driver *driver, driver_closed_cb on_closed, void *context) {
+    struct route53 *route53 = (struct route53 *)driver;
+    assert(!route53->closing);
+    route53->closing = true;
+    route53->on_closed = on_closed;
+    route53->close_context = context;
+    schedule_soon(route53);
+}
+
+static const struct driver_ops route53_ops = {
+    .read = route53_read,
+    .send = route53_send,
+    .close = route53_close,
+    .prepare = route53_prepare,
+    .zone = &route53_zone_ops,
+};
+
+enum error_code route53_create(const struct route53_options *options, struct driver **ret_driver,
+                               struct error *error) {
+    const struct aws_partition *partition = aws_session_partition(options->aws);
+    char endpoint[AWS_URL_SIZE];
+    enum error_code code =
+        aws_service_url(&aws_route53, partition->route53_region, endpoint, error);
+    if (code != ERROR_OK) {
+        return code;
+    }
+    struct route53 *route53 = allocate_zeroed(sizeof *route53);
+    route53->base.driver.ops = &route53_ops;
+    route53->options = *options;
+    if (options->request_timeout_ms == 0) {
+        route53->options.request_timeout_ms = REQUEST_TIMEOUT_MS;
+    }
+    if (options->read_timeout_ms == 0) {
+        route53->options.read_timeout_ms = READ_TIMEOUT_MS;
+    }
+    route53->aws = aws_client_create(options->aws);
+    /* Behind another endpoint there may be a stand-in, whose name servers nobody runs. */
+    zone_lookup_init(&route53->base.lookup, options->loop, options->name_server,
+                     text_equal(endpoint, partition->route53_url));
+    uv_timer_init(options->loop, &route53->timer);
+    route53->timer.data = route53;
+    *ret_driver = &route53->base.driver;
+    return ERROR_OK;
+}

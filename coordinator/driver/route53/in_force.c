@@ -1,0 +1,180 @@
+/* The zone_ops of Route 53 (driver/zone.h): the name servers of a zone, and whether Route 53
+ * takes a record set for healthy. Its API tells what each checker saw; the check's
+ * settings say what follows from that. Source: Route 53 API reference, GetHealthCheck and
+ * GetHealthCheckStatus; developer guide, "How Route 53 determines whether a health check is
+ * healthy". */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "../latch/latch_private.h"
+#include "call.h"
+
+#define HEALTHY_ABOVE_PERCENT 18
+
+/* Every private zone names four reserved servers of this form, which answer nobody. Source: Route
+ * 53 developer guide, "Considerations when working with a private hosted zone". */
+#define PRIVATE_SERVER "ns-0.awsdns-00.com"
+
+/* --- name servers --- */
+
+/* A listing begins with the zone's own name, so its first NS record is no delegation. */
+static void take_servers(const struct route53_page *page, struct zone_servers *zone) {
+    const struct xml_document *document = &page->document;
+    const struct xml_node *set = xml_first_child(document, page->sets);
+    for (; set != NULL; set = xml_next(document, set)) {
+        const char *type = xml_child_text(document, set, "Type");
+        if (type != NULL && text_equal(type, "NS")) {
+            break;
+        }
+    }
+    const struct xml_node *value =
+        xml_first_child(document, xml_child(document, set, "ResourceRecords"));
+    for (; value != NULL && zone->count < ZONE_SERVER_MAX; value = xml_next(document, value)) {
+        const char *name = xml_child_text(document, value, "Value");
+        if (name != NULL && TEXT_COPY(zone->names[zone->count], name)) {
+            zone->is_private = zone->is_private || text_starts_with(name, PRIVATE_SERVER);
+            zone->count++;
+        }
+    }
+}
+
+static void on_listed(void *context, const struct error *error, const struct buffer *body) {
+    struct zone_servers *zone = context;
+    struct error problem = {ERROR_PROTOCOL, "the zone has no NS record"};
+    struct route53_page page;
+    zone->is_being_read = false;
+    if (error != NULL) {
+        problem = *error;
+    } else if (route53_read_page(body->data, body->size_bytes, &page, &problem) == ERROR_OK) {
+        take_servers(&page, zone);
+        route53_page_finish(&page);
+    }
+    (void)TEXT_COPY(zone->trouble, zone->count == 0 ? problem.message : "");
+}
+
+/* The servers come from the zone's NS record, which needs no right beyond that to list records. */
+static void read_name_servers(struct driver *driver, const struct zone_target *zone,
+                              struct zone_servers *ret) {
+    char path[ROUTE53_PATH_SIZE];
+    (void)snprintf(path, sizeof path, "hostedzone/%s/rrset?maxitems=" ROUTE53_PAGE_ITEMS,
+                   route53_zone_id(zone));
+    route53_get((struct route53 *)driver, zone, path, on_listed, ret);
+}
+
+/* --- health checks --- */
+
+struct check_reading {
+    struct route53 *route53;
+    zone_check_cb on_read;
+    void *context;
+    struct zone_target zone;
+    bool is_inverted;
+    char id[ZONE_CHECK_ID_SIZE];
+};
+
+static void end(struct check_reading *reading, enum set_check_result result, const char *what) {
+    struct set_check check = {.result = result};
+    (void)snprintf(check.words, sizeof check.words, "health check %.40s %.200s", reading->id, what);
+    reading->on_read(reading->context, NULL, &check);
+    free(reading);
+}
+
+static void fail(struct check_reading *reading, const struct error *error) {
+    char what[REASON_SIZE];
+    if (error_retryable(error->code) || error->code == ERROR_CANCELLED) {
+        reading->on_read(reading->context, error, NULL);
+        free(reading);
+        return;
+    }
+    (void)snprintf(what, sizeof what, "can't be read: %.200s",
+                   error->code == ERROR_DENIED
+                       ? "allow route53:GetHealthCheck and route53:GetHealthCheckStatus"
+                       : error->message);
+    end(reading, SET_CHECK_UNREAD, what);
+}
+
+static void judge(struct check_reading *reading, bool is_up, const char *why) {
+    bool passes = is_up != reading->is_inverted;
+    char what[REASON_SIZE];
+    (void)snprintf(what, sizeof what, "%s (%s%s)", passes ? "passes" : "fails", why,
+                   reading->is_inverted ? ", inverted" : "");
+    end(reading, passes ? SET_CHECK_PASSES : SET_CHECK_FAILS, what);
+}
+
+static void on_status(void *context, const struct error *error, const struct buffer *body) {
+    struct check_reading *reading = context;
+    struct latch_check seen = {.reports = 0};
+    struct error problem;
+    char why[64];
+    if (error != NULL ||
+        latch_take_status(body->data, body->size_bytes, &seen, &problem) != ERROR_OK) {
+        fail(reading, error != NULL ? error : &problem);
+    } else if (seen.reports == 0) {
+        end(reading, SET_CHECK_UNREAD, "has no report of a checker yet");
+    } else {
+        (void)snprintf(why, sizeof why, "%" PRIu32 " of %" PRIu32 " checkers succeed",
+                       seen.successes, seen.reports);
+        judge(reading, seen.successes * 100 > seen.reports * HEALTHY_ABOVE_PERCENT, why);
+    }
+}
+
+static void get(struct check_reading *reading, const char *suffix, route53_get_cb on_got) {
+    static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
+    char path[ROUTE53_PATH_SIZE];
+    if (reading->route53->closing) {
+        fail(reading, &cancelled);
+        return;
+    }
+    (void)snprintf(path, sizeof path, "healthcheck/%s%s", reading->id, suffix);
+    route53_get(reading->route53, &reading->zone, path, on_got, reading);
+}
+
+static bool is_set(const struct xml_document *document, const struct xml_node *config,
+                   const char *name) {
+    const char *text = xml_child_text(document, config, name);
+    return text != NULL && text_equal(text, "true");
+}
+
+static void on_settings(void *context, const struct error *error, const struct buffer *body) {
+    struct check_reading *reading = context;
+    struct xml_document document;
+    struct error problem;
+    char what[REASON_SIZE];
+    if (error != NULL || xml_parse(body->data, body->size_bytes, &document, &problem) != ERROR_OK) {
+        fail(reading, error != NULL ? error : &problem);
+        return;
+    }
+    const struct xml_node *config = xml_child(
+        &document, xml_child(&document, xml_root(&document), "HealthCheck"), "HealthCheckConfig");
+    const char *type = xml_child_text(&document, config, "Type");
+    reading->is_inverted = is_set(&document, config, "Inverted");
+    if (type == NULL) {
+        end(reading, SET_CHECK_UNREAD, "can't be read: the reply has no settings");
+    } else if (is_set(&document, config, "Disabled")) {
+        judge(reading, true, "disabled");
+    } else if (text_starts_with(type, "HTTP") || text_equal(type, "TCP")) {
+        get(reading, "/status", on_status);
+    } else {
+        (void)snprintf(what, sizeof what, "is not verified: its type is %.40s", type);
+        end(reading, SET_CHECK_OPAQUE, what);
+    }
+    xml_finish(&document);
+}
+
+static void read_check(struct driver *driver, const struct zone_target *zone, const char *check_id,
+                       zone_check_cb on_read, void *context) {
+    struct check_reading *reading = allocate_zeroed(sizeof *reading);
+    reading->route53 = (struct route53 *)driver;
+    reading->on_read = on_read;
+    reading->context = context;
+    reading->zone = *zone;
+    (void)TEXT_COPY(reading->id, check_id);
+    get(reading, "", on_settings);
+}
+
+const struct zone_ops route53_zone_ops = {.name_servers = read_name_servers,
+                                          .read_check = read_check};

@@ -1,0 +1,90 @@
+/* A failover pair in place of each simple record, for the latch: changes that people make, since
+ * they need a health check. */
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "record.h"
+#include "driver/route53.h"
+
+static void set_text(json_t *object, const char *key, const char *text) {
+    if (text[0] != '\0') {
+        (void)json_object_set_new(object, key, json_string(text));
+    }
+}
+
+/* The keys in the order of the API's schema, which is that of the request. role: "" of a simple
+ * one. */
+static json_t *record_json(const struct zone_record *record, const char *role,
+                           const char *health_check_id) {
+    json_t *object = json_object();
+    char identifier[12];
+    text_copy(identifier, sizeof identifier, role);
+    for (char *at = identifier; *at != '\0'; at++) {
+        *at = (char)(*at | 0x20); /* "primary" */
+    }
+    set_text(object, "Name", record->name);
+    set_text(object, "Type", record->type);
+    set_text(object, "SetIdentifier", identifier);
+    set_text(object, "Failover", role);
+    if (record->alias_zone[0] != '\0') {
+        json_t *alias = json_object();
+        set_text(alias, "HostedZoneId", record->alias_zone);
+        set_text(alias, "DNSName", record->alias_name);
+        /* True would move traffic by the load balancer's health, before the database moves. */
+        bool evaluates = role[0] == '\0' && text_equal(record->alias_health, "true");
+        (void)json_object_set_new(alias, "EvaluateTargetHealth", json_boolean(evaluates));
+        (void)json_object_set_new(object, "AliasTarget", alias);
+    } else {
+        json_t *values = json_array();
+        for (const char *v = zone_record_value(record, NULL); v != NULL;
+             v = zone_record_value(record, v)) {
+            (void)json_array_append_new(values, json_pack("{s:s}", "Value", v));
+        }
+        (void)json_object_set_new(object, "TTL",
+                                  json_integer((json_int_t)strtoul(record->ttl, NULL, 10)));
+        (void)json_object_set_new(object, "ResourceRecords", values);
+    }
+    /* The second one has none: with an unhealthy one, Route 53 would go back to the first. */
+    set_text(object, "HealthCheckId",
+             text_equal(role, "SECONDARY") ? ""
+             : text_equal(role, "PRIMARY") ? health_check_id
+                                           : record->health_check_id);
+    return object;
+}
+
+static void add_change(json_t *changes, const char *action, json_t *record) {
+    json_t *change = json_object();
+    (void)json_object_set_new(change, "Action", json_string(action));
+    (void)json_object_set_new(change, "ResourceRecordSet", record);
+    (void)json_array_append_new(changes, change);
+}
+
+enum error_code route53_write_pairs(const struct driver_blob *as_read, const char *health_check_id,
+                                    struct buffer *ret_json, struct error *error) {
+    struct zone_records *records = NULL;
+    enum error_code code = zone_records_from_blob(as_read, &records, error);
+    if (code != ERROR_OK) {
+        return code;
+    }
+    json_t *changes = json_array();
+    for (uint32_t i = 0; i < records->count; i++) {
+        const struct zone_record *record = &records->items[i];
+        if (record->failover[0] == '\0') {
+            add_change(changes, "DELETE", record_json(record, "", ""));
+            add_change(changes, "CREATE", record_json(record, "PRIMARY", health_check_id));
+            add_change(changes, "CREATE", record_json(record, "SECONDARY", ""));
+        }
+    }
+    json_t *batch = json_object();
+    (void)json_object_set_new(batch, "Changes", changes);
+    char *text = json_dumps(batch, JSON_INDENT(1) | JSON_PRESERVE_ORDER);
+    code = text != NULL && buffer_append_text(ret_json, text)
+               ? ERROR_OK
+               : error_set(error, ERROR_NO_MEMORY, "out of memory");
+    free(text);
+    json_decref(batch);
+    zone_records_destroy(records);
+    return code;
+}

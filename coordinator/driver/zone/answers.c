@@ -1,0 +1,291 @@
+/* Asks a zone's name server for a record, and finds the region that the answer belongs to. The
+ * answer for an alias has the addresses of its target, so each region's target is looked up, too.
+ */
+#include "driver/zone.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "name_query.h"
+
+#define DNS_PORT 53
+#define TRY_MAX 3 /* a datagram may get lost, or a server fail */
+
+struct zone_asking {
+    struct name_query *query;
+    zone_answered_cb on_answered;
+    void *context;
+    struct zone_lookup lookup;
+    struct zone_servers zone;
+    struct spec_record record;
+    struct name_values answer;
+    uint32_t active, tries;
+    uint32_t region;              /* whose alias target is being looked up */
+    uint32_t matches[REGION_MAX]; /* values of the answer that are the region's */
+    char regions[REGION_MAX][NAME_SIZE];
+};
+
+/* --- which servers are asked --- */
+
+static struct zone_lookup *lookup_of(struct driver *driver) {
+    return &((struct zone_driver *)driver)->lookup;
+}
+
+void zone_lookup_init(struct zone_lookup *lookup, uv_loop_t *loop, const char *configured,
+                      bool has_real_servers) {
+    *lookup = (struct zone_lookup){.loop = loop, .port = DNS_PORT};
+    if (configured == NULL || text_equal(configured, "none")) {
+        return;
+    }
+    if (text_equal(configured, "zone")) {
+        lookup->of_zones = has_real_servers;
+    } else {
+        (void)TEXT_COPY(lookup->address, configured);
+    }
+}
+
+void zone_lookup_finish(struct zone_lookup *lookup) {
+    while (lookup->zones != NULL) {
+        struct zone_servers *zone = lookup->zones;
+        lookup->zones = zone->next;
+        free(zone);
+    }
+}
+
+static struct zone_servers *find_servers(const struct zone_lookup *lookup, const char *zone) {
+    struct zone_servers *found = lookup->zones;
+    while (found != NULL && !text_equal(found->zone, zone)) {
+        found = found->next;
+    }
+    return found;
+}
+
+struct zone_servers *zone_servers_learn(struct driver *driver, const struct zone_target *zone) {
+    struct zone_lookup *lookup = lookup_of(driver);
+    if (!lookup->of_zones) {
+        return NULL;
+    }
+    struct zone_servers *found = find_servers(lookup, zone->spec.id);
+    if (found == NULL) {
+        found = allocate_zeroed(sizeof *found);
+        (void)TEXT_COPY(found->zone, zone->spec.id);
+        found->next = lookup->zones;
+        lookup->zones = found;
+    }
+    if (found->count == 0 && !found->is_being_read) {
+        found->is_being_read = true;
+        driver->ops->zone->name_servers(driver, zone, found);
+    }
+    return found;
+}
+
+bool zone_asks_names(struct driver *driver) {
+    const struct zone_lookup *servers = lookup_of(driver);
+    return servers->of_zones || servers->address[0] != '\0';
+}
+
+bool zone_can_ask(struct driver *driver, const struct zone_target *zone,
+                  struct dns_answers *ret_why) {
+    const struct zone_servers *found = zone_servers_learn(driver, zone);
+    *ret_why = (struct dns_answers){.result = ANSWERS_OFF};
+    if (found == NULL) {
+        return zone_asks_names(driver);
+    }
+    if (found->is_private) {
+        ret_why->result = ANSWERS_PRIVATE;
+        (void)snprintf(ret_why->words, sizeof ret_why->words, "zone %s is private", zone->spec.id);
+    } else if (found->count == 0) {
+        ret_why->result = found->trouble[0] == '\0' ? ANSWERS_NOT_YET : ANSWERS_UNVERIFIED;
+        (void)snprintf(ret_why->words, sizeof ret_why->words,
+                       "the name servers of zone %.40s aren't known: %.170s", zone->spec.id,
+                       found->trouble);
+    }
+    return !found->is_private && found->count > 0;
+}
+
+static void end(struct zone_asking *asking, enum answers_result result, const char *what) {
+    struct dns_answers answers = {.result = result,
+                                  .may_be_cached = asking->lookup.address[0] != '\0'};
+    zone_answered_cb on_answered = asking->on_answered;
+    void *context = asking->context;
+    (void)snprintf(answers.words, sizeof answers.words, "%.80s %s %.160s", asking->record.name,
+                   asking->record.type, what);
+    (void)text_clean(answers.words);
+    free(asking);
+    on_answered(context, &answers);
+}
+
+/* --- whose answer it is --- */
+
+/* `value` is as people write it: with capitals, a last dot, or a longer form of an address. */
+static bool is_in_answer(const struct zone_asking *asking, const char *value, size_t length) {
+    int family = text_equal(asking->record.type, "AAAA") ? AF_INET6 : AF_INET;
+    struct in6_addr address;
+    char usual[DNS_NAME_SIZE];
+    length -= length > 0 && value[length - 1] == '.';
+    (void)snprintf(usual, sizeof usual, "%.*s", (int)length, value);
+    if (inet_pton(family, usual, &address) == 1) {
+        (void)inet_ntop(family, &address, usual, sizeof usual);
+    }
+    for (uint32_t i = 0; i < asking->answer.count; i++) {
+        if (strcasecmp(asking->answer.items[i], usual) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void count_values(struct zone_asking *asking) {
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        for (const char *line = asking->record.value[r].text; *line != '\0';) {
+            size_t length = strcspn(line, "\n");
+            asking->matches[r] += is_in_answer(asking, line, length);
+            line += length + (line[length] == '\n');
+        }
+    }
+}
+
+/* Regions may share values: the one with the most counts, and the active one among equals. */
+static void conclude(struct zone_asking *asking) {
+    uint32_t best = asking->active;
+    char what[REASON_SIZE];
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        best = asking->matches[r] > asking->matches[best] ? r : best;
+    }
+    if (asking->matches[best] == 0) {
+        (void)snprintf(what, sizeof what, "leads to %.80s, which belongs to no region of the spec",
+                       asking->answer.items[0]);
+        end(asking, ANSWERS_UNVERIFIED, what);
+        return;
+    }
+    (void)snprintf(what, sizeof what, "leads to %s (%.80s)", asking->regions[best],
+                   asking->answer.items[0]);
+    end(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE, what);
+}
+
+static void look_up_target(struct zone_asking *asking);
+
+static void on_target(void *context, const struct error *error, const struct name_values *values) {
+    struct zone_asking *asking = context;
+    char what[REASON_SIZE];
+    /* Without the active region's addresses, a shared one would count for another region. */
+    if (error != NULL && error->code != ERROR_NOT_FOUND && asking->region == asking->active) {
+        (void)snprintf(what, sizeof what, "is an alias whose target can't be looked up: %.100s",
+                       error->message);
+        end(asking, ANSWERS_UNVERIFIED, what);
+        return;
+    }
+    for (uint32_t i = 0; error == NULL && i < values->count; i++) {
+        /* A load balancer answers with some of its addresses, so their number says nothing. */
+        asking->matches[asking->region] |=
+            is_in_answer(asking, values->items[i], strlen(values->items[i]));
+    }
+    asking->region++;
+    look_up_target(asking);
+}
+
+static void look_up_target(struct zone_asking *asking) {
+    const struct spec_record *record = &asking->record;
+    while (asking->region < REGION_MAX && record->value[asking->region].text[0] == '\0') {
+        asking->region++;
+    }
+    if (asking->region == REGION_MAX) {
+        conclude(asking);
+        return;
+    }
+    asking->query =
+        name_query_start(asking->lookup.loop, asking->lookup.address,
+                         record->value[asking->region].text, record->type, on_target, asking);
+}
+
+/* --- the question --- */
+
+static void try_server(struct zone_asking *asking);
+
+static void try_again(struct zone_asking *asking, const struct error *error) {
+    char what[REASON_SIZE];
+    if (++asking->tries < TRY_MAX) {
+        try_server(asking);
+        return;
+    }
+    (void)snprintf(what, sizeof what, "gets no answer from a name server: %.100s", error->message);
+    end(asking, ANSWERS_UNVERIFIED, what);
+}
+
+static void on_answer(void *context, const struct error *error, const struct name_values *values) {
+    struct zone_asking *asking = context;
+    if (error != NULL && error->code == ERROR_NOT_FOUND) {
+        end(asking, ANSWERS_UNVERIFIED, "has no value at the name server");
+    } else if (error != NULL) {
+        try_again(asking, error);
+    } else if (asking->record.kind == RECORD_ALIAS) {
+        asking->answer = *values;
+        look_up_target(asking);
+    } else {
+        asking->answer = *values;
+        count_values(asking);
+        conclude(asking);
+    }
+}
+
+static void ask_server(struct zone_asking *asking, const char *address) {
+    asking->query = name_query_start(asking->lookup.loop, address, asking->record.name,
+                                     asking->record.type, on_answer, asking);
+}
+
+static void on_server(void *context, const struct error *error, const struct name_values *values) {
+    struct zone_asking *asking = context;
+    char address[ZONE_ADDRESS_SIZE];
+    if (error != NULL) {
+        try_again(asking, error);
+        return;
+    }
+    (void)snprintf(address, sizeof address, "%.15s:%u", values->items[0],
+                   (unsigned)asking->lookup.port);
+    ask_server(asking, address);
+}
+
+static void try_server(struct zone_asking *asking) {
+    const struct zone_servers *zone = &asking->zone;
+    if (zone->count == 0) {
+        ask_server(asking, asking->lookup.address);
+        return;
+    }
+    const char *name = zone->names[(zone->turn + asking->tries) % zone->count];
+    asking->query =
+        name_query_start(asking->lookup.loop, asking->lookup.address, name, "A", on_server, asking);
+}
+
+struct zone_asking *zone_ask(struct driver *driver, const struct spec *spec, uint32_t service,
+                             uint32_t record, uint32_t active, zone_answered_cb on_answered,
+                             void *context) {
+    struct zone_asking *asking = allocate_zeroed(sizeof *asking);
+    asking->on_answered = on_answered;
+    asking->context = context;
+    asking->lookup = *lookup_of(driver);
+    asking->record = spec->services[service].records[record];
+    asking->active = active;
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        (void)TEXT_COPY(asking->regions[r], spec->regions[r].name);
+    }
+    struct zone_servers *zone =
+        find_servers(lookup_of(driver), spec->services[service].zones[asking->record.zone].id);
+    assert(zone != NULL ? zone->count > 0 : asking->lookup.address[0] != '\0');
+    if (zone != NULL) {
+        asking->zone = *zone;
+        zone->turn++;
+    }
+    try_server(asking);
+    return asking;
+}
+
+void zone_ask_cancel(struct zone_asking *asking) {
+    name_query_cancel(asking->query);
+    free(asking);
+}

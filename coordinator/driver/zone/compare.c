@@ -1,0 +1,375 @@
+#include "driver/zone_records.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/advice.h"
+#include "base/text.h"
+#include "record.h"
+
+/* The record sets of one spec record: a simple one has one, a weighted or failover one has a set
+ * for each region. */
+struct record_set {
+    const struct spec_record *record;
+    uint32_t region; /* NONE_INDEX: simple */
+};
+
+_Static_assert(ZONE_SET_MAX <= DRIVER_RECORD_MAX, "one batch holds a zone of a service");
+
+static uint32_t sets_of_zone(const struct state *state, uint32_t service, uint32_t zone,
+                             struct record_set sets[DRIVER_RECORD_MAX]) {
+    const struct spec_service *spec = &state->spec.services[service];
+    uint32_t count = 0;
+    /* A committed spec holds no more. */
+    assert(spec_record_set_count(&state->spec, service, zone) <= DRIVER_RECORD_MAX);
+    for (uint32_t i = 0; i < spec->record_count; i++) {
+        const struct spec_record *record = &spec->records[i];
+        if (record->zone != zone) {
+            continue;
+        }
+        if (record->routing == ROUTING_SIMPLE) {
+            sets[count++] = (struct record_set){record, NONE_INDEX};
+            continue;
+        }
+        for (uint32_t r = 0; r < state->spec.region_count; r++) {
+            if (record->value[r].set_identifier[0] != '\0') {
+                sets[count++] = (struct record_set){record, r};
+            }
+        }
+    }
+    return count;
+}
+
+void zone_name_records(const struct state *state, uint32_t service, uint32_t zone,
+                       struct zone_target *ret) {
+    struct record_set sets[DRIVER_RECORD_MAX];
+    ret->record_count = sets_of_zone(state, service, zone, sets);
+    for (uint32_t i = 0; i < ret->record_count; i++) {
+        struct driver_record_key *key = &ret->records[i];
+        (void)TEXT_COPY(key->name, sets[i].record->name);
+        (void)TEXT_COPY(key->type, sets[i].record->type);
+        if (sets[i].region != NONE_INDEX) {
+            (void)TEXT_COPY(key->set_identifier,
+                            sets[i].record->value[sets[i].region].set_identifier);
+        }
+    }
+}
+
+static enum zone_action action_of_kind(enum record_kind kind) {
+    switch (kind) {
+    case RECORD_ALIAS:
+        return ZONE_ALIAS;
+    case RECORD_CNAME:
+        return ZONE_CNAME;
+    default:
+        return ZONE_VALUES;
+    }
+}
+
+static enum zone_action action_of(const struct spec_record *record) {
+    switch (record->routing) {
+    case ROUTING_WEIGHTED:
+        return ZONE_WEIGHTED;
+    case ROUTING_FAILOVER:
+        return ZONE_FAILOVER;
+    default:
+        return action_of_kind(record->kind);
+    }
+}
+
+/* What the zone's records are set to once `region` serves; returns how many. The TTL is the spec's
+ * of those in with_ttl (bits of their places), of the others as it is. */
+static uint32_t values_of_zone(const struct state *state, uint32_t service, uint32_t zone,
+                               uint32_t region, uint32_t with_ttl,
+                               struct zone_value values[DRIVER_RECORD_MAX]) {
+    struct record_set sets[DRIVER_RECORD_MAX];
+    uint32_t count = sets_of_zone(state, service, zone, sets);
+    memset(values, 0, DRIVER_RECORD_MAX * sizeof values[0]);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct spec_record_value *wanted = &sets[i].record->value[region];
+        values[i].action = action_of(sets[i].record);
+        (void)TEXT_COPY(values[i].text, wanted->text);
+        (void)TEXT_COPY(values[i].zone_id, wanted->zone_id);
+        values[i].ttl_s = (with_ttl >> i & 1) != 0 ? sets[i].record->ttl_s : 0;
+        values[i].chosen = sets[i].region == region;
+    }
+    return count;
+}
+
+/* The second record of each pair gets the value of the latch's region. */
+static void arm_values(const struct state *state, uint32_t service, uint32_t zone,
+                       struct zone_value values[DRIVER_RECORD_MAX]) {
+    struct record_set sets[DRIVER_RECORD_MAX];
+    uint32_t count = sets_of_zone(state, service, zone, sets);
+    for (uint32_t i = 0; i < count; i++) {
+        values[i].second = &sets[i].record->value[state->spec.services[service].latch.region];
+    }
+}
+
+bool zone_is_armed(const struct state *state, uint32_t service, uint32_t zone,
+                   const struct zone_target *target, const struct driver_reading *reading) {
+    const struct spec_service *spec = &state->spec.services[service];
+    struct zone_value values[DRIVER_RECORD_MAX];
+    uint32_t differing = 0;
+    if (!spec_has_latch(spec) || reading->state.size_bytes == 0) {
+        return false;
+    }
+    uint32_t count = values_of_zone(state, service, zone, spec->home, 0, values);
+    arm_values(state, service, zone, values);
+    return zone_differing(target, &reading->state, values, count, &differing, NULL) == ERROR_OK &&
+           differing == 0;
+}
+
+uint32_t zone_points_to(const struct state *state, uint32_t service, uint32_t zone,
+                        const struct zone_target *target, const struct driver_blob *as_read,
+                        uint32_t *ret_records) {
+    struct zone_value values[DRIVER_RECORD_MAX];
+    uint32_t wrong = 0;
+    uint32_t count =
+        values_of_zone(state, service, zone, state->services[service].active, 0, values);
+    if (zone_differing(target, as_read, values, count, &wrong, NULL) != ERROR_OK || wrong == 0) {
+        return NONE_INDEX;
+    }
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        uint32_t differing = UINT32_MAX;
+        if (r == state->services[service].active || !spec_may_serve(&state->spec, service, r)) {
+            continue;
+        }
+        count = values_of_zone(state, service, zone, r, 0, values);
+        if (zone_differing(target, as_read, values, count, &differing, NULL) == ERROR_OK &&
+            (wrong & ~differing) != 0) {
+            *ret_records = wrong & ~differing;
+            return r;
+        }
+    }
+    return NONE_INDEX;
+}
+
+static enum error_code records_desired(const struct state *state, uint32_t service, uint32_t zone,
+                                       uint32_t region, uint32_t with_ttl, bool arms,
+                                       const struct zone_target *target,
+                                       const struct driver_blob *as_read, struct driver_blob *ret,
+                                       char *diff, size_t diff_size, struct error *error) {
+    struct zone_value values[DRIVER_RECORD_MAX];
+    char whole_diff[ZONE_DIFF_MAX];
+    uint32_t count = values_of_zone(state, service, zone, region, with_ttl, values);
+    assert(count == target->record_count);
+    if (arms) {
+        arm_values(state, service, zone, values);
+    }
+    enum error_code code =
+        zone_desired_state(target, as_read, values, count, ret, whole_diff, error);
+    if (code == ERROR_OK && diff_size > 0) {
+        (void)snprintf(diff, diff_size, "%s", whole_diff);
+        for (char *at = diff; *at != '\0'; at++) {
+            if (*at == '\n') {
+                *at = at[1] == '\0' ? (char)'\0' : (char)';'; /* one line, for history */
+            }
+            if (*at == '\0') {
+                break;
+            }
+        }
+    }
+    return code;
+}
+
+enum error_code zone_desired(const struct state *state, uint32_t service, uint32_t zone,
+                             uint32_t region, const struct zone_target *target,
+                             const struct driver_reading *reading, struct driver_blob *ret,
+                             char *diff, size_t diff_size, struct error *error) {
+    return records_desired(state, service, zone, region, ~reading->zone.ttl_is_shared, false,
+                           target, &reading->state, ret, diff, diff_size, error);
+}
+
+enum error_code zone_armed(const struct state *state, uint32_t service, uint32_t zone,
+                           const struct zone_target *target, const struct driver_reading *reading,
+                           struct driver_blob *ret, char *diff, size_t diff_size,
+                           struct error *error) {
+    return records_desired(state, service, zone, state->spec.services[service].home,
+                           ~reading->zone.ttl_is_shared, true, target, &reading->state, ret, diff,
+                           diff_size, error);
+}
+
+enum error_code zone_compare(const struct state *state, uint32_t service, uint32_t zone,
+                             uint32_t region, const struct zone_target *target,
+                             const struct driver_reading *reading, char *diff, size_t diff_size,
+                             struct error *error) {
+    struct driver_blob desired;
+    if (region == state->spec.services[service].home &&
+        zone_is_armed(state, service, zone, target, reading)) {
+        (void)snprintf(diff, diff_size, "%s", "");
+        return ERROR_OK;
+    }
+    return records_desired(state, service, zone, region, 0, false, target, &reading->state,
+                           &desired, diff, diff_size, error);
+}
+
+bool zone_can_move(const struct state *state, uint32_t service, uint32_t zone,
+                   const struct zone_target *target, const struct driver_reading *reading,
+                   struct error *error) {
+    struct driver_blob desired;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (spec_may_serve(&state->spec, service, r) &&
+            zone_desired(state, service, zone, r, target, reading, &desired, NULL, 0, error) !=
+                ERROR_OK) {
+            error_prefix(error, "no move to %s", state->spec.regions[r].name);
+            return false;
+        }
+    }
+    return true;
+}
+
+void zone_describe_ttl(const struct state *state, uint32_t service, uint32_t zone,
+                       const struct zone_target *target, const struct driver_reading *reading,
+                       char *text, size_t size) {
+    struct zone_value values[DRIVER_RECORD_MAX];
+    uint32_t record = 0, ttl_s = 0;
+    uint32_t count =
+        values_of_zone(state, service, zone, state->services[service].active, UINT32_MAX, values);
+    bool differs =
+        zone_other_ttl(target, &reading->state, values, count, &record, &ttl_s, NULL) == ERROR_OK &&
+        record < count;
+    (void)snprintf(text, size, "%s", "");
+    if (differs) {
+        bool is_shared = (reading->zone.ttl_is_shared >> record & 1) != 0;
+        (void)snprintf(text, size, "%" PRIu32 "s in the zone, %" PRIu32 "s in the spec, %.90s: %s",
+                       ttl_s, values[record].ttl_s, target->records[record].name,
+                       is_shared ? "it has other weighted sets, so change all of them by hand"
+                                 : ADVICE(repair, state->services[service].name));
+    }
+}
+
+/* Place of a weighted or failover set whose value isn't the one of its region in the spec;
+ * target->record_count: all are. */
+static uint32_t find_other_set(const struct state *state, uint32_t service, uint32_t zone,
+                               const struct zone_target *target,
+                               const struct driver_reading *reading) {
+    struct record_set sets[DRIVER_RECORD_MAX];
+    struct zone_value values[DRIVER_RECORD_MAX];
+    uint32_t count =
+        values_of_zone(state, service, zone, state->services[service].active, 0, values);
+    uint32_t differing = 0, first = 0;
+    (void)sets_of_zone(state, service, zone, sets);
+    for (uint32_t i = 0; i < count; i++) {
+        if (sets[i].region != NONE_INDEX) { /* as if it were a simple one of its own region */
+            const struct spec_record_value *wanted = &sets[i].record->value[sets[i].region];
+            values[i].action = action_of_kind(sets[i].record->kind);
+            (void)TEXT_COPY(values[i].text, wanted->text);
+            (void)TEXT_COPY(values[i].zone_id, wanted->zone_id);
+        }
+    }
+    if (zone_differing(target, &reading->state, values, count, &differing, NULL) != ERROR_OK) {
+        return count; /* an alias beside values, say: no spec has words for both */
+    }
+    while (first < count && ((differing >> first & 1) == 0 || sets[first].region == NONE_INDEX)) {
+        first++;
+    }
+    return first;
+}
+
+void zone_describe_sets(const struct state *state, uint32_t service, uint32_t zone,
+                        const struct zone_target *target, const struct driver_reading *reading,
+                        char *text, size_t size) {
+    uint32_t other = find_other_set(state, service, zone, target, reading);
+    uint32_t shared = 0;
+    while (shared < target->record_count && (reading->zone.traffic_is_shared >> shared & 1) == 0) {
+        shared++;
+    }
+    (void)snprintf(text, size, "%s", "");
+    if (other < target->record_count) {
+        const struct driver_record_key *key = &target->records[other];
+        (void)snprintf(text, size,
+                       "%.90s %s, set %.60s has another value than the spec, and a move keeps it: "
+                       "make the two agree",
+                       key->name, key->type, key->set_identifier);
+    } else if (shared < target->record_count) {
+        const struct driver_record_key *key = &target->records[shared];
+        (void)snprintf(text, size,
+                       "%.90s %s has weighted sets that aren't in the spec, and they keep their "
+                       "share of the traffic after a move: give them weight 0",
+                       key->name, key->type);
+    }
+}
+
+/* Bits of the record sets that differ from what `region` wants; all bits if that can't be told. */
+static uint32_t sets_unlike(const struct state *state, uint32_t service, uint32_t zone,
+                            uint32_t region, const struct zone_target *target,
+                            const struct driver_reading *reading) {
+    struct zone_value values[DRIVER_RECORD_MAX];
+    uint32_t differing = 0;
+    uint32_t count = values_of_zone(state, service, zone, region, 0, values);
+    return zone_differing(target, &reading->state, values, count, &differing, NULL) == ERROR_OK
+               ? differing
+               : UINT32_MAX;
+}
+
+uint32_t zone_points_only_to(const struct state *state, uint32_t service, uint32_t zone,
+                             const struct zone_target *target,
+                             const struct driver_reading *reading) {
+    uint32_t active = state->services[service].active;
+    uint32_t wrong = sets_unlike(state, service, zone, active, target, reading);
+    uint32_t found = NONE_INDEX, found_count = 0;
+    /* A weighted or failover set with another value doesn't lead to the region that it names. */
+    if (wrong == 0 ||
+        find_other_set(state, service, zone, target, reading) < target->record_count) {
+        return NONE_INDEX;
+    }
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (spec_may_serve(&state->spec, service, r) &&
+            (wrong & sets_unlike(state, service, zone, r, target, reading)) == 0) {
+            found = r;
+            found_count++;
+        }
+    }
+    return found_count == 1 ? found : NONE_INDEX;
+}
+
+/* --- record sets with a health check --- */
+
+/* The ID becomes part of a URL. */
+static bool is_check_id(const char *text) {
+    static const char allowed[] = "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+    return text[0] != '\0' && text[strspn(text, allowed)] == '\0';
+}
+
+/* The set's record and region in the spec. */
+static bool find_in_spec(const struct spec_service *service, const struct zone_record *set,
+                         struct zone_checked_set *ret) {
+    char name[ZONE_NAME_SIZE];
+    for (uint32_t i = 0; i < service->record_count; i++) {
+        const struct spec_record *record = &service->records[i];
+        if (record->routing == ROUTING_SIMPLE ||
+            zone_name_canonicalize(record->name, name, NULL) != ERROR_OK) {
+            continue;
+        }
+        for (uint32_t r = 0; r < REGION_MAX; r++) {
+            const char *identifier = record->value[r].set_identifier;
+            if (identifier[0] != '\0' && zone_record_is(set, name, record->type, identifier)) {
+                *ret = (struct zone_checked_set){.record = i, .region = r};
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+uint32_t zone_find_checked_sets(const struct spec_service *service,
+                                const struct driver_blob *as_read,
+                                struct zone_checked_set ret[DRIVER_RECORD_MAX]) {
+    struct zone_records *sets = NULL;
+    uint32_t count = 0;
+    if (zone_records_from_blob(as_read, &sets, NULL) != ERROR_OK) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < sets->count; i++) {
+        const struct zone_record *set = &sets->items[i];
+        if (is_check_id(set->health_check_id) && find_in_spec(service, set, &ret[count])) {
+            (void)TEXT_COPY(ret[count].check_id, set->health_check_id);
+            count++;
+        }
+    }
+    zone_records_destroy(sets);
+    return count;
+}
