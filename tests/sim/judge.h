@@ -111,6 +111,8 @@ bool judge_set_forced(struct sim *sim, const char *fence, const char *const *out
 /* Another side has imposed its config, by an election in a term that nobody of the one in force had
  * heard of: a limit (docs/topics/mongodb-recovery.md, "Bring members back"). */
 void judge_set_undone(struct sim *sim);
+/* A survivor that had followed the old side has aborted. */
+void judge_set_followed_old_side(struct sim *sim);
 /* The last thing that anybody did to its service was to adopt it, and the config is of that. */
 bool judge_set_is_adopted(struct sim *sim, const char *fence);
 /* One more member votes by the config of this fence. */

@@ -109,15 +109,14 @@ static struct sim_node *note_witnesses(struct sim *sim, const struct state *stat
 
 /* Any page will do for an outage that a person has decided about (docs/reference/alarms.md). */
 static bool was_paged(const struct sim *sim, const struct state *state, uint32_t s) {
-    const struct sim_outage *outage = &sim->outages[s];
-    uint64_t enough = CALLS_FOR_HELP;
-    /* The outage began after the look before, and a quick check pages before the next look. */
-    uint64_t since_us = outage->since_us - LOOK_EVERY_US;
+    const char *name = state->services[s].name;
     if (judge_users_is_declined(sim, state, s)) {
-        enough |= ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
-        since_us = sim->users.services[s].well_us;
+        uint64_t enough = CALLS_FOR_HELP | ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
+        return (pages_about(sim->pages, name, sim->users.services[s].well_us) & enough) != 0;
     }
-    return (pages_about(sim->pages, state->services[s].name, since_us) & enough) != 0;
+    /* The outage began after the look before, and a quick check pages before the next look. */
+    uint64_t since_us = sim->outages[s].since_us - LOOK_EVERY_US;
+    return (pages_of_outage(sim->pages, name, since_us) & CALLS_FOR_HELP) != 0;
 }
 
 static const char *text_of(const json_t *object, const char *key) {

@@ -1,4 +1,6 @@
 /* Invariant 9, by the judge's own book of automatic moves and committed time. */
+#include <string.h>
+
 #include "core/policy.h"
 #include "judge_private.h"
 
@@ -111,32 +113,36 @@ static void note_old_move(struct judged_pace *pace, const struct state *state,
 }
 
 /* An armed latch moves users only between home and its own region. Once users have been moved, each
- * further change of records or latch starts `cooldown` anew. */
+ * further change of records or latch starts `cooldown` anew. That includes a change that is sent
+ * again within one attempt, because Route 53 has forgotten it. */
 static void note_move(struct judged_pace *pace, const struct state *state,
                       const struct service *service, bool has_ended) {
     const struct execution *execution = &service->execution;
     bool has_cut_over = false;
     bool has_moved_users = false;
-    uint32_t redirected = 0;
+    bool has_changed = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
         has_cut_over = has_cut_over || (judged_is_of_cut_over(step->kind) && judged_is_begun(step));
+        uint64_t change = 0;
         if (step->kind == STEP_DNS && is_taken) {
             has_moved_users |=
                 !step_is_latch(step) || (service->armed && execution->to <= LATCH_REGION);
-            redirected += step->phase;
+            change = judged_mix(JUDGED_HASH_START, step->change_id, strlen(step->change_id)) +
+                     step->phase;
+            has_changed |= change != pace->changes[i];
         }
+        pace->changes[i] = change;
     }
     if (pace->is_automatic && has_cut_over && !pace->is_counted) {
         pace->is_counted = true;
         count_move(pace, state);
     }
-    bool redirects = has_moved_users && redirected > pace->redirected;
+    bool redirects = has_moved_users && has_changed;
     if (pace->may_cool && (redirects || (has_ended && !execution->withdrawn))) {
         pace->cooled_ms = state->time_ms;
     }
-    pace->redirected = redirected;
 }
 
 /* Another execution has come, perhaps in the place of an open one. */
@@ -154,7 +160,7 @@ static void note_next(struct judged_pace *pace, const struct state *state,
     pace->is_redirection = execution->turn == TURN_REDIRECT;
     pace->index = execution->decide_index;
     pace->has_stages = state->feature_level >= USERS_LEVEL;
-    pace->redirected = 0;
+    memset(pace->changes, 0, sizeof pace->changes);
     pace->is_open = false;
 }
 

@@ -142,7 +142,7 @@ struct judged_pace {
     bool is_suspected; /* of being down */
     /* The last execution, as the last command left it: */
     uint64_t index;
-    uint32_t redirected; /* rises when records or the latch take its change */
+    uint64_t changes[STEP_MAX]; /* of each step, a hash of the change that its target took last */
     bool is_open, is_automatic, has_stages, is_redirection, is_counted;
     bool may_cool;    /* it is automatic, and no undo */
     bool only_raises; /* an older move whose cooldown starts when the next one comes */
@@ -300,6 +300,8 @@ void judge_living_destination(struct sim *sim, const struct state *state, uint32
                               const struct step *step, bool has_promoted);
 /* An ATTEMPT has been applied. */
 void judge_attempt(struct sim *sim, const struct state *state, const struct command *command);
+/* Whether a majority of the regions sees that region alive, by the judge's own count. */
+bool judged_is_voted_alive(const struct state *state, uint32_t service, uint32_t region);
 /* Noctua has just done what needs a dead region. */
 void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service, uint32_t region,
                    const char *action);

@@ -230,6 +230,10 @@ void judge_set_undone(struct sim *sim) {
     sim->judged->set_went_back = true;
 }
 
+void judge_set_followed_old_side(struct sim *sim) {
+    judge_users_excuse(sim, 0, EXCUSE_OLD_SIDE);
+}
+
 void judge_set_voter(struct sim *sim, const char *fence, const char *host) {
     const struct set_step *step = find_set_step(sim, fence, STEP_READMIT);
     if (step == NULL || !is_named(step, host)) {

@@ -47,6 +47,10 @@ static bool is_voted(const struct state *state, uint32_t s, uint32_t region, opi
     return votes * 2 > regions;
 }
 
+bool judged_is_voted_alive(const struct state *state, uint32_t s, uint32_t region) {
+    return is_voted(state, s, region, says_alive);
+}
+
 void judge_note_standings(struct sim *sim, const struct state *state, uint32_t s) {
     const struct execution *execution = &state->services[s].execution;
     uint64_t *since_us = sim->judged->services[s].voted_down_us;
@@ -69,7 +73,7 @@ void judge_note_standings(struct sim *sim, const struct state *state, uint32_t s
         bool is_voted_so = stands_down ? since_us[r] != 0
                                        : is_voted(state, s, r, says_alive) ||
                                              state->spec_index == state->applied_index;
-        if (stands_down != *stood_down && !is_voted_so) {
+        if (stands_down != *stood_down && !is_voted_so && !sim->options.without_standings) {
             sim_broken(sim, QUESTION, "svc%u: missing votes have changed the standing of %s", s + 1,
                        world_regions[r]);
         }
@@ -87,7 +91,7 @@ void judge_is_dead(struct sim *sim, const struct state *state, uint32_t s, uint3
     bool is_early =
         (sim->counts[SIM_CLOCK_JUMP] == 0 || is_steady) &&
         sim->now_us - since_us + slack_us < state->spec.services[s].policy.confirm_ms * SIM_MS;
-    if (since_us == 0 || is_early) {
+    if ((since_us == 0 || is_early) && !sim->options.without_standings) {
         sim_broken(sim, QUESTION, "svc%u: %s, although %s %s", s + 1, action, world_regions[region],
                    since_us == 0 ? "isn't voted down" : "was voted down less than `confirm` ago");
     }
@@ -101,7 +105,7 @@ void judge_question(struct sim *sim, const struct state *state, uint32_t s,
     bool raises_by_hand = is_cold && is_failover && !execution->automatic &&
                           judged_is_open_step(execution, STEP_CAPACITY);
     if ((execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) != 0 || raises_by_hand ||
-        !is_voted(state, s, execution->to, says_down)) {
+        sim->options.without_standings || !is_voted(state, s, execution->to, says_down)) {
         return;
     }
     if (step->kind == STEP_SWITCH && !(is_cold && is_failover)) {
@@ -120,7 +124,7 @@ void judge_living_destination(struct sim *sim, const struct state *state, uint32
     const struct execution *execution = &state->services[s].execution;
     const uint64_t *down_us = sim->judged->services[s].voted_down_us;
     uint32_t to = execution->to;
-    if (!execution->automatic || down_us[to] != 0) {
+    if (!execution->automatic || down_us[to] != 0 || sim->options.without_standings) {
         return;
     }
     bool is_cold = state->spec.services[s].checks[0].standby == STANDBY_SKIP;

@@ -2,8 +2,6 @@
  * where Noctua may help by itself, it does. Rule 3: no store is wrong in silence. */
 #include "judge_users.h"
 
-#include <stdio.h>
-
 #include "base/text.h"
 #include "core/debts.h"
 #include "judge_private.h"
@@ -15,21 +13,12 @@
 #define PAGE_US (5 * SIM_SECOND)     /* from a reason to its page */
 #define REQUEST_US (30 * SIM_SECOND) /* a request that was lost, and the pause before the next */
 #define SET_US (60 * SIM_SECOND)     /* elections, as in last_failure.c */
+#define INSPECTION_US (15 * SIM_SECOND + REQUEST_US) /* `inspect.every`, and a read */
+#define YIELD_US (75 * SIM_SECOND)                   /* a minute from the inspector's next turn */
 
 #define SERVED_OR_HELPED "users are served, or people are asked for help (30)"
 #define BROUGHT "users are brought to a region that can serve them (22)"
 #define STORE_TOLD "a wrong store is paged (41)"
-
-static const char *const excuse_words[] = {
-#define X(name, word) word,
-    USERS_EXCUSE_TABLE(X)
-#undef X
-};
-
-void judge_users_excuse(struct sim *sim, uint32_t service, enum users_excuse excuse) {
-    sim_say(sim, "judge", "svc%u is excused: %s", service + 1, excuse_words[excuse]);
-    sim->users.counts.excuses[excuse]++;
-}
 
 static uint64_t smaller(uint64_t a, uint64_t b) {
     return a < b ? a : b;
@@ -77,8 +66,8 @@ static bool has_runbook_failed(const struct look *look) {
 
 /* --- rule 2: people are asked for help --- */
 
-/* A page counts only if it is about what the users lack. */
-static bool is_help_asked(const struct look *look) {
+/* The open incidents that are about what the users lack, as bits. */
+static uint64_t find_calls(const struct look *look) {
     uint64_t calls = CALLS_FOR_HELP;
     if (look->lack == LACKS_DATABASE) {
         calls |= ALARM_BIT(ALARM_NO_PRIMARY) | ALARM_BIT(ALARM_WRITES_FAIL);
@@ -95,7 +84,23 @@ static bool is_help_asked(const struct look *look) {
     if (look->lack == LACKS_STORE && has_runbook_failed(look)) {
         calls |= ALARM_BIT(ALARM_RUN_FAILED);
     }
-    return (pages_about(look->sim->pages, look->service->name, look->sim->now_us) & calls) != 0;
+    return pages_about(look->sim->pages, look->service->name, look->sim->now_us) & calls;
+}
+
+/* `move_stopped` may stay open after its cause has ended, and then it asks for nothing. */
+static void note_help(const struct look *look) {
+    struct sim *sim = look->sim;
+    struct users_service *kept = look->kept;
+    uint64_t calls = find_calls(look);
+    bool needs_none =
+        judge_users_is_declined(sim, look->state, look->s) || look->spec->mode == MODE_OBSERVE;
+    bool is_stale = calls == ALARM_BIT(ALARM_MOVE_STOPPED) &&
+                    !pages_is_held(sim, look->service->name, ALARM_MOVE_STOPPED);
+    if (calls != 0 || needs_none) {
+        sim->users.counts.sights[SIGHT_HELP] += kept->paged_us < kept->unserved_us;
+        kept->paged_us = sim->now_us;
+        kept->help_us = needs_none || !is_stale ? sim->now_us : kept->help_us;
+    }
 }
 
 bool judge_users_is_declined(const struct sim *sim, const struct state *state, uint32_t s) {
@@ -113,45 +118,44 @@ void judge_users_note_edit(struct sim *sim, uint32_t zone, const char *service,
     for (uint32_t s = 0; s < WORLD_SERVICE_MAX; s++) {
         if (text_equal(service, world_services[s])) {
             sim->users.services[s].edited[zone] = world_region_at(address);
+            sim->users.services[s].was_unreadable[zone] = false;
+            sim->users.services[s].readable_us[zone] = 0;
         }
     }
 }
 
-/* The leader reads no zone during the first minute of another service's move. */
-static bool has_yielded_to_move(const struct look *look) {
-    for (uint32_t s = 0; s < look->state->spec.service_count; s++) {
-        const struct users_move *move = &look->sim->users.services[s].move;
-        if (s != look->s && execution_is_moving(&look->state->services[s].execution) &&
-            since(look, move->opened_us) < PATIENCE_US + PAGE_US) {
-            return true;
-        }
+/* The leader reads no zone during the first minute of a row of moves, and it never reads the zones
+ * of a service that is moving. */
+static void note_reading(const struct look *look, uint64_t look_us) {
+    const struct sim *sim = look->sim;
+    struct users_service *kept = look->kept;
+    bool moves = execution_is_moving(&look->service->execution);
+    bool yields = since(look, sim->users.at_rest_us) < YIELD_US && !moves &&
+                  sim->users.at_rest_us != sim->now_us;
+    bool is_unreadable = yields || sim->truth.provider_failed_us == sim->now_us;
+    for (uint32_t z = 0; z < sim->zone_count; z++) {
+        kept->was_unreadable[z] |= is_unreadable;
+        kept->readable_us[z] += is_unreadable || moves ? 0 : look_us;
     }
-    return false;
 }
 
 static void judge_silence(const struct look *look) {
     struct sim *sim = look->sim;
     struct users_service *kept = look->kept;
-    if (is_help_asked(look) || judge_users_is_declined(sim, look->state, look->s) ||
-        look->spec->mode == MODE_OBSERVE) {
-        sim->users.counts.sights[SIGHT_HELP] += kept->help_us < kept->unserved_us;
-        kept->help_us = sim->now_us;
-    }
+    note_help(look);
     uint64_t patience_us = larger(PATIENCE_US, look->spec->policy.confirm_ms * SIM_MS) + PAGE_US;
     uint64_t known_us = smaller(since(look, kept->unserved_us), truth_observed_us(sim, NONE_INDEX));
     if (known_us < truth_notice_us(sim, look->state, look->s) + patience_us ||
         since(look, larger(kept->progress_us, kept->help_us)) < patience_us) {
         return;
     }
-    /* The leader reads the zones only between moves. */
     bool is_open = execution_is_open(&look->service->execution);
-    uint64_t read_until_us = is_open ? kept->move.opened_us : sim->now_us;
-    bool was_unreadable = sim->truth.provider_failed_us != 0 &&
-                          sim->truth.provider_failed_us + PATIENCE_US > read_until_us;
+    bool is_unread =
+        kept->was_unreadable[look->zone] && kept->readable_us[look->zone] < INSPECTION_US;
     if (look->region != look->service->active && !(is_open && kept->move.has_switched) &&
-        kept->edited[look->zone] == look->region && (was_unreadable || has_yielded_to_move(look))) {
+        kept->edited[look->zone] == look->region && is_unread) {
         judge_users_excuse(sim, look->s, EXCUSE_ZONE_UNREAD);
-        kept->help_us = sim->now_us;
+        kept->help_us = kept->paged_us = sim->now_us;
         return;
     }
     sim_broken(sim, SERVED_OR_HELPED,
@@ -174,7 +178,7 @@ static bool is_overridden(const struct look *look) {
     return false;
 }
 
-static bool has_nodes_in_three_regions(const struct state *state) {
+bool judged_has_three_regions(const struct state *state) {
     uint32_t regions = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         uint32_t region = world_region_named(state->nodes[n].region);
@@ -209,7 +213,7 @@ static bool is_gate_closed(const struct look *look) {
     return look->spec->mode != MODE_AUTO || may_not_redirect || is_overridden(look) ||
            is_held_by_pace || (service->suspect.open && service->suspect.rejected) ||
            is_blocked_by_set(&service->suspect) || look->kept->is_left_to_people ||
-           service->debt_count == DEBT_MAX || !has_nodes_in_three_regions(look->state);
+           service->debt_count == DEBT_MAX || !judged_has_three_regions(look->state);
 }
 
 /* The spec gives copies and runbooks their time. judge_capacity.c and judge_users_waits.c check
@@ -274,8 +278,8 @@ static uint64_t plain_us(const struct look *look, uint32_t region) {
                   judge_users_alive_us(look->sim, look->s, region));
 }
 
-/* A step has begun that must read or change the replica set's config, and members have different
- * configs of one version. */
+/* A step has begun that must read or change the replica set's config, no majority has the same
+ * config, and a page names the command that mends this. */
 static bool awaits_split_config(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -285,10 +289,25 @@ static bool awaits_split_config(const struct look *look) {
         }
         if (step->kind == STEP_PREFER ||
             (step->kind == STEP_SETTLE && debts_place(look->service, step->debt) == DEBT_AT_SET)) {
-            return set_is_split(look->sim->set);
+            return set_lacks_common_config(look->sim->set) &&
+                   pages_mention(look->sim->pages, look->service->name, "rs.reconfig");
         }
     }
     return false;
+}
+
+/* Only `switch` is left, and it waits because somebody has changed the replica set's priorities
+ * during the move. A page says where the primary is. */
+static bool awaits_taken_primary(const struct look *look) {
+    const struct execution *execution = &look->service->execution;
+    const struct step *step = execution_find_step(execution, STEP_SWITCH);
+    const struct sim *sim = look->sim;
+    return look->spec->mongo.used && sim->set_steer == MONGO_STEER_CONFIG && step != NULL &&
+           step->phase == STEP_WAITING &&
+           step_can_start(execution, (uint32_t)(step - execution->steps)) &&
+           set_touched_us(sim->set) >= look->kept->move.opened_us &&
+           set_primary_region(sim->set) != execution->to &&
+           pages_mention(sim->pages, look->service->name, "step switch waits");
 }
 
 /* EXCUSE_COUNT: there is none. */
@@ -331,6 +350,9 @@ static enum users_excuse find_excuse(const struct look *look) {
     }
     if (is_open && !judged_has_switched(execution) && awaits_split_config(look)) {
         return EXCUSE_SPLIT_CONFIG;
+    }
+    if (is_open && awaits_taken_primary(look)) {
+        return EXCUSE_PRIMARY_TAKEN;
     }
     return EXCUSE_COUNT;
 }
@@ -463,11 +485,13 @@ static bool is_judged(const struct state *state, uint32_t s) {
     return state->feature_level >= USERS_LEVEL && service_is_managed(&state->services[s]);
 }
 
-static void look_at_service(struct sim *sim, const struct state *state, uint32_t s) {
+static void look_at_service(struct sim *sim, const struct state *state, uint32_t s,
+                            uint64_t look_us) {
     struct look look = look_at(sim, state, s);
     struct users_service *kept = look.kept;
     note_standbys(&look);
     note_wellness(&look);
+    note_reading(&look, look_us);
     if (kept->progress != digest_progress(&look)) {
         kept->progress = digest_progress(&look);
         kept->progress_us = sim->now_us;
@@ -493,6 +517,18 @@ static void look_at_service(struct sim *sim, const struct state *state, uint32_t
     judge_idleness(&look);
 }
 
+/* A new leader yields to the open moves for a whole minute again. */
+static void note_rest(struct sim *sim, const struct state *state) {
+    bool moves = false;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        moves = moves || execution_is_moving(&state->services[s].execution);
+    }
+    if (!moves || sim->users.leader_index != state->leader_index) {
+        sim->users.at_rest_us = sim->now_us;
+    }
+    sim->users.leader_index = state->leader_index;
+}
+
 static void on_look(void *context) {
     struct sim *sim = context;
     const struct state *state = world_newest_state(sim);
@@ -500,8 +536,9 @@ static void on_look(void *context) {
     /* A node that has just started may know less than the judge. */
     if (state != NULL && state->applied_index >= judge_last_index(sim)) {
         truth_look(sim, state);
+        note_rest(sim, state);
         for (uint32_t s = 0; s < state->spec.service_count; s++) {
-            look_at_service(sim, state, s);
+            look_at_service(sim, state, s, look_us);
             judge_users_look_at_move(sim, state, s, look_us);
         }
     }
@@ -523,7 +560,7 @@ static bool is_settled(const struct look *look) {
         return !execution_is_open(execution) || since(look, kept->progress_us) > PATIENCE_US;
     }
     bool is_waiting = is_given_time(look) || look->sim->now_us < look->sim->target_dead_until_us;
-    return since(look, kept->help_us) <= LOOK_US && !is_waiting &&
+    return since(look, kept->paged_us) <= LOOK_US && !is_waiting &&
            since(look, kept->progress_us) > 2 * PAGE_US && find_idle_us(look, &region) <= LOOK_US;
 }
 
@@ -536,31 +573,4 @@ bool judge_users_are_settled(struct sim *sim) {
         }
     }
     return true;
-}
-
-/* --- the table --- */
-
-void judge_users_add_counts(struct users_counts *sum, const struct users_counts *part) {
-    for (int i = 0; i < EXCUSE_COUNT; i++) {
-        sum->excuses[i] += part->excuses[i];
-    }
-    for (int i = 0; i < SIGHT_COUNT; i++) {
-        sum->sights[i] += part->sights[i];
-    }
-}
-
-void judge_users_print(const struct users_counts *counts) {
-    static const char *const sight_words[] = {
-#define X(name, word) word,
-        USERS_SIGHT_TABLE(X)
-#undef X
-    };
-    (void)printf("%-21s %8s\n", "THE USERS' JUDGE SAW", "TIMES");
-    for (int i = 0; i < SIGHT_COUNT; i++) {
-        (void)printf("%-21s %8llu\n", sight_words[i], (unsigned long long)counts->sights[i]);
-    }
-    (void)printf("%-21s %8s\n", "EXCUSE", "TIMES");
-    for (int i = 0; i < EXCUSE_COUNT; i++) {
-        (void)printf("%-21s %8llu\n", excuse_words[i], (unsigned long long)counts->excuses[i]);
-    }
 }

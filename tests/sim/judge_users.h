@@ -1,9 +1,10 @@
 /* The judge for users. It watches every world while the group is at feature level 4, by the world's
  * true state (truth.h). README.md has its four rules.
  *
- *   judge_users.c        rules 2 and 3: what users lack for too long, and the excuses
+ *   judge_users.c        rules 2 and 3: what users lack for too long, and which limits excuse that
  *   judge_users_moves.c  rules 1 and 4: what Noctua does to users
- *   judge_users_waits.c  what a move waits for, and its runbook */
+ *   judge_users_waits.c  what a move waits for, and its runbook
+ *   judge_users_table.c  the counts of what the judge has seen and excused */
 #ifndef SIM_JUDGE_USERS_H
 #define SIM_JUDGE_USERS_H
 
@@ -30,6 +31,9 @@
     X(RUNBOOK_FAILED, "runbook-failed")                                                            \
     X(SILENT_PROGRAM, "silent-program")                                                            \
     X(SPLIT_CONFIG, "split-config")                                                                \
+    X(PRIMARY_TAKEN, "primary-taken-back")                                                         \
+    X(OLD_SIDE, "followed-old-side")                                                               \
+    X(OLD_DEBT, "old-level-debt")                                                                  \
     X(SLOW_MEMBERS, "slow-members")
 
 enum users_excuse {
@@ -96,6 +100,7 @@ struct users_service {
     uint64_t turned_us;             /* Noctua gave a move up, and nobody has been paged yet */
     uint64_t progress, progress_us; /* a digest of its move, and when that changed last */
     uint64_t help_us;               /* a page that asks for help was open */
+    uint64_t paged_us;              /* likewise, even if the cause of that page had ended */
     uint64_t hindered_us;           /* Noctua could not, or was not allowed to, move it */
     uint64_t looked_dead_us[WORLD_SERVING_MAX];  /* when two observers last voted it down */
     uint64_t barren_us[WORLD_SERVING_MAX];       /* the region could not have started it */
@@ -104,6 +109,10 @@ struct users_service {
     uint32_t regions[WORLD_ZONE_MAX];            /* that DNS named at the last look */
     uint32_t edited[WORLD_ZONE_MAX]; /* the region that somebody else wrote there; NOT_EDITED:
                                         Noctua has written since */
+    /* Since that edit: for how long the leader could read the zone, and whether it ever couldn't.
+     */
+    uint64_t readable_us[WORLD_ZONE_MAX];
+    bool was_unreadable[WORLD_ZONE_MAX];
     uint32_t in_doubt; /* bits of the regions in which Noctua holds that a store may be writable */
     bool is_left_to_people; /* a person, or a target's refusal, has ended its last move halfway */
     bool is_store_paged;
@@ -112,6 +121,8 @@ struct users_service {
 struct sim_users {
     struct users_service services[WORLD_SERVICE_MAX];
     uint64_t expired_us[SIM_NODE_MAX]; /* when the group last held the node to be silent */
+    uint64_t at_rest_us;               /* when no service last moved, or the leader changed */
+    uint64_t leader_index;
     struct users_counts counts;
 };
 
@@ -127,6 +138,9 @@ bool judge_users_are_settled(struct sim *sim);
 bool judge_users_is_declined(const struct sim *sim, const struct state *state, uint32_t service);
 /* For how long the region has been alive. One that fails in part may look dead by chance. */
 uint64_t judge_users_alive_us(const struct sim *sim, uint32_t service, uint32_t region);
+
+/* --- judge_users_table.c --- */
+
 void judge_users_excuse(struct sim *sim, uint32_t service, enum users_excuse excuse);
 void judge_users_add_counts(struct users_counts *sum, const struct users_counts *part);
 void judge_users_print(const struct users_counts *counts);
@@ -156,5 +170,7 @@ void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id
 
 bool judged_is_open_step(const struct execution *execution, enum step_kind kind);
 bool judged_has_switched(const struct execution *execution);
+/* Whether three regions have nodes. With fewer, no region can be suspected. */
+bool judged_has_three_regions(const struct state *state);
 
 #endif

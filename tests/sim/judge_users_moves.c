@@ -91,7 +91,8 @@ static void judge_direction(const struct moment *m, const char *rule, const stru
 static void judge_returned(const struct moment *m, const char *rule, const struct step *step) {
     const struct region_truth *to = &m->sim->truth.regions[m->s][m->execution->to];
     uint64_t alive_us = m->sim->now_us - to->outage_end_us;
-    if (m->execution->automatic && !m->is_cold && to->down_since_us == 0 &&
+    bool is_cold_standby = m->is_cold && m->execution->turn != TURN_UNDO;
+    if (m->execution->automatic && !is_cold_standby && to->down_since_us == 0 &&
         to->outage_end_us - to->outage_begin_us >= m->notice_us + LOOK_SLACK_US &&
         alive_us + LOOK_SLACK_US < m->confirm_us &&
         !is_excused(m, alive_us + m->notice_us + LOOK_SLACK_US)) {
@@ -186,12 +187,18 @@ static void judge_redirect(const struct moment *m, const struct step *step) {
     }
 }
 
-/* A runbook's timeout counts from when its step was proposed. An election may delay the commit. */
-static uint64_t proposed_us(const struct sim *sim, const struct step *step) {
+/* A runbook's timeout counts from when its step was proposed. A group that works well commits the
+ * step at once; an election may delay the commit. */
+static uint64_t proposed_us(const struct moment *m, const struct step *step) {
+    const struct sim *sim = m->sim;
+    uint64_t commit_us = LOOK_SLACK_US + 20 * sim->disk_most_us;
+    uint64_t earliest_us = truth_observed_us(sim, NONE_INDEX) > commit_us ? sim->now_us - commit_us
+                                                                          : m->move->opened_us;
     bool is_dated =
         sim->counts[SIM_CLOCK_JUMP] == 0 && step->started_wall_ms >= WORLD_START_WALL_MS;
     uint64_t dated_us =
         is_dated ? (step->started_wall_ms - WORLD_START_WALL_MS) * SIM_MS : sim->now_us;
+    dated_us = dated_us > earliest_us ? dated_us : earliest_us;
     return dated_us < sim->now_us ? dated_us : sim->now_us;
 }
 
@@ -202,8 +209,8 @@ static void judge_steps(const struct moment *m) {
             m->move->begun |= UINT64_C(1) << i;
             truth_look(m->sim, m->state);
             judge_step_begun(m, step);
-            m->move->run_begun_us = step->kind == STEP_BEFORE_SWITCH ? proposed_us(m->sim, step)
-                                                                     : m->move->run_begun_us;
+            m->move->run_begun_us =
+                step->kind == STEP_BEFORE_SWITCH ? proposed_us(m, step) : m->move->run_begun_us;
         }
         /* Attempts after Route 53 has accepted the change only touch the fence. */
         if (step->kind == STEP_DNS && step->attempts > m->move->attempts[i] &&
@@ -343,15 +350,18 @@ static void judge_failover(const struct moment *m, const struct users_move *befo
     }
 }
 
-/* A cold standby isn't dead while the move waits for its copies. It is dead afterwards unless the
- * checks have seen it alive, however well it is. */
+/* A cold standby isn't dead while the move waits for its copies. If the checks have never seen it
+ * alive, it is dead afterwards, even if it has become well too late for them to notice. */
 static void judge_dead_destination(const struct moment *m, const struct users_move *move,
                                    const char *action) {
     if (m->is_cold && move->awaits_copies) {
         sim_broken(m->sim, LASTING, "svc%u: %s, although %s may still start", m->s + 1, action,
                    world_regions[move->to]);
     }
-    if (m->sim->judged->services[m->s].voted_down_us[move->to] != NEVER_ANSWERED) {
+    uint64_t seen_us = m->notice_us + LOOK_SLACK_US;
+    bool is_too_late = truth_fine_us(m->sim, m->s, move->to) < seen_us ||
+                       m->sim->now_us - move->opened_us < seen_us;
+    if (m->sim->judged->services[m->s].voted_down_us[move->to] != NEVER_ANSWERED || !is_too_late) {
         judge_cause(m, move->to, action);
     }
     judge_is_dead(m->sim, m->state, m->s, move->to, action);

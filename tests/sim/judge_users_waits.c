@@ -112,7 +112,8 @@ static bool is_turn_due(const struct moment *m) {
     }
     /* A region that fails in part may fail `fall` probes in a row, and cost an observer's vote. If
      * no majority sees the region alive then, the gate `target_healthy` is closed. */
-    if (truth_fine_us(m->sim, m->s, to) < m->notice_us && !votes_say_alive(m->state, m->s, to)) {
+    if (truth_fine_us(m->sim, m->s, to) < m->notice_us &&
+        !judged_is_voted_alive(m->state, m->s, to)) {
         return false;
     }
     bool redirects_again = m->execution->turn == TURN_REDIRECT && to != service->active;
@@ -139,6 +140,7 @@ static bool is_suspicion_due(const struct moment *m) {
                      (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0 &&
                      !judged_is_open_step(execution, STEP_FORCE) && debts_count(service) < DEBT_MAX;
     return gives_way && !service->suspect.open && m->state->override_count == 0 &&
+           judged_has_three_regions(m->state) &&
            truth_down_us(m->sim, m->s, service->active) >= m->notice_us &&
            truth_observed_us(m->sim, service->active) >= m->notice_us &&
            m->sim->now_us - m->move->opened_us >= m->notice_us;

@@ -3,26 +3,21 @@
 #include "last_failure.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "explain/preview.h"
 #include "base/text.h"
 #include "core/debts.h"
 #include "core/pending.h"
+#include "last_failure_look.h"
 #include "parts.h"
 #include "runbooks.h"
 #include "set.h"
 #include "world.h"
 
-#define NOT_MANAGED GATE_COUNT
-#define NOT_READ (GATE_COUNT + 1)
-#define MEDDLED_WITH (GATE_COUNT + 2)
-#define IN_MAINTENANCE (GATE_COUNT + 3) /* of the region where it is: nobody suspects that */
-#define DUE LAST_FAILURE_SKIP_COUNT
+#define FOLLOWED "a failure is followed by a move (22)"
+
 #define ROUNDS_MAX 9
 #define COOLDOWN_MAX_MS 20000 /* that people wait for */
 #define ROUND_US (10 * SIM_SECOND)
-#define LOOK_US (100 * SIM_MS)
 #define DOWN_US (3600 * SIM_SECOND)
 /* A suspicion, a TICK and a decision are reported within a second and written to slow disks. */
 #define DECIDE_SLACK_MS 10000
@@ -39,145 +34,7 @@
     120000 /* changes in sync; prefer, with a silent member (docs/topics/mongodb.md) */
 #define PAGED_BEFORE_END_US (60 * SIM_SECOND)
 
-/* What the leader makes of its services. */
-struct look {
-    struct sim_node *leader;
-    bool answered;
-    uint32_t service_count;
-    struct standing {
-        uint32_t active;
-        uint32_t closed; /* the first gate that is, but for those of the failure itself;
-                            or one of the above; DUE: none */
-        uint64_t decide_index, longest_lease_ms;
-        uint64_t preparing_epoch; /* of a switchover that closes no gate yet; 0: none */
-        uint32_t debt_count;
-        bool was_blocked; /* by a gate of the replica set, says the window */
-        bool may_be_frozen;
-        bool was_meddled_with;                      /* that alone, whatever gates say */
-        char step[NAME_SIZE], trouble[REASON_SIZE]; /* of the open execution; "": none */
-    } services[WORLD_SERVICE_MAX];
-};
-
 static struct look looked;
-
-static const char *reason(uint32_t closed) {
-    return closed == NOT_MANAGED      ? "not adopted"
-           : closed == NOT_READ       ? "its targets aren't read yet"
-           : closed == IN_MAINTENANCE ? "in maintenance"
-           : closed == MEDDLED_WITH   ? "somebody has changed its targets"
-           : closed == DUE            ? "its gates are open"
-                                      : gate_word((enum gate)closed);
-}
-
-/* What the leader has read of its targets since the faults ended: somebody has changed one, and
- * nobody has put it right, so that a step would be refused. */
-static uint32_t read_targets(const struct sim *sim, const struct facts *facts, uint32_t s) {
-    const struct spec_service *spec = &facts->state->spec.services[s];
-    uint64_t healed_ms = (sim->now_us - sim->healed_us) / SIM_MS;
-    uint32_t found = DUE;
-    uint32_t count =
-        facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
-    for (uint32_t i = 0; i < count && found != MEDDLED_WITH; i++) {
-        struct target_facts target;
-        const char *zone = i < spec->zone_count ? spec->zones[i].id : NULL; /* or of the set */
-        facts->target(facts->trouble_context, spec->name, zone, &target);
-        bool old = target.result == TARGET_NOT_READ || facts->now_ms - target.read_ms > healed_ms;
-        found = target.result == TARGET_FOREIGN ? MEDDLED_WITH : old ? NOT_READ : found;
-    }
-    return found;
-}
-
-static uint32_t closed_gate(struct sim *sim, const struct facts *facts, uint32_t s) {
-    static struct move_preview preview;
-    const struct service *service = &facts->state->services[s];
-    if (!service_is_managed(service)) {
-        return NOT_MANAGED;
-    }
-    if (state_override(facts->state, OVERRIDE_MAINTENANCE, service->name,
-                       world_regions[service->active]) != NULL) {
-        return IN_MAINTENANCE;
-    }
-    uint32_t standby = world_standby_of(service->active);
-    preview_automatic_to(facts, s, standby, &preview);
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        bool by_failure = gate == GATE_VERDICT || gate == GATE_CONFIRMED;
-        if (!by_failure && (preview.failing & GATE_BIT(gate)) != 0) {
-            if (gate == GATE_COOLDOWN && !judged_is_cooling(sim->judged, facts->state, s)) {
-                sim_broken(sim, "cooldown (9)", "svc%u is held up by what didn't move by itself",
-                           s + 1);
-            }
-            return gate;
-        }
-    }
-    return read_targets(sim, facts, s);
-}
-
-static bool was_blocked_by_set(const struct suspect *suspect) {
-    uint32_t blocked = suspect->note == NOTE_BLOCKED ? suspect->noted_gates : 0;
-    bool by_set = false;
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        by_set = by_set || ((blocked & GATE_BIT(gate)) != 0 && gate_is_of_set((enum gate)gate));
-    }
-    return by_set;
-}
-
-static bool may_be_frozen(const struct execution *execution) {
-    bool open = false;
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        open = open || (step->kind == STEP_PREFER && step->phase != STEP_DONE);
-    }
-    return open;
-}
-
-/* The first step that isn't at an end, and what its target says. */
-static void name_open_step(const struct facts *facts, uint32_t s, struct standing *ret) {
-    const struct service *service = &facts->state->services[s];
-    const struct execution *execution = &service->execution;
-    for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
-        if (!step_is_ended(execution->steps[i].phase)) {
-            const char *trouble = facts->trouble(facts->trouble_context, service->name, i);
-            (void)TEXT_COPY(ret->step, execution->steps[i].name);
-            (void)TEXT_COPY(ret->trouble, trouble == NULL ? "" : trouble);
-            return;
-        }
-    }
-}
-
-static void on_look(void *context) {
-    struct look *look = context;
-    struct facts facts;
-    const struct operator_calls *calls = &look->leader->api->calls;
-    calls->facts(calls->context, &facts);
-    look->service_count = facts.state->spec.service_count;
-    for (uint32_t s = 0; s < look->service_count; s++) {
-        const struct service *service = &facts.state->services[s];
-        look->services[s] = (struct standing){
-            .active = service->active,
-            .closed = closed_gate(look->leader->sim, &facts, s),
-            .decide_index = service->execution.decide_index,
-            .longest_lease_ms = service->longest_lease_ms,
-            .preparing_epoch =
-                execution_is_preparing(&service->execution) ? service->execution.epoch : 0,
-            .debt_count = service->debt_count,
-            .was_blocked = was_blocked_by_set(&service->suspect),
-            .may_be_frozen = may_be_frozen(&service->execution),
-            .was_meddled_with = service_is_managed(service) &&
-                                read_targets(look->leader->sim, &facts, s) == MEDDLED_WITH,
-        };
-        name_open_step(&facts, s, &look->services[s]);
-    }
-    look->answered = facts.leads;
-}
-
-static void look_at_services(struct sim *sim) {
-    memset(&looked, 0, sizeof looked);
-    looked.leader = people_leader(sim);
-    if (looked.leader != NULL) {
-        sim_at_node(looked.leader, sim->now_us, on_look, &looked, false);
-        world_run_until(sim, sim->now_us + LOOK_US);
-    }
-}
 
 static bool all_are_due(const struct look *look) {
     bool due = look->answered;
@@ -188,7 +45,7 @@ static bool all_are_due(const struct look *look) {
 }
 
 void last_failure_heed_pages(struct sim *sim) {
-    look_at_services(sim);
+    look_at_services(sim, &looked);
     for (uint32_t s = 0; s < looked.service_count; s++) {
         if (looked.services[s].was_meddled_with) {
             people_adopt(sim, s);
@@ -201,7 +58,7 @@ static void prepare(struct sim *sim) {
     sim->usual = MODE_AUTO;
     sim->cooldown_ms = sim->cooldown_ms > COOLDOWN_MAX_MS ? COOLDOWN_MAX_MS : sim->cooldown_ms;
     sim->last_failure.is_near = true;
-    look_at_services(sim);
+    look_at_services(sim, &looked);
     for (uint32_t round = 0; round < ROUNDS_MAX; round++) {
         for (uint32_t s = 0; s < looked.service_count; s++) {
             if (looked.services[s].closed == MEDDLED_WITH) {
@@ -210,19 +67,19 @@ static void prepare(struct sim *sim) {
         }
         people_first_spec(sim);
         world_run_until(sim, sim->now_us + ROUND_US);
-        look_at_services(sim);
+        look_at_services(sim, &looked);
         if (all_are_due(&looked)) {
             return;
         }
         people_tidy(sim);
     }
     world_run_until(sim, sim->now_us + ROUND_US);
-    look_at_services(sim);
+    look_at_services(sim, &looked);
 }
 
 static void skip(struct sim *sim, uint32_t s, uint32_t closed) {
     sim->last_failure.skipped[closed]++;
-    sim_say(sim, "world", "svc%u needn't move: %s", s + 1, reason(closed));
+    sim_say(sim, "world", "svc%u needn't move: %s", s + 1, look_reason(closed));
 }
 
 /* `fall` bad probes; again as many, after the suspicion, while `confirm` runs; one more after the
@@ -247,7 +104,7 @@ static uint64_t switch_within_us(const struct sim *sim, uint32_t s, const struct
 struct demand {
     enum { AWAITS_DECISION, AWAITS_SWITCH, AWAITS_USERS, AWAITS_END, AWAITS_NOTHING } phase;
     uint64_t since_us, end_us;
-    bool is_redirected;
+    bool is_redirected, is_overtaken;
 };
 
 /* DNS answers the region that took over, in every zone. */
@@ -303,7 +160,7 @@ static void on_leader_dies(void *context) {
     struct sim_node *leader = people_leader(sim);
     if (leader != NULL) {
         sim_count(sim, SIM_CRASH);
-        sim->last_failure.killed_us = sim->now_us;
+        sim->last_failure.killed = leader;
         node_kill(leader, "in the last failure");
     }
 }
@@ -316,6 +173,7 @@ static void await_next(struct sim *sim, struct demand *demand, uint32_t s,
             (double)(sim->now_us - demand->since_us) / 1e6,
             (double)(demand->end_us - demand->since_us) / 1e6);
     demand->phase++;
+    demand->is_overtaken = false;
     if (demand->phase == AWAITS_END && sim->last_failure.by_latch > 0) {
         sim->last_failure.latched += users_follow(sim, world_services[s]);
         if (--sim->last_failure.by_latch == 0) {
@@ -346,7 +204,7 @@ static void drop_demand(struct sim *sim, struct demand *demand, uint32_t s, uint
 static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
     static const char *const words[] = {"wasn't decided on", "wasn't switched",
                                         "wasn't followed by its users", "wasn't through"};
-    look_at_services(sim);
+    look_at_services(sim, &looked);
     uint32_t closed = looked.answered ? looked.services[s].closed : DUE;
     bool is_blocked = closed < GATE_COUNT && gate_is_of_set((enum gate)closed);
     bool was_blocked = looked.answered && looked.services[s].was_blocked;
@@ -358,26 +216,60 @@ static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
         demand->end_us = sim->now_us + decide_within_us(sim, s);
         return;
     }
-    /* The leader was killed during another service's move. That node probes anew after its start.
-     */
-    if (awaits_decision && sim->last_failure.killed_us > demand->since_us) {
-        demand->since_us = sim->now_us;
-        demand->end_us = sim->now_us + decide_within_us(sim, s);
-        return;
-    }
     if (!awaits_decision || !is_blocked) {
-        sim_broken(sim, "a failure is followed by a move (22)", "svc%u %s within %.1f s: %s %s: %s",
-                   s + 1, words[demand->phase], (double)(demand->end_us - demand->since_us) / 1e6,
-                   looked.answered ? reason(closed) : "nobody leads", looked.services[s].step,
+        sim_broken(sim, FOLLOWED, "svc%u %s within %.1f s: %s %s: %s", s + 1, words[demand->phase],
+                   (double)(demand->end_us - demand->since_us) / 1e6,
+                   looked.answered ? look_reason(closed) : "nobody leads", looked.services[s].step,
                    looked.services[s].trouble);
     }
     drop_demand(sim, demand, s, closed);
 }
 
-/* A switchover that was preparing before the last failure has begun its cut-over. It now closes the
- * gate `in_progress`, and the judge for users watches it. */
-static bool is_overtaken(const struct execution *execution, const struct standing *before) {
-    return execution->epoch == before->preparing_epoch && execution_is_moving(execution);
+/* A switchover that was preparing before the last failure has begun its cut-over, and closes the
+ * gate `in_progress`. It must switch in time, or ask for help. If it ends without a switch, the
+ * decision is due again. Returns whether the switchover stands in for the decision. */
+static bool follow_switchover(struct sim *sim, struct demand *demand, const struct state *state,
+                              uint32_t s, const struct standing *before) {
+    const struct service *service = &state->services[s];
+    bool is_overtaken = service->execution.epoch == before->preparing_epoch &&
+                        execution_is_moving(&service->execution);
+    if (is_overtaken != demand->is_overtaken) {
+        demand->is_overtaken = is_overtaken;
+        demand->since_us = sim->now_us;
+        demand->end_us = sim->now_us + (is_overtaken ? switch_within_us(sim, s, before)
+                                                     : decide_within_us(sim, s));
+        clusters_heal(sim->clusters); /* only a service with capacity prepares */
+    }
+    if (!is_overtaken) {
+        return false;
+    }
+    uint64_t calls = CALLS_FOR_HELP | ALARM_BIT(ALARM_RUN_WAITS);
+    bool has_switched = service->active != before->active;
+    bool is_late = !has_switched && sim->now_us >= demand->end_us;
+    if (is_late && (pages_about(sim->pages, service->name, sim->now_us) & calls) == 0) {
+        sim_broken(sim, FOLLOWED, "svc%u: an earlier switchover neither switches nor asks for help",
+                   s + 1);
+    }
+    if (has_switched || is_late) {
+        drop_demand(sim, demand, s, GATE_IN_PROGRESS);
+    }
+    return true;
+}
+
+/* The leader was killed during another service's move. That node probes anew after its start, so
+ * the time for a decision counts from there. */
+static void allow_for_restart(struct sim *sim, struct demand *demands, uint32_t count) {
+    const struct sim_node *killed = sim->last_failure.killed;
+    if (killed == NULL) {
+        return;
+    }
+    for (uint32_t s = 0; s < count && world_newest_state(sim) != NULL; s++) {
+        uint64_t end_us = sim->now_us + decide_within_us(sim, s);
+        if (demands[s].phase == AWAITS_DECISION && demands[s].end_us < end_us) {
+            demands[s].end_us = end_us;
+        }
+    }
+    sim->last_failure.killed = node_state(killed) == NULL ? killed : NULL;
 }
 
 static void await_moves(struct sim *sim, const struct look *before, uint32_t region) {
@@ -386,13 +278,15 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
     for (uint32_t s = 0; s < before->service_count; s++) {
         const struct standing *standing = &before->services[s];
         bool demanded = standing->closed == DUE && standing->active == region;
-        demands[s] = (struct demand){demanded ? AWAITS_DECISION : AWAITS_NOTHING, sim->now_us,
-                                     sim->now_us + decide_within_us(sim, s), false};
+        demands[s] = (struct demand){.phase = demanded ? AWAITS_DECISION : AWAITS_NOTHING,
+                                     .since_us = sim->now_us,
+                                     .end_us = sim->now_us + decide_within_us(sim, s)};
         sim->last_failure.demanded += demanded;
         left += demanded;
     }
     while (left > 0) {
         world_run_until(sim, sim->now_us + LOOK_US);
+        allow_for_restart(sim, demands, before->service_count);
         const struct state *state = world_newest_state(sim);
         for (uint32_t s = 0; s < before->service_count && state != NULL; s++) {
             struct demand *demand = &demands[s];
@@ -401,9 +295,8 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
             }
             if (has_come(sim, demand, state, s, &before->services[s])) {
                 await_next(sim, demand, s, &before->services[s]);
-            } else if (is_overtaken(&state->services[s].execution, &before->services[s])) {
-                drop_demand(sim, demand, s, GATE_IN_PROGRESS);
-                clusters_heal(sim->clusters); /* only a service with capacity prepares */
+            } else if (follow_switchover(sim, demand, state, s, &before->services[s])) {
+                /* No decision is due meanwhile. */
             } else if (demand->phase == AWAITS_SWITCH && !demand->is_redirected &&
                        state->services[s].execution.turn == TURN_REDIRECT) {
                 demand->is_redirected = true; /* a cold standby hasn't started */
@@ -490,7 +383,7 @@ static void ask_in_vain(struct sim *sim, uint32_t s, struct look *before) {
         sim_broken(sim, "a preparation holds up nothing (39)", "svc%u: %s gets no lease", s + 1,
                    world_regions[active]);
     }
-    look_at_services(sim);
+    look_at_services(sim, &looked);
     for (uint32_t i = 0; i < before->service_count; i++) {
         before->services[i].decide_index = looked.services[i].decide_index;
     }
@@ -502,7 +395,7 @@ static bool is_armed(const struct sim *sim, const char *service) {
             return false;
         }
     }
-    return true;
+    return target_latch_has_fence(sim->target, service);
 }
 
 /* People arm the latches of those that are at home there. Returns how many. */
@@ -529,7 +422,7 @@ static uint32_t prepare_latches(struct sim *sim, struct look *before, uint32_t r
     }
     if (count > 0) {
         world_run_until(sim, sim->now_us + ROUND_US); /* the executions end */
-        look_at_services(sim);
+        look_at_services(sim, &looked);
         for (uint32_t s = 0; s < before->service_count; s++) {
             before->services[s].decide_index = looked.services[s].decide_index;
         }
@@ -571,7 +464,9 @@ void last_failure(struct sim *sim) {
         world_run_until(sim, sim->now_us + sim->options.seed % 5 * SIM_SECOND);
     }
     /* Route 53's control plane dies with its region, so the latches alone move the users. */
-    if (latched > 0 && !needs_route53(world_newest_state(sim), &before, region)) {
+    if (latched > 0 && needs_route53(world_newest_state(sim), &before, region)) {
+        judge_users_excuse(sim, chosen, EXCUSE_OLD_DEBT);
+    } else if (latched > 0) {
         sim->last_failure.by_latch = latched;
         sim->target_dead_until_us = sim->now_us + DOWN_US;
     }
@@ -592,7 +487,7 @@ void last_failure_print(uint64_t demanded, uint64_t latched,
     }
     for (uint32_t i = 0; i < LAST_FAILURE_SKIP_COUNT; i++) {
         if (skipped[i] > 0) {
-            (void)printf("; not due, %s: %llu", reason(i), (unsigned long long)skipped[i]);
+            (void)printf("; not due, %s: %llu", look_reason(i), (unsigned long long)skipped[i]);
         }
     }
     (void)putchar('\n');

@@ -10,12 +10,12 @@
 
 struct sim_last_failure {
     bool is_near; /* nobody does anything to the services from here on, but to make them ready */
-    uint64_t capacity_us; /* for which a move may wait for copies */
-    bool kills_leader;    /* ... in the middle of that */
-    uint64_t killed_us;   /* when that happened; 0: it hasn't */
-    uint32_t by_latch;    /* services whose users must follow while Route 53 takes no changes */
-    uint64_t latched;     /* users that did */
-    uint64_t demanded;    /* moves; below, services that needn't move */
+    uint64_t capacity_us;          /* for which a move may wait for copies */
+    bool kills_leader;             /* ... in the middle of that */
+    const struct sim_node *killed; /* that leader, until it runs again */
+    uint32_t by_latch; /* services whose users must follow while Route 53 takes no changes */
+    uint64_t latched;  /* users that did */
+    uint64_t demanded; /* moves; below, services that needn't move */
     uint64_t skipped[LAST_FAILURE_SKIP_COUNT];
 };
 

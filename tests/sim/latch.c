@@ -188,6 +188,14 @@ bool target_pair_is_armed(const struct sim_target *target, uint32_t zone, const 
            leads_to(find_half(target, zone, service, RECORD_SECONDARY), STANDBY_ADDRESS);
 }
 
+bool target_latch_has_fence(const struct sim_target *target, const char *service) {
+    char key[OBJECT_KEY_MAX + 1];
+    struct latch_seen seen;
+    (void)snprintf(key, sizeof key, "noctua/" SIM_CLUSTER "/%s", service);
+    latch_see(target, key, &seen);
+    return seen.fence[0] != '\0';
+}
+
 void target_answer(const struct sim_target *target, uint32_t zone, const char *service,
                    char text[64]) {
     const struct dns_view view = {.zones = &target->world.zones,

@@ -26,7 +26,7 @@ static const char help[] =
     "                  [--batch N] [--shrink] [--with FEATURE,...] [--without FAULT,...] "
     "[--small]\n"
     "                  [--set] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
-    "                  [--wild] [--all-pairs]\n"
+    "                  [--wild] [--all-pairs] [--without-standings]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -36,6 +36,7 @@ static const char help[] =
     "--with: each world has these features; README.md lists them.\n"
     "--wild: no world is calm; nodes, disks and links fail more often.\n"
     "--all-pairs: the run fails unless every possible pair of features and faults has met.\n"
+    "--without-standings: the judge of standings is off, so that mutants reach other judges.\n"
     "--month: thirty days (--seconds behind it: fewer) of schedules; little else happens.\n"
     "--ready: one or two faults last, `ready` is asked, and the active region dies.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
@@ -287,16 +288,27 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
-        {"with", required_argument, NULL, 'W'},    {"wild", no_argument, NULL, 'i'},
-        {"all-pairs", no_argument, NULL, 'p'},     {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
-        {"story", required_argument, NULL, 'S'},   {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},
+        {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'},
+        {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},
+        {"salt", required_argument, NULL, 'a'},
+        {"with", required_argument, NULL, 'W'},
+        {"wild", no_argument, NULL, 'i'},
+        {"all-pairs", no_argument, NULL, 'p'},
+        {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},
+        {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},
+        {"ready", no_argument, NULL, 'R'},
+        {"story", required_argument, NULL, 'S'},
+        {"without-standings", no_argument, NULL, 'q'},
+        {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -336,6 +348,9 @@ int main(int argc, char **argv) {
             break;
         case 'i':
             options.wild = true;
+            break;
+        case 'q':
+            options.without_standings = true;
             break;
         case 'p':
             wants_all_pairs = true;

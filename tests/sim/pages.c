@@ -1,6 +1,7 @@
 #include "pages.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +14,8 @@
 
 #define KEY_MAX 128
 #define ANSWER_US (50 * SIM_MS)
+#define LISTED_US (3 * SIM_SECOND)      /* a leader sends its open alarms every 2 s */
+#define PAGED_AGAIN_US (5 * SIM_SECOND) /* from a late end to the next beginning */
 #define NO_ANSWER_US (3 * SIM_SECOND)
 /* A retry after a minute; or a node that has just started waits for its probes. */
 #define ENDS_WITHIN_US (70 * SIM_SECOND)
@@ -20,8 +23,12 @@
 struct received {
     char key[KEY_MAX], service[NAME_SIZE];
     char summary[2 * REASON_SIZE]; /* of its first beginning */
+    char said[8 * REASON_SIZE];    /* the summaries since it was last closed, as far as they fit */
     enum alarm alarm;
     bool is_open;
+    uint64_t epoch;                /* of the service when the last beginning arrived */
+    const struct sim_node *lister; /* the last leader that held the alarm */
+    uint64_t heirs[SIM_NODE_MAX];  /* the life in which each node heard of it from a leader */
     uint32_t senders;  /* bits of the nodes that have sent its beginning since it was last closed */
     uint64_t begun_us; /* when the last beginning arrived; 0: none has */
     uint64_t ended_us; /* when the end of an open incident last arrived; 0: none has */
@@ -80,6 +87,29 @@ static struct received *add(struct sim_pages *pages, const json_t *body) {
     return received;
 }
 
+static const struct execution *find_execution(struct sim *sim, const struct received *received) {
+    const struct state *state = world_newest_state(sim);
+    uint32_t s = state == NULL ? NONE_INDEX : state_find_service(state, received->service);
+    return s == NONE_INDEX ? NULL : &state->services[s].execution;
+}
+
+static void note_beginning(struct received *received, const struct sim_node *node,
+                           const char *summary) {
+    const struct execution *execution = find_execution(node->sim, received);
+    size_t used = strlen(received->said);
+    (void)snprintf(received->said + used, sizeof received->said - used, "%s\n", summary);
+    received->senders |= UINT32_C(1) << node->place;
+    received->begun_us = node->sim->now_us;
+    received->epoch = execution == NULL ? 0 : execution->epoch;
+}
+
+static void note_end(struct received *received, uint64_t now_us) {
+    received->ended_us = received->is_open ? now_us : received->ended_us;
+    received->said[0] = '\0';
+    received->senders = 0;
+    memset(received->heirs, 0, sizeof received->heirs);
+}
+
 /* A node knows only that it has tried to send a beginning, so a try counts as one. */
 static void receive(struct sim_pages *pages, const struct sim_node *node, const json_t *body) {
     struct sim *sim = pages->sim;
@@ -96,10 +126,12 @@ static void receive(struct sim_pages *pages, const struct sim_node *node, const 
     }
     sim_say(sim, "pages", "%s %s: %s", text_of(body, "action"), received->key,
             text_of(body, "summary"));
-    received->ended_us = received->is_open && !begins ? sim->now_us : received->ended_us;
+    if (begins) {
+        note_beginning(received, node, text_of(body, "summary"));
+    } else {
+        note_end(received, sim->now_us);
+    }
     received->is_open = begins;
-    received->senders = begins ? received->senders | UINT32_C(1) << node->place : 0;
-    received->begun_us = begins ? sim->now_us : received->begun_us;
     received->held_us = sim->now_us;
 }
 
@@ -158,6 +190,43 @@ uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_
     return alarms;
 }
 
+uint64_t pages_of_outage(const struct sim_pages *pages, const char *service, uint64_t since_us) {
+    uint64_t lately_us = pages->sim->now_us - PAGED_AGAIN_US;
+    bool is_young = pages->sim->now_us < since_us + PAGED_AGAIN_US;
+    uint64_t alarms = pages_about(pages, service, is_young ? since_us : lately_us);
+    for (uint32_t i = 0; i < pages->count; i++) {
+        const struct received *received = &pages->received[i];
+        if (text_equal(received->service, service) && received->begun_us >= since_us) {
+            alarms |= ALARM_BIT(received->alarm);
+        }
+    }
+    return alarms;
+}
+
+static bool is_held_by(const struct sim_node *node, const char *service, enum alarm alarm) {
+    return node_state(node) != NULL &&
+           (incidents_alarms(node->daemon->incidents, service) & ALARM_BIT(alarm)) != 0;
+}
+
+bool pages_is_held(const struct sim *sim, const char *service, enum alarm alarm) {
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        if (is_held_by(&sim->nodes[n], service, alarm)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool pages_mention(const struct sim_pages *pages, const char *service, const char *words) {
+    for (uint32_t i = 0; i < pages->count; i++) {
+        const struct received *received = &pages->received[i];
+        if (text_equal(received->service, service) && strstr(received->said, words) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
     for (uint32_t i = 0; i < pages->count; i++) {
         if (pages->received[i].alarm == alarm) {
@@ -167,23 +236,40 @@ const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
     return "";
 }
 
-/* Limits (docs/reference/alarms.md): nobody ends an alarm that only a node that is down has raised;
- * and a leader tells nodes of an older version nothing. */
-static bool may_stay_open(const struct sim *sim, const struct received *received) {
-    bool has_sender = false;
+/* The followers inherit an alarm that the leader lists, until that leader stops listing it. */
+static void note_heirs(struct sim *sim, struct received *received, const struct sim_node *leader) {
+    if (!is_held_by(leader, received->service, received->alarm)) {
+        if (received->lister == leader) {
+            memset(received->heirs, 0, sizeof received->heirs);
+        }
+        return;
+    }
+    received->lister = leader;
+    if (sim->oldest_level < 3 || sim->now_us - received->begun_us < LISTED_US) {
+        return;
+    }
     for (uint32_t n = 0; n < sim->node_count; n++) {
         const struct sim_node *node = &sim->nodes[n];
-        if (node_state(node) != NULL &&
-            (incidents_alarms(node->daemon->incidents, received->service) &
-             ALARM_BIT(received->alarm)) != 0) {
-            return true;
+        if (node != leader && sim->now_us - sim->truth.unwell_us[n] >= LISTED_US) {
+            received->heirs[n] = node->life;
         }
-        /* The next leader ends what a leader judges. Other alarms wait for their node's return. */
-        bool can_end = node_state(node) != NULL || alarm_judge(received->alarm) == ALARM_BY_LEADER;
-        has_sender = has_sender || ((received->senders >> n & 1) != 0 && node->wanted &&
-                                    !node->has_lost_storage && can_end);
     }
-    return !has_sender ||
+}
+
+/* Limits (docs/reference/alarms.md): nobody ends an alarm of which only a node that is down knows;
+ * and a leader tells nodes of an older version nothing. */
+static bool may_stay_open(const struct sim *sim, const struct received *received) {
+    bool can_end = false;
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        const struct sim_node *node = &sim->nodes[n];
+        bool is_running = node_state(node) != NULL;
+        bool is_heir = is_running && received->heirs[n] != 0 && received->heirs[n] == node->life;
+        /* The next leader ends what a leader judges. Other alarms wait for their node's return. */
+        bool is_sender = (received->senders >> n & 1) != 0 &&
+                         (is_running || alarm_judge(received->alarm) == ALARM_BY_LEADER);
+        can_end = can_end || ((is_sender || is_heir) && node->wanted && !node->has_lost_storage);
+    }
+    return !can_end || pages_is_held(sim, received->service, received->alarm) ||
            (sim->oldest_level < 3 && alarm_judge(received->alarm) == ALARM_BY_LEADER);
 }
 
@@ -200,13 +286,16 @@ static bool waits_for_reading(struct sim *sim, const struct received *received) 
            (is_silent || execution_is_open(&state->services[s].execution));
 }
 
-/* `move_stopped` doesn't end and begin again with each step (docs/reference/alarms.md). */
+/* `move_stopped` may stay open until its move ends (docs/reference/alarms.md). An undo or a
+ * redirection belongs to that move. */
 static bool waits_for_move(struct sim *sim, const struct received *received) {
-    const struct state *state = world_newest_state(sim);
-    uint32_t s = state_find_service(state, received->service);
-    return received->alarm == ALARM_MOVE_STOPPED && s != NONE_INDEX &&
-           execution_kind_moves(state->services[s].execution.kind) &&
-           execution_is_moving(&state->services[s].execution);
+    const struct execution *execution = find_execution(sim, received);
+    if (received->alarm != ALARM_MOVE_STOPPED || execution == NULL) {
+        return false;
+    }
+    bool is_turn = execution->turn == TURN_UNDO || execution->turn == TURN_REDIRECT;
+    return execution_kind_moves(execution->kind) && execution_is_moving(execution) &&
+           (execution->epoch == received->epoch || is_turn);
 }
 
 void pages_judge_ends(struct sim_pages *pages) {
@@ -216,6 +305,9 @@ void pages_judge_ends(struct sim_pages *pages) {
     bool is_calm = !sim->faults_on && leader != NULL && pages_are_reached(leader);
     for (uint32_t i = 0; i < pages->count; i++) {
         struct received *received = &pages->received[i];
+        if (received->is_open && leader != NULL) {
+            note_heirs(sim, received, leader);
+        }
         if (!received->is_open || !is_calm || may_stay_open(sim, received) ||
             waits_for_reading(sim, received) || waits_for_move(sim, received)) {
             received->held_us = sim->now_us;

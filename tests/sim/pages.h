@@ -22,6 +22,13 @@ void pages_send(struct sim_pages *pages, struct sim_node *node, const struct sim
 bool pages_are_reached(const struct sim_node *node);
 /* The alarms about the service whose incidents have been open at some time since then, as bits. */
 uint64_t pages_about(const struct sim_pages *pages, const char *service, uint64_t since_us);
+/* The alarms that count for an outage that began then: those that are open, have been triggered
+ * since, or were resolved only seconds ago. */
+uint64_t pages_of_outage(const struct sim_pages *pages, const char *service, uint64_t since_us);
+/* Whether some running node has a cause for the alarm now. */
+bool pages_is_held(const struct sim *sim, const char *service, enum alarm alarm);
+/* Whether a page of an open incident about the service contains these words. */
+bool pages_mention(const struct sim_pages *pages, const char *service, const char *words);
 /* When the last page of that alarm arrived; 0: none has. */
 uint64_t pages_last_us(const struct sim_pages *pages, const char *service, enum alarm alarm);
 /* What the first page of that alarm said; "": there was none. */

@@ -506,9 +506,9 @@ struct sim_set *set_create(struct sim *sim, const struct sim_set_options *option
     for (uint32_t i = 0; i < set->member_count; i++) {
         hosts[i] = set->members[i].host;
     }
-    bool older = chance_below(&set->chance, 2) == 0;
+    set->is_before_4_4 = chance_below(&set->chance, 2) == 0;
     const struct mongo_set_options of_core = {
-        .release = older ? MONGO_RELEASE_3_6 : MONGO_RELEASE_4_4,
+        .release = set->is_before_4_4 ? MONGO_RELEASE_3_6 : MONGO_RELEASE_4_4,
         .name = SET_NAME,
         .hosts = hosts,
         .host_count = set->member_count,
@@ -522,7 +522,8 @@ struct sim_set *set_create(struct sim *sim, const struct sim_set_options *option
     set->core = mongo_set_create(&of_core);
     initiate(set, options->equal_priorities);
     set_draw_distance(set);
-    sim_say(sim, "set", "%u members of MongoDB %s", set->member_count, older ? "3.6" : "4.4");
+    sim_say(sim, "set", "%u members of MongoDB %s", set->member_count,
+            set->is_before_4_4 ? "3.6" : "4.4");
     set_writer_begin(set);
     set_follow(set);
     return set;

@@ -125,6 +125,9 @@ void set_lead_to(struct sim_set *set, uint32_t region);
 /* Two members have configs of one version that say different things: each of two primaries in a
  * row was reconfigured on a minority (3.6). Priorities of both then count, for ever. */
 bool set_is_split(const struct sim_set *set);
+/* The set is split, its servers are older than 4.4, and no config of the newest version is on a
+ * majority of its voters, counting only those that are up. */
+bool set_lacks_common_config(struct sim_set *set);
 /* Somebody wants another primary, wherever. */
 void set_step_up_other(struct sim_set *set);
 /* When somebody has last changed the set by hand; 0: never. */

@@ -162,6 +162,7 @@ static void wipe(struct sim_set *set, uint32_t place) {
     struct set_member *member = &set->members[place];
     mongo_set_fate(set->core, place, MONGO_WIPE);
     member->has_forced = false;
+    member->followed_old_side = false;
     member->unaware = set->last_side > 0;
 }
 
@@ -271,8 +272,11 @@ static void on_wiped(void *context) {
 bool set_may_abort(struct sim_set *set, uint32_t place) {
     struct set_member *member = &set->members[place];
     struct ended *ended;
-    if (!member->was_out) {
+    if (!member->was_out && !member->followed_old_side) {
         return false;
+    }
+    if (!member->was_out) {
+        judge_set_followed_old_side(set->sim);
     }
     ended = malloc(sizeof *ended);
     if (ended == NULL) {

@@ -196,6 +196,32 @@ bool set_is_split(const struct sim_set *set) {
     return false;
 }
 
+static bool is_on_living_majority(struct sim_set *set, const struct set_member *holder) {
+    int count = 0;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        const struct set_member *member = &set->members[i];
+        struct mongo_view view;
+        set_view_member(set, i, &view);
+        count += (holder->voters >> i & 1) != 0 && view.up &&
+                 judge_is_up(set->sim, member->region) && member->config != NULL &&
+                 bson_equal(holder->config, member->config);
+    }
+    return count * 2 > __builtin_popcount(holder->voters);
+}
+
+bool set_lacks_common_config(struct sim_set *set) {
+    int64_t newest = 0;
+    int64_t newest_common = 0;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        const struct set_member *member = &set->members[i];
+        newest = member->config_version > newest ? member->config_version : newest;
+        if (member->config_version > newest_common && is_on_living_majority(set, member)) {
+            newest_common = member->config_version;
+        }
+    }
+    return set->is_before_4_4 && set_is_split(set) && newest_common < newest;
+}
+
 /* The primary goes there at once, and stays. */
 void set_lead_to(struct sim_set *set, uint32_t region) {
     uint32_t primary = find_writable(set);

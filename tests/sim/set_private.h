@@ -47,14 +47,16 @@ struct set_member {
     char host[SET_HOST_SIZE];
     uint32_t region;
     /* A lost majority, set_forced.c and set_sides.c: */
-    uint32_t side;    /* of its config */
-    bool fenced;      /* a person sees to it that it stays dead, or cut off */
-    bool unaware;     /* another side than its own is in force, and it doesn't know yet */
-    bool mistaken;    /* ... while nobody had fenced it */
-    bool has_forced;  /* it has taken a config of the side in force */
-    bool was_out;     /* left out, or on the old side, and has had no vote since */
-    bool cut_away;    /* fenced so that nobody reaches it */
-    uint64_t died_us; /* last */
+    uint32_t side;          /* of its config */
+    bool fenced;            /* a person sees to it that it stays dead, or cut off */
+    bool unaware;           /* another side than its own is in force, and it doesn't know yet */
+    bool mistaken;          /* ... while nobody had fenced it */
+    bool has_forced;        /* it has taken a config of the side in force */
+    bool was_out;           /* left out, and has had no vote since */
+    bool followed_old_side; /* its data has commits of a primary that was left out */
+    int64_t old_side_term;  /* in which it last was primary while it was unaware; 0: never */
+    bool cut_away;          /* fenced so that nobody reaches it */
+    uint64_t died_us;       /* last */
     uint64_t killed_until_us, hung_until_us, cut_off_until_us, lag_until_us; /* 0: it isn't */
     uint64_t planted_delay_ms; /* set_plant: it applies writes so late, until lag_until_us */
     bool expected_down;
@@ -94,6 +96,7 @@ struct sim_set {
     uint64_t offset_ms; /* its time when the world begins */
     uint64_t due_us;    /* an event is queued for then; UINT64_MAX: none */
     bool running;       /* inside the core */
+    bool is_before_4_4;
     bool faults_on, loss_counted;
     bool forced_wrong; /* the last forced config left somebody out who wasn't seen to, or came late
                         */

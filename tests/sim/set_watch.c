@@ -95,10 +95,6 @@ static void commit(struct sim_set *set, const struct set_member *member) {
 static void see_config(struct sim_set *set, uint32_t place, const struct mongo_view *view) {
     struct set_member *member = &set->members[place];
     char fence[SET_FENCE_SIZE];
-    if (set->forced_holds && !member->has_forced && view->committed_term > set->forced_term) {
-        /* It never got the forced config, and has followed a later primary of the old side. */
-        member->was_out = true;
-    }
     if (view->config_version == member->config_version &&
         view->config_term == member->config_term) {
         return;
@@ -131,9 +127,10 @@ static void see_config(struct sim_set *set, uint32_t place, const struct mongo_v
 /* --- primaries and what they write --- */
 
 static void see_primary(struct sim_set *set, uint32_t place, const struct mongo_view *view) {
-    const struct set_member *member = &set->members[place];
+    struct set_member *member = &set->members[place];
     uint64_t now_us = set_now_us(set);
     if (member->unaware) { /* of a set that a forced config has put an end to */
+        member->old_side_term = view->term;
         if (view->committed_term == view->term) {
             set->old_side_us[member->region] = now_us;
         }
@@ -162,11 +159,23 @@ static void see_primary(struct sim_set *set, uint32_t place, const struct mongo_
     }
 }
 
+/* A survivor that never got the forced config may follow a later primary of the old side. */
+static void see_follower(struct sim_set *set, uint32_t place, const struct mongo_view *view) {
+    struct set_member *member = &set->members[place];
+    if (!set->forced_holds || member->has_forced || view->committed_term <= set->forced_term) {
+        return;
+    }
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        member->followed_old_side |= set->members[i].old_side_term == view->committed_term;
+    }
+}
+
 void set_watch(struct sim_set *set) {
     for (uint32_t i = 0; i < set->member_count; i++) {
         struct mongo_view view;
         set_view_member(set, i, &view);
         see_config(set, i, &view);
+        see_follower(set, i, &view);
         set->members[i].applied = view.applied;
         if (view.up && view.state == STATE_SECONDARY) {
             set->members[i].secondary_us = set_now_us(set);

@@ -169,12 +169,17 @@ static void look_at_group(struct sim *sim, const struct state *state) {
     uint32_t all[WORLD_SERVING_MAX] = {0};
     uint32_t well[WORLD_SERVING_MAX] = {0};
     uint32_t well_count = 0;
+    uint32_t well_places = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         const struct sim_node *node = world_find_node(sim, state->nodes[n].id);
         bool is_well = is_led && !state->nodes[n].expired && works_well(node, leader);
         all[world_region_of(node)]++;
         well[world_region_of(node)] += is_well;
         well_count += is_well;
+        well_places |= (uint32_t)is_well << node->place;
+    }
+    for (uint32_t n = 0; n < sim->node_count; n++) {
+        truth->unwell_us[n] = (well_places >> n & 1) != 0 ? truth->unwell_us[n] : sim->now_us;
     }
     for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
         if (well[r] * 2 <= all[r] || well_count * 2 <= state->node_count) {

@@ -21,6 +21,7 @@ struct sim_truth {
     struct region_truth regions[WORLD_SERVICE_MAX][WORLD_SERVING_MAX];
     /* Since when most nodes of each region have worked well, under one leader and one spec: */
     uint64_t observing_since_us[WORLD_SERVING_MAX];
+    uint64_t unwell_us[SIM_NODE_MAX]; /* when each node last was no well-working member */
     uint64_t leader_index, spec_index, nodes_index;
     int64_t clock_offsets_ms;  /* their sum */
     uint64_t clocks_jumped_us; /* last */

@@ -68,12 +68,14 @@ struct sim_options {
     bool trace;
     /* a smaller world, as --shrink finds it */
     bool without[SIM_FAULT_COUNT];
-    bool small;    /* three nodes, one service, one zone */
-    bool of_set;   /* the replica set fails, its majority too, and hardly anything else */
-    uint32_t with; /* bits of the features that each world has */
-    bool wild;     /* no world is calm */
-    bool month;    /* month.h */
-    bool of_ready; /* ready.h */
+    bool small;             /* three nodes, one service, one zone */
+    bool of_set;            /* the replica set fails, its majority too, and hardly anything else */
+    uint32_t with;          /* bits of the features that each world has */
+    bool wild;              /* no world is calm */
+    bool without_standings; /* judge_standings.c lets the question pass, so that mutants reach other
+                               judges */
+    bool month;             /* month.h */
+    bool of_ready;          /* ready.h */
     enum story_kind story;
     enum sim_staging staging;
     uint32_t salt; /* another course of the same world; 0: the usual one */
