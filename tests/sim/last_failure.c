@@ -364,6 +364,17 @@ static uint32_t choose(struct sim *sim, const struct look *before) {
     return chosen;
 }
 
+/* The executions so far don't answer the last failure. The exception is a failover that has already
+ * been decided, because the region still had errors. */
+static void note_executions(struct sim *sim, struct look *before) {
+    look_at_services(sim, &looked);
+    for (uint32_t s = 0; s < before->service_count; s++) {
+        if (looked.services[s].failed_over_from != before->services[s].active) {
+            before->services[s].decide_index = looked.services[s].decide_index;
+        }
+    }
+}
+
 /* The region that is to take over has trouble with its capacity. Somebody asks for a switchover
  * there, which must wait; leases go on meanwhile (39), and the failover that follows takes its
  * place. */
@@ -383,10 +394,7 @@ static void ask_in_vain(struct sim *sim, uint32_t s, struct look *before) {
         sim_broken(sim, "a preparation holds up nothing (39)", "svc%u: %s gets no lease", s + 1,
                    world_regions[active]);
     }
-    look_at_services(sim, &looked);
-    for (uint32_t i = 0; i < before->service_count; i++) {
-        before->services[i].decide_index = looked.services[i].decide_index;
-    }
+    note_executions(sim, before);
 }
 
 static bool is_armed(const struct sim *sim, const char *service) {
@@ -422,10 +430,7 @@ static uint32_t prepare_latches(struct sim *sim, struct look *before, uint32_t r
     }
     if (count > 0) {
         world_run_until(sim, sim->now_us + ROUND_US); /* the executions end */
-        look_at_services(sim, &looked);
-        for (uint32_t s = 0; s < before->service_count; s++) {
-            before->services[s].decide_index = looked.services[s].decide_index;
-        }
+        note_executions(sim, before);
     }
     return count;
 }

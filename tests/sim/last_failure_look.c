@@ -100,6 +100,8 @@ static void on_look(void *context) {
     look->service_count = facts.state->spec.service_count;
     for (uint32_t s = 0; s < look->service_count; s++) {
         const struct service *service = &facts.state->services[s];
+        bool has_failed_over =
+            service->execution.automatic && service->execution.kind == EXECUTION_FAILOVER;
         look->services[s] = (struct standing){
             .active = service->active,
             .closed = closed_gate(look->leader->sim, &facts, s),
@@ -107,6 +109,7 @@ static void on_look(void *context) {
             .longest_lease_ms = service->longest_lease_ms,
             .preparing_epoch =
                 execution_is_preparing(&service->execution) ? service->execution.epoch : 0,
+            .failed_over_from = has_failed_over ? service->execution.from : NONE_INDEX,
             .debt_count = service->debt_count,
             .was_blocked = was_blocked_by_set(&service->suspect),
             .may_be_frozen = may_be_frozen(&service->execution),

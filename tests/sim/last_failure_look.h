@@ -21,7 +21,8 @@ struct look {
         uint32_t closed; /* the first gate that is, but for those of the failure itself;
                             or one of the above; DUE: none */
         uint64_t decide_index, longest_lease_ms;
-        uint64_t preparing_epoch; /* of a switchover that closes no gate yet; 0: none */
+        uint64_t preparing_epoch;  /* of a switchover that closes no gate yet; 0: none */
+        uint32_t failed_over_from; /* NONE_INDEX: the last execution is no automatic failover */
         uint32_t debt_count;
         bool was_blocked; /* by a gate of the replica set, says the window */
         bool may_be_frozen;
