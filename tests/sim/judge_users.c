@@ -445,11 +445,13 @@ static void note_standbys(const struct look *look) {
     }
 }
 
-/* Two outages are one for the checks unless they had time to see the service well in between. */
+/* Two outages are one for the checks unless they had time to see the service well in between. A
+ * missing primary is an outage, too, once the active region is suspected. */
 static void note_wellness(const struct look *look) {
     struct users_service *kept = look->kept;
     uint32_t active = look->service->active;
-    if (look->service->adopted && look->lack != LACKS_REGION &&
+    bool lacks_primary = look->lack == LACKS_DATABASE && look->service->suspect.open;
+    if (look->service->adopted && look->lack != LACKS_REGION && !lacks_primary &&
         truth_down_us(look->sim, look->s, active) == 0 &&
         !execution_is_moving(&look->service->execution)) {
         bool is_seen =
