@@ -227,11 +227,14 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     skip(evacuee, why, ADVICE(explain, evacuee->name));
 }
 
-/* A half-moved service may have left the records of any of its zones behind. */
+/* Whether some of the service's records may still point to the evacuated region. */
 static bool has_users(const struct evacuation *evacuation, const json_t *row) {
-    return text_equal(field_text(row, "users_in"), evacuation->region) ||
-           (text_equal(field_text(row, "state"), "half-moved") &&
-            move_out(evacuation, row) != NULL);
+    const json_t *regions = json_object_get(row, "users_may_be_in");
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(regions); i++) {
+        has = has || text_equal(line_of(json_array_get(regions, i)), evacuation->region);
+    }
+    return has;
 }
 
 /* Another region serves it, whoever moved it. */
@@ -348,9 +351,8 @@ static uint32_t count_there(const struct evacuation *evacuation) {
     return count;
 }
 
-/* `users_in` changes with the first zone, so a move that has switched may still have users here. */
 bool evacuation_is_empty(const struct evacuation *evacuation) {
-    return count_there(evacuation) == 0 && evacuation_count(evacuation, EVACUEE_SWITCHED) == 0;
+    return count_there(evacuation) == 0;
 }
 
 bool evacuation_is_over(const struct evacuation *evacuation) {

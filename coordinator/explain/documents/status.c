@@ -221,11 +221,21 @@ static json_t *verdict_of_active(const struct state *state, uint32_t service) {
     return document_text(opinion_text(votes_verdict(&votes)));
 }
 
-/* Returns the region to which users are sent. The records may lag behind the active region during a
- * move, and after a move that stopped halfway. */
-static json_t *users_region(const struct state *state, const struct service *s) {
-    bool may_lag = is_moving(s) || s->half_moved;
-    return s->adopted ? document_region(state, may_lag ? course_users_region(s) : s->active) : NULL;
+/* Returns the regions to which some of the service's records may point. During a move, the zones
+ * change one by one. After a move that stopped or gave way, the state doesn't tell which zone names
+ * which region, so every region of the service counts. */
+static json_t *regions_with_users(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    bool is_unknown = s->half_moved || (is_moving(s) && s->execution.turn == TURN_TAKEOVER);
+    json_t *regions = json_array();
+    for (uint32_t r = 0; s->adopted && r < state->spec.region_count; r++) {
+        bool is_being_left = is_moving(s) && s->execution.to == s->active && r == s->execution.from;
+        if (r == s->active || is_being_left ||
+            (is_unknown && spec_may_serve(&state->spec, service, r))) {
+            document_append(regions, document_region(state, r));
+        }
+    }
+    return regions;
 }
 
 static json_t *status_of_service(const struct facts *facts, uint32_t service) {
@@ -237,7 +247,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "name", document_text(spec->name));
     document_set(row, "owner", document_text(spec->owner));
     document_set(row, "active", s->adopted ? document_region(state, s->active) : NULL);
-    document_set(row, "users_in", users_region(state, s));
+    document_set(row, "users_may_be_in", regions_with_users(state, service));
     document_set(row, "epoch", document_number(s->epoch));
     document_set(row, "mode", document_text(mode_text(spec->mode)));
     document_set(row, "state", document_text(document_service_state(facts, service)));

@@ -453,10 +453,10 @@ TEST(test_questions, PLAYED) {
 static void look_at(struct evacuation *evacuation, const char *active, const char *from,
                     const char *to, bool is_held) {
     json_t *status = json_pack(
-        "{s:[{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s}, s:s, s:{s:b, s:s, s:s}}]}", "services", "name",
-        "shop", "active", active, "state", "moving", "move", "kind", "failover", "phase", "running",
-        "from", from, "to", to, "users_in", EAST, "course", "held", is_held, "text",
-        "The move waits", "command", "noctuactl explain shop");
+        "{s:[{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s}, s:[s], s:{s:b, s:s, s:s}}]}", "services",
+        "name", "shop", "active", active, "state", "moving", "move", "kind", "failover", "phase",
+        "running", "from", from, "to", to, "users_may_be_in", EAST, "course", "held", is_held,
+        "text", "The move waits", "command", "noctuactl explain shop");
     assert_true(evacuation_take_status(evacuation, status));
     json_decref(status);
 }
@@ -485,12 +485,13 @@ TEST(test_a_held_move_is_explained, PLAYED) {
 }
 
 /* Whether the east is empty after a first look at a service that is active in the west. */
-static bool is_empty_with(const char *state, const char *phase, const char *from,
-                          const char *users_in) {
+static bool is_empty_with(const char *state, const char *phase, const char *also_in,
+                          const char *concern) {
     struct evacuation evacuation;
-    json_t *status = json_pack("{s:[{s:s, s:s, s:s, s:s, s:{s:s, s:s, s:s}}]}", "services", "name",
-                               "shop", "active", WEST, "state", state, "users_in", users_in, "move",
-                               "kind", "failover", "phase", phase, "from", from);
+    json_t *status = json_pack(
+        "{s:[{s:s, s:s, s:s, s:[s, s], s:{s:s, s:s, s:s}}], s:[{s:s, s:s}]}", "services", "name",
+        "shop", "active", WEST, "state", state, "users_may_be_in", also_in, WEST, "move", "kind",
+        "failover", "phase", phase, "from", WEST, "concerns", "word", concern, "service", "shop");
     evacuation_init(&evacuation, EAST);
     assert_true(evacuation_take_status(&evacuation, status));
     bool is_empty = evacuation_is_empty(&evacuation);
@@ -500,9 +501,8 @@ static bool is_empty_with(const char *state, const char *phase, const char *from
 }
 
 TEST(test_a_first_look_finds_users_who_were_left_behind) {
-    assert_true(is_empty_with("ok", "ended", EAST, WEST));
-    assert_false(is_empty_with("moving", "running", WEST, EAST));   /* a takeover */
-    assert_false(is_empty_with("moving", "running", EAST, WEST));   /* one zone of several */
-    assert_false(is_empty_with("half-moved", "ended", WEST, EAST)); /* a cancelled takeover */
-    assert_false(is_empty_with("half-moved", "ended", EAST, WEST));
+    assert_true(is_empty_with("moving", "running", "ca-central-1", ""));
+    assert_false(is_empty_with("moving", "running", EAST, ""));
+    assert_false(is_empty_with("moving", "running", EAST, "STOPPED"));
+    assert_false(is_empty_with("half-moved", "ended", EAST, "HALF MOVED"));
 }

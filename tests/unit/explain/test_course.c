@@ -493,14 +493,25 @@ TEST(test_a_step_at_work_promises_no_switch_to_a_dead_destination, SHOWN) {
     expect_course_part(LEADER_PLACE, "goes on after that if us-west-2 is up. If it stays down");
 }
 
-TEST(test_the_status_says_where_the_users_of_a_half_moved_service_are, SHOWN) {
-    open_with(0);
-    begin_switchover(STEP_DNS);
-    group_service(&group)->execution.phase = EXECUTION_ENDED;
-    group_service(&group)->half_moved = true;
+static void expect_users_in(size_t region_count) {
     show(document_status, LEADER_PLACE);
-    expect_text("services.0.active", "us-west-2");
-    expect_text("services.0.users_in", "us-east-1");
+    assert_int_equal(json_array_size(at("services.0.users_may_be_in")), region_count);
+}
+
+TEST(test_the_status_says_where_users_may_be, SHOWN) {
+    open_with(WITH_NORTH);
+    expect_users_in(1);
+    begin_switchover(STEP_DNS);
+    group_service(&group)->users_behind = 0; /* the first of several zones has changed */
+    expect_users_in(2);
+    expect_text("services.0.users_may_be_in.0", "us-east-1");
+    group_service(&group)->execution.turn = TURN_TAKEOVER;
+    expect_users_in(3);
+    group_service(&group)->execution.phase = EXECUTION_ENDED;
+    expect_users_in(1);
+    expect_text("services.0.users_may_be_in.0", "us-west-2");
+    group_service(&group)->half_moved = true;
+    expect_users_in(3);
 }
 
 TEST(test_only_the_leader_knows_the_gates_of_a_replica_set, SHOWN) {

@@ -12,7 +12,7 @@
 #include "base/entropy.h"
 #include "base/error.h"
 
-#define CREDENTIALS_ROLE_MAX 256 /* kept; beyond it the one that was idle longest goes */
+#define CREDENTIALS_ROLE_MAX 1024 /* kept; beyond it the one that was idle longest goes */
 #define CREDENTIALS_EXTERNAL_ID_SIZE 128
 
 struct credentials;
