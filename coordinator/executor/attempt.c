@@ -66,7 +66,8 @@ bool task_keeps_records(struct task *task, uint32_t service, const struct blob *
     struct driver_reading reading = {.state.size_bytes = records->size_bytes};
     memcpy(reading.state.bytes, records->bytes, records->size_bytes);
     target_of_zone(state, service, step->zone, &target);
-    uint32_t region = zone_points_only_to(state, service, step->zone, &target.zone, &reading);
+    const struct zone_view view = {state, service, step->zone, &target.zone, &reading};
+    uint32_t region = zone_points_only_to(&view);
     if (region == NONE_INDEX || !move_keeps_users_in(state, service, region)) {
         return false;
     }

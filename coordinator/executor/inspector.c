@@ -187,14 +187,10 @@ static void describe_elsewhere(const struct inspector *inspector, uint32_t recor
 }
 
 /* They point to no other region: are they as they should be, and could they be moved? */
-static void judge_records(const struct inspector *inspector, uint32_t s, uint32_t zone,
-                          const struct driver_reading *reading, struct inspection *now) {
-    const struct state *state = state_of(inspector);
-    const struct driver_target *target = &inspector->target;
+static void judge_records(const struct zone_view *view, uint32_t active, struct inspection *now) {
     struct error error = {ERROR_OK, ""};
     char diff[REASON_SIZE - 32] = "";
-    enum error_code code = zone_compare(state, s, zone, state->services[s].active, &target->zone,
-                                        reading, diff, sizeof diff, &error);
+    enum error_code code = zone_compare(view, active, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {
         now->result = INSPECTION_FOREIGN;
         now->remedy = code == ERROR_OK ? "repair" : "edit";
@@ -203,7 +199,7 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
                        code == ERROR_OK ? diff : error.message);
         return;
     }
-    if (!zone_can_move(state, s, zone, &target->zone, reading, &error)) {
+    if (!zone_can_move(view, &error)) {
         now->result = INSPECTION_IMMOVABLE;
         (void)snprintf(now->words, sizeof now->words, "%s", error.message);
     }
@@ -286,16 +282,15 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
         (void)snprintf(now->words, sizeof now->words, "%s", reading->obstacle);
         return;
     }
-    zone_describe_ttl(state, s, place, &inspector->target.zone, reading, now->ttl, sizeof now->ttl);
-    zone_describe_sets(state, s, place, &inspector->target.zone, reading, now->sets,
-                       sizeof now->sets);
+    const struct zone_view view = {state, s, place, &inspector->target.zone, reading};
+    zone_describe_ttl(&view, now->ttl, sizeof now->ttl);
+    zone_describe_sets(&view, now->sets, sizeof now->sets);
     char check_id[ZONE_CHECK_ID_SIZE];
     zone_find_check(&reading->state, check_id);
     (void)TEXT_COPY(now->check_id, check_id);
     now->are_pairs = zone_are_pairs(&reading->state);
-    now->is_armed = zone_is_armed(state, s, place, &inspector->target.zone, reading);
-    uint32_t elsewhere =
-        zone_points_to(state, s, place, &inspector->target.zone, &reading->state, &records);
+    now->is_armed = zone_is_armed(&view);
+    uint32_t elsewhere = zone_points_to(&view, &records);
     if (elsewhere != NONE_INDEX) {
         (void)TEXT_COPY(now->points_to, state->spec.regions[elsewhere].name);
         if (now->is_newer) {
@@ -304,12 +299,12 @@ static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
         describe_elsewhere(inspector, records, now);
         now->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
         now->remedy = fenced ? "repair" : "adopt";
-        uint32_t only = zone_points_only_to(state, s, place, &inspector->target.zone, reading);
+        uint32_t only = zone_points_only_to(&view);
         now->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
         return;
     }
     if (fenced) {
-        judge_records(inspector, s, place, reading, now);
+        judge_records(&view, service->active, now);
     }
 }
 

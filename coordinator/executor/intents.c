@@ -89,8 +89,8 @@ static bool adoption_is_true(struct task *task, uint32_t service,
     if (stays) {
         return true;
     }
-    if (zone_compare(state, service, zone, execution->to, &target->zone, reading, diff, sizeof diff,
-                     error) != ERROR_OK) {
+    const struct zone_view view = {state, service, zone, &target->zone, reading};
+    if (zone_compare(&view, execution->to, diff, sizeof diff, error) != ERROR_OK) {
         return false;
     }
     if (diff[0] != '\0') {
@@ -98,18 +98,15 @@ static bool adoption_is_true(struct task *task, uint32_t service,
                         state->spec.regions[execution->to].name, diff);
         return false;
     }
-    return zone_can_move(state, service, zone, &target->zone, reading, error);
+    return zone_can_move(&view, error);
 }
 
 /* Somebody may have changed the records again since the inspector read them. The request names the
  * records as they are read here, so it can't undo a change that comes later still. */
-static bool repair_is_true(const struct state *state, uint32_t service, uint32_t zone,
-                           const struct driver_target *target,
-                           const struct driver_reading *reading) {
-    const struct service *s = &state->services[service];
+static bool repair_is_true(const struct zone_view *view) {
+    const struct service *s = &view->state->services[view->service];
     return !execution_is_own_repair(&s->execution) ||
-           zone_points_only_to(state, service, zone, &target->zone, reading) ==
-               spec_find_region(&state->spec, s->repairs.region);
+           zone_points_only_to(view) == spec_find_region(&view->state->spec, s->repairs.region);
 }
 
 /* What stands against an intent, given what was read; fills in the command's fields otherwise. */
@@ -168,12 +165,12 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     if (reading->obstacle[0] != '\0') {
         return error_set(error, ERROR_CONFLICT, "%.200s", reading->obstacle);
     }
-    if (!repair_is_true(state, service, step->zone, target, reading)) {
+    const struct zone_view view = {state, service, step->zone, &target->zone, reading};
+    if (!repair_is_true(&view)) {
         return error_set(error, ERROR_CONFLICT, "somebody has changed the records again");
     }
     enum error_code code = execution->kind == EXECUTION_PREPARE
-                               ? zone_armed(state, service, step->zone, &target->zone, reading,
-                                            &desired, diff, sizeof diff, error)
+                               ? zone_armed(&view, &desired, diff, sizeof diff, error)
                                : target_desired(state, service, step->zone, execution->to, target,
                                                 reading, &desired, diff, sizeof diff, error);
     if (code == ERROR_OK && step->kind == STEP_FORCE) {

@@ -241,9 +241,10 @@ static void on_zone(void *context, const struct error *error,
         end_look(look, &problem, NULL);
         return;
     }
+    const struct zone_view view = {state_of(look->watch), service, look->zone, &look->target.zone,
+                                   reading};
     look->found.are_pairs[look->zone] = zone_are_pairs(&reading->state);
-    look->found.are_armed[look->zone] =
-        zone_is_armed(state_of(look->watch), service, look->zone, &look->target.zone, reading);
+    look->found.are_armed[look->zone] = zone_is_armed(&view);
     look->states[look->zone] = reading->state;
     look->zone++;
     look_on(look);

@@ -180,10 +180,10 @@ enum error_code target_desired(const struct state *state, uint32_t service, uint
         latch_desired(&target->latch, &reading->state, ret, diff, diff_size);
         return ERROR_OK;
     }
+    const struct zone_view view = {state, service, zone, &target->zone, reading};
     return zone == PLACE_OF_SET ? mongo_driver_desired(&target->database, &reading->state, ret,
                                                        diff, diff_size, error)
-                                : zone_desired(state, service, zone, region, &target->zone, reading,
-                                               ret, diff, diff_size, error);
+                                : zone_desired(&view, region, ret, diff, diff_size, error);
 }
 
 const char *target_fence_name(const struct driver_target *target) {

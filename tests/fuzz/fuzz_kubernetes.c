@@ -9,7 +9,6 @@
 #include "fuzz.h"
 #include "want.h"
 #include "settings.h"
-#include "want.h"
 
 #define SPEC_PATH "/spec/"
 

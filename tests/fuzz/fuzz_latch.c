@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "latch_private.h"
 #include "fuzz.h"
-#include "object.h"
 
 /* What is written of an object reads as that object. */
 static void read_object(const char *text, size_t size) {

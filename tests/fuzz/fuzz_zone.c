@@ -103,7 +103,7 @@ static void fail(const char *what, const struct error *error) {
 }
 
 static void check_move(const struct state *state, uint32_t s, uint32_t zone, uint32_t region) {
-    static struct zone_target target;
+    static struct driver_target target;
     static struct driver_reading reading;
     static struct driver_blob after;
     struct route53_reader *reader = NULL;
@@ -112,14 +112,14 @@ static void check_move(const struct state *state, uint32_t s, uint32_t zone, uin
     char diff[1024], old[EID_SIZE], new[EID_SIZE], old_fence[FENCE_SIZE], new_fence[FENCE_SIZE];
     const struct spec_service *service = &state->spec.services[s];
     target_of_zone(state, s, zone, &target);
-    if (route53_reader_create(&target, &reader, &error) != ERROR_OK) {
+    if (route53_reader_create(&target.zone, &reader, &error) != ERROR_OK) {
         fail("reading", &error);
     }
     route53_reader_destroy(reader);
-    if (target.record_count == 0) {
+    if (target.zone.record_count == 0) {
         return;
     }
-    make_state(service, zone, &target, &reading.state);
+    make_state(service, zone, &target.zone, &reading.state);
     if (target_desired(state, s, zone, region, &target, &reading, &after, diff, sizeof diff,
                        &error) != ERROR_OK) {
         fail("the records after it", &error);
@@ -133,7 +133,7 @@ static void check_move(const struct state *state, uint32_t s, uint32_t zone, uin
                                          .state_before = &reading.state,
                                          .state_after = &after,
                                          .comment = new};
-    if (route53_write_change(&target, &change, &body, &error) != ERROR_OK) {
+    if (route53_write_change(&target.zone, &change, &body, &error) != ERROR_OK) {
         fail("the request", &error);
     }
     buffer_finish(&body);

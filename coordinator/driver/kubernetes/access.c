@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "eks.h"
 #include "login.h"
-#include "login.h"
 
 struct kubernetes_access {
     char secrets[256];

@@ -6,6 +6,7 @@
 #include "http/client.h"
 #include "settings.h"
 #include "driver/capacity.h"
+#include "base/buffer.h"
 
 /* Secret, and only for the call: zeroed afterwards. */
 struct kubernetes_connection {
@@ -33,5 +34,14 @@ void kubernetes_access_get(struct kubernetes_access *access, const struct kubern
 /* What is under way ends as CANCELLED; then on_closed fires, and it is freed. */
 void kubernetes_access_close(struct kubernetes_access *access, void (*on_closed)(void *context),
                              void *context);
+
+/* --- base64.c --- */
+
+/* Appends the text that was encoded; blanks and line ends between don't count. False: it is no
+ * base64, or has a NUL in it. */
+bool base64_decode(const char *encoded, struct buffer *text);
+
+enum base64_form { BASE64_PLAIN, BASE64_URL /* with - and _, and without = at its end */ };
+bool base64_encode(const char *text, enum base64_form form, struct buffer *encoded);
 
 #endif

@@ -1,4 +1,5 @@
-#include "base64.h"
+/* Base64 (RFC 4648), as kubeconfigs, Basic authentication and EKS tokens have it. */
+#include "access.h"
 
 #include <limits.h>
 #include <string.h>

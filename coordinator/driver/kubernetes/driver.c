@@ -14,8 +14,6 @@
 #include "base/text.h"
 #include "base/allocate.h"
 #include "want.h"
-#include "refusal.h"
-#include "want.h"
 
 #define REQUEST_TIMEOUT_MS 5000
 #define CONNECT_TIMEOUT_MS 2000

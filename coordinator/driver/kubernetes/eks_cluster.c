@@ -8,7 +8,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "base64.h"
+#include "access.h"
 #include "http/client.h"
 #include "settings.h"
 

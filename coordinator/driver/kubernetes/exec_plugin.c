@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "base64.h"
+#include "access.h"
 #include "base/allocate.h"
 #include "aws/text.h"
 #include "aws/credential_program.h"

@@ -8,7 +8,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "base64.h"
+#include "access.h"
 #include "base/allocate.h"
 #include "yaml/secret.h"
 #include "net/pem.h"

@@ -1,4 +1,5 @@
-#include "refusal.h"
+/* What it means when a cluster's API doesn't do what it was asked, in words that say what to do. */
+#include "want.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -10,6 +10,9 @@
 
 #include "base/buffer.h"
 #include "driver/capacity.h"
+#include "http/client.h"
+#include "settings.h"
+#include "driver/driver.h"
 
 /* As the API server answered. */
 struct kubernetes_reading {
@@ -66,5 +69,18 @@ void kubernetes_write_patch(const struct kubernetes_reading *reading,
  * pod. */
 void kubernetes_check_quotas(const json_t *list, const json_t *object, uint32_t number,
                              struct capacity_seen *seen);
+
+/* --- refusal.c --- */
+
+struct kubernetes_refusal {
+    struct error error;
+    enum driver_reply reply; /* where it was to change something */
+    bool retry_later, for_good;
+};
+
+/* False: the answer is a success. `resource` was asked for: "deployments" ... */
+bool kubernetes_is_refused(const struct http_response *response,
+                           const struct kubernetes_place *place, const char *resource,
+                           struct kubernetes_refusal *ret);
 
 #endif

@@ -2,7 +2,7 @@
  * somebody else has written it. */
 #include "driver/by_hand.h"
 
-#include "object.h"
+#include "latch_private.h"
 
 enum error_code latch_by_hand(const struct by_hand *move, uint32_t place, struct error *error) {
     const struct spec_service *service = &move->spec->services[move->service];

@@ -8,7 +8,6 @@
 #include "base/allocate.h"
 #include "base/text.h"
 #include "latch_private.h"
-#include "object.h"
 
 #define REQUEST_TIMEOUT_MS 5000
 #define CONNECT_TIMEOUT_MS 2000

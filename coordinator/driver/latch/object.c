@@ -1,4 +1,7 @@
-#include "object.h"
+/* The latch's object: what it says, and its text. Route 53's checkers look for its word
+ * ("EVICT-us-east-1": traffic leaves that region) anywhere in the text, so it is read here in the
+ * same way, and nothing that a person has typed is ever written into it. Pure. */
+#include "latch_private.h"
 
 #include <stdio.h>
 #include <string.h>

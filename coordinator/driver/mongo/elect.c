@@ -16,7 +16,6 @@
 #include "base/text.h"
 #include "core/mongo_count.h"
 #include "op.h"
-#include "op.h"
 
 #define READ_AGAIN_MS 100
 /* How long one attempt tries in a set that had no primary. The next attempt chooses anew. */

@@ -1,4 +1,8 @@
-#include "kept_links.h"
+/* Connections to members, kept for some seconds between the operations of a promotion.
+ *
+ * A promotion reads the set about six times. With TLS and a login, a new connection takes seven
+ * round trips, and a read on a kept connection takes three. */
+#include "scan.h"
 
 #include <stdlib.h>
 

@@ -8,9 +8,28 @@
 #include "base/clock.h"
 #include "driver/driver.h"
 #include "mongo/address_book.h"
-#include "kept_links.h"
 #include "mongo/client.h"
 #include "mongo/replica_set.h"
+
+/* --- kept_links.c --- */
+
+struct kept_link;
+
+struct kept_links {
+    uv_timer_t timer; /* first. Closes the links that nobody takes; the owner closes the timer */
+    struct kept_link *first;
+};
+
+void kept_links_init(struct kept_links *kept, uv_loop_t *loop);
+/* Destroys all links. */
+void kept_links_clear(struct kept_links *kept);
+/* Takes over a link to that target, which has no open question. */
+void kept_links_put(struct kept_links *kept, const struct mongo_target *target,
+                    struct mongo_link *link);
+/* NULL: no link to that target is kept. */
+struct mongo_link *kept_links_take(struct kept_links *kept, const struct mongo_target *target);
+
+/* --- scan.c --- */
 
 struct scan_member {
     struct scan_member *next;

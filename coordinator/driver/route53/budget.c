@@ -1,4 +1,9 @@
-#include "budget.h"
+/* How many requests an AWS account may still get. Route 53 counts all of an account's together,
+ * whoever sends them, and refuses what is too much: a bucket of 50 requests that gets 10 a second.
+ * Here each account has a little less, which all services and zones share; the rest is for the
+ * account's other programs. Pure.
+ * Source: Route 53 developer guide, "Throttling for Amazon Route 53 API requests". */
+#include "call.h"
 
 #include <string.h>
 

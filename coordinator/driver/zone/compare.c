@@ -1,3 +1,4 @@
+/* Compares a zone as it was read with what the spec wants there (driver/zone_records.h). */
 #include "driver/zone_records.h"
 
 #include <assert.h>
@@ -79,13 +80,27 @@ static enum zone_action action_of(const struct spec_record *record) {
     }
 }
 
+static const struct spec_service *spec_of(const struct zone_view *view) {
+    return &view->state->spec.services[view->service];
+}
+
+static uint32_t active_of(const struct zone_view *view) {
+    return view->state->services[view->service].active;
+}
+
+/* False: the values can't be compared with the records. */
+static bool find_differing(const struct zone_view *view, const struct zone_value *values,
+                           uint32_t count, uint32_t *ret_records) {
+    return zone_differing(view->target, &view->reading->state, values, count, ret_records, NULL) ==
+           ERROR_OK;
+}
+
 /* What the zone's records are set to once `region` serves; returns how many. The TTL is the spec's
  * of those in with_ttl (bits of their places), of the others as it is. */
-static uint32_t values_of_zone(const struct state *state, uint32_t service, uint32_t zone,
-                               uint32_t region, uint32_t with_ttl,
+static uint32_t values_of_zone(const struct zone_view *view, uint32_t region, uint32_t with_ttl,
                                struct zone_value values[DRIVER_RECORD_MAX]) {
     struct record_set sets[DRIVER_RECORD_MAX];
-    uint32_t count = sets_of_zone(state, service, zone, sets);
+    uint32_t count = sets_of_zone(view->state, view->service, view->zone, sets);
     memset(values, 0, DRIVER_RECORD_MAX * sizeof values[0]);
     for (uint32_t i = 0; i < count; i++) {
         const struct spec_record_value *wanted = &sets[i].record->value[region];
@@ -99,68 +114,65 @@ static uint32_t values_of_zone(const struct state *state, uint32_t service, uint
 }
 
 /* The second record of each pair gets the value of the latch's region. */
-static void arm_values(const struct state *state, uint32_t service, uint32_t zone,
-                       struct zone_value values[DRIVER_RECORD_MAX]) {
+static void arm_values(const struct zone_view *view, struct zone_value values[DRIVER_RECORD_MAX]) {
     struct record_set sets[DRIVER_RECORD_MAX];
-    uint32_t count = sets_of_zone(state, service, zone, sets);
+    uint32_t count = sets_of_zone(view->state, view->service, view->zone, sets);
     for (uint32_t i = 0; i < count; i++) {
-        values[i].second = &sets[i].record->value[state->spec.services[service].latch.region];
+        values[i].second = &sets[i].record->value[spec_of(view)->latch.region];
     }
 }
 
-bool zone_is_armed(const struct state *state, uint32_t service, uint32_t zone,
-                   const struct zone_target *target, const struct driver_reading *reading) {
-    const struct spec_service *spec = &state->spec.services[service];
+bool zone_is_armed(const struct zone_view *view) {
+    const struct spec_service *spec = spec_of(view);
     struct zone_value values[DRIVER_RECORD_MAX];
     uint32_t differing = 0;
-    if (!spec_has_latch(spec) || reading->state.size_bytes == 0) {
+    if (!spec_has_latch(spec) || view->reading->state.size_bytes == 0) {
         return false;
     }
-    uint32_t count = values_of_zone(state, service, zone, spec->home, 0, values);
-    arm_values(state, service, zone, values);
-    return zone_differing(target, &reading->state, values, count, &differing, NULL) == ERROR_OK &&
-           differing == 0;
+    uint32_t count = values_of_zone(view, spec->home, 0, values);
+    arm_values(view, values);
+    return find_differing(view, values, count, &differing) && differing == 0;
 }
 
-uint32_t zone_points_to(const struct state *state, uint32_t service, uint32_t zone,
-                        const struct zone_target *target, const struct driver_blob *as_read,
-                        uint32_t *ret_records) {
+/* Bits of the record sets that differ from what `region` wants; all bits if that can't be told. */
+static uint32_t sets_unlike(const struct zone_view *view, uint32_t region) {
+    struct zone_value values[DRIVER_RECORD_MAX];
+    uint32_t differing = 0;
+    uint32_t count = values_of_zone(view, region, 0, values);
+    return find_differing(view, values, count, &differing) ? differing : UINT32_MAX;
+}
+
+uint32_t zone_points_to(const struct zone_view *view, uint32_t *ret_records) {
     struct zone_value values[DRIVER_RECORD_MAX];
     uint32_t wrong = 0;
-    uint32_t count =
-        values_of_zone(state, service, zone, state->services[service].active, 0, values);
-    if (zone_differing(target, as_read, values, count, &wrong, NULL) != ERROR_OK || wrong == 0) {
+    uint32_t count = values_of_zone(view, active_of(view), 0, values);
+    if (!find_differing(view, values, count, &wrong) || wrong == 0) {
         return NONE_INDEX;
     }
-    for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        uint32_t differing = UINT32_MAX;
-        if (r == state->services[service].active || !spec_may_serve(&state->spec, service, r)) {
-            continue;
-        }
-        count = values_of_zone(state, service, zone, r, 0, values);
-        if (zone_differing(target, as_read, values, count, &differing, NULL) == ERROR_OK &&
-            (wrong & ~differing) != 0) {
-            *ret_records = wrong & ~differing;
+    for (uint32_t r = 0; r < view->state->spec.region_count; r++) {
+        bool is_other =
+            r != active_of(view) && spec_may_serve(&view->state->spec, view->service, r);
+        uint32_t pointing = is_other ? wrong & ~sets_unlike(view, r) : 0;
+        if (pointing != 0) {
+            *ret_records = pointing;
             return r;
         }
     }
     return NONE_INDEX;
 }
 
-static enum error_code records_desired(const struct state *state, uint32_t service, uint32_t zone,
-                                       uint32_t region, uint32_t with_ttl, bool arms,
-                                       const struct zone_target *target,
-                                       const struct driver_blob *as_read, struct driver_blob *ret,
+static enum error_code records_desired(const struct zone_view *view, uint32_t region,
+                                       uint32_t with_ttl, bool arms, struct driver_blob *ret,
                                        char *diff, size_t diff_size, struct error *error) {
     struct zone_value values[DRIVER_RECORD_MAX];
     char whole_diff[ZONE_DIFF_MAX];
-    uint32_t count = values_of_zone(state, service, zone, region, with_ttl, values);
-    assert(count == target->record_count);
+    uint32_t count = values_of_zone(view, region, with_ttl, values);
+    assert(count == view->target->record_count);
     if (arms) {
-        arm_values(state, service, zone, values);
+        arm_values(view, values);
     }
-    enum error_code code =
-        zone_desired_state(target, as_read, values, count, ret, whole_diff, error);
+    enum error_code code = zone_desired_state(view->target, &view->reading->state, values, count,
+                                              ret, whole_diff, error);
     if (code == ERROR_OK && diff_size > 0) {
         (void)snprintf(diff, diff_size, "%s", whole_diff);
         for (char *at = diff; *at != '\0'; at++) {
@@ -175,83 +187,65 @@ static enum error_code records_desired(const struct state *state, uint32_t servi
     return code;
 }
 
-enum error_code zone_desired(const struct state *state, uint32_t service, uint32_t zone,
-                             uint32_t region, const struct zone_target *target,
-                             const struct driver_reading *reading, struct driver_blob *ret,
+enum error_code zone_desired(const struct zone_view *view, uint32_t region, struct driver_blob *ret,
                              char *diff, size_t diff_size, struct error *error) {
-    return records_desired(state, service, zone, region, ~reading->zone.ttl_is_shared, false,
-                           target, &reading->state, ret, diff, diff_size, error);
-}
-
-enum error_code zone_armed(const struct state *state, uint32_t service, uint32_t zone,
-                           const struct zone_target *target, const struct driver_reading *reading,
-                           struct driver_blob *ret, char *diff, size_t diff_size,
-                           struct error *error) {
-    return records_desired(state, service, zone, state->spec.services[service].home,
-                           ~reading->zone.ttl_is_shared, true, target, &reading->state, ret, diff,
+    return records_desired(view, region, ~view->reading->zone.ttl_is_shared, false, ret, diff,
                            diff_size, error);
 }
 
-enum error_code zone_compare(const struct state *state, uint32_t service, uint32_t zone,
-                             uint32_t region, const struct zone_target *target,
-                             const struct driver_reading *reading, char *diff, size_t diff_size,
-                             struct error *error) {
+enum error_code zone_armed(const struct zone_view *view, struct driver_blob *ret, char *diff,
+                           size_t diff_size, struct error *error) {
+    return records_desired(view, spec_of(view)->home, ~view->reading->zone.ttl_is_shared, true, ret,
+                           diff, diff_size, error);
+}
+
+enum error_code zone_compare(const struct zone_view *view, uint32_t region, char *diff,
+                             size_t diff_size, struct error *error) {
     struct driver_blob desired;
-    if (region == state->spec.services[service].home &&
-        zone_is_armed(state, service, zone, target, reading)) {
+    if (region == spec_of(view)->home && zone_is_armed(view)) {
         (void)snprintf(diff, diff_size, "%s", "");
         return ERROR_OK;
     }
-    return records_desired(state, service, zone, region, 0, false, target, &reading->state,
-                           &desired, diff, diff_size, error);
+    return records_desired(view, region, 0, false, &desired, diff, diff_size, error);
 }
 
-bool zone_can_move(const struct state *state, uint32_t service, uint32_t zone,
-                   const struct zone_target *target, const struct driver_reading *reading,
-                   struct error *error) {
+bool zone_can_move(const struct zone_view *view, struct error *error) {
     struct driver_blob desired;
-    for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        if (spec_may_serve(&state->spec, service, r) &&
-            zone_desired(state, service, zone, r, target, reading, &desired, NULL, 0, error) !=
-                ERROR_OK) {
-            error_prefix(error, "no move to %s", state->spec.regions[r].name);
+    for (uint32_t r = 0; r < view->state->spec.region_count; r++) {
+        if (spec_may_serve(&view->state->spec, view->service, r) &&
+            zone_desired(view, r, &desired, NULL, 0, error) != ERROR_OK) {
+            error_prefix(error, "no move to %s", view->state->spec.regions[r].name);
             return false;
         }
     }
     return true;
 }
 
-void zone_describe_ttl(const struct state *state, uint32_t service, uint32_t zone,
-                       const struct zone_target *target, const struct driver_reading *reading,
-                       char *text, size_t size) {
+void zone_describe_ttl(const struct zone_view *view, char *text, size_t size) {
     struct zone_value values[DRIVER_RECORD_MAX];
     uint32_t record = 0, ttl_s = 0;
-    uint32_t count =
-        values_of_zone(state, service, zone, state->services[service].active, UINT32_MAX, values);
-    bool differs =
-        zone_other_ttl(target, &reading->state, values, count, &record, &ttl_s, NULL) == ERROR_OK &&
-        record < count;
+    uint32_t count = values_of_zone(view, active_of(view), UINT32_MAX, values);
+    bool differs = zone_other_ttl(view->target, &view->reading->state, values, count, &record,
+                                  &ttl_s, NULL) == ERROR_OK &&
+                   record < count;
     (void)snprintf(text, size, "%s", "");
     if (differs) {
-        bool is_shared = (reading->zone.ttl_is_shared >> record & 1) != 0;
+        bool is_shared = (view->reading->zone.ttl_is_shared >> record & 1) != 0;
         (void)snprintf(text, size, "%" PRIu32 "s in the zone, %" PRIu32 "s in the spec, %.90s: %s",
-                       ttl_s, values[record].ttl_s, target->records[record].name,
+                       ttl_s, values[record].ttl_s, view->target->records[record].name,
                        is_shared ? "it has other weighted sets, so change all of them by hand"
-                                 : ADVICE(repair, state->services[service].name));
+                                 : ADVICE(repair, view->state->services[view->service].name));
     }
 }
 
 /* Place of a weighted or failover set whose value isn't the one of its region in the spec;
  * target->record_count: all are. */
-static uint32_t find_other_set(const struct state *state, uint32_t service, uint32_t zone,
-                               const struct zone_target *target,
-                               const struct driver_reading *reading) {
+static uint32_t find_other_set(const struct zone_view *view) {
     struct record_set sets[DRIVER_RECORD_MAX];
     struct zone_value values[DRIVER_RECORD_MAX];
-    uint32_t count =
-        values_of_zone(state, service, zone, state->services[service].active, 0, values);
+    uint32_t count = values_of_zone(view, active_of(view), 0, values);
     uint32_t differing = 0, first = 0;
-    (void)sets_of_zone(state, service, zone, sets);
+    (void)sets_of_zone(view->state, view->service, view->zone, sets);
     for (uint32_t i = 0; i < count; i++) {
         if (sets[i].region != NONE_INDEX) { /* as if it were a simple one of its own region */
             const struct spec_record_value *wanted = &sets[i].record->value[sets[i].region];
@@ -260,7 +254,7 @@ static uint32_t find_other_set(const struct state *state, uint32_t service, uint
             (void)TEXT_COPY(values[i].zone_id, wanted->zone_id);
         }
     }
-    if (zone_differing(target, &reading->state, values, count, &differing, NULL) != ERROR_OK) {
+    if (!find_differing(view, values, count, &differing)) {
         return count; /* an alias beside values, say: no spec has words for both */
     }
     while (first < count && ((differing >> first & 1) == 0 || sets[first].region == NONE_INDEX)) {
@@ -269,23 +263,22 @@ static uint32_t find_other_set(const struct state *state, uint32_t service, uint
     return first;
 }
 
-void zone_describe_sets(const struct state *state, uint32_t service, uint32_t zone,
-                        const struct zone_target *target, const struct driver_reading *reading,
-                        char *text, size_t size) {
-    uint32_t other = find_other_set(state, service, zone, target, reading);
+void zone_describe_sets(const struct zone_view *view, char *text, size_t size) {
+    uint32_t other = find_other_set(view);
     uint32_t shared = 0;
-    while (shared < target->record_count && (reading->zone.traffic_is_shared >> shared & 1) == 0) {
+    while (shared < view->target->record_count &&
+           (view->reading->zone.traffic_is_shared >> shared & 1) == 0) {
         shared++;
     }
     (void)snprintf(text, size, "%s", "");
-    if (other < target->record_count) {
-        const struct driver_record_key *key = &target->records[other];
+    if (other < view->target->record_count) {
+        const struct driver_record_key *key = &view->target->records[other];
         (void)snprintf(text, size,
                        "%.90s %s, set %.60s has another value than the spec, and a move keeps it: "
                        "make the two agree",
                        key->name, key->type, key->set_identifier);
-    } else if (shared < target->record_count) {
-        const struct driver_record_key *key = &target->records[shared];
+    } else if (shared < view->target->record_count) {
+        const struct driver_record_key *key = &view->target->records[shared];
         (void)snprintf(text, size,
                        "%.90s %s has weighted sets that aren't in the spec, and they keep their "
                        "share of the traffic after a move: give them weight 0",
@@ -293,32 +286,17 @@ void zone_describe_sets(const struct state *state, uint32_t service, uint32_t zo
     }
 }
 
-/* Bits of the record sets that differ from what `region` wants; all bits if that can't be told. */
-static uint32_t sets_unlike(const struct state *state, uint32_t service, uint32_t zone,
-                            uint32_t region, const struct zone_target *target,
-                            const struct driver_reading *reading) {
-    struct zone_value values[DRIVER_RECORD_MAX];
-    uint32_t differing = 0;
-    uint32_t count = values_of_zone(state, service, zone, region, 0, values);
-    return zone_differing(target, &reading->state, values, count, &differing, NULL) == ERROR_OK
-               ? differing
-               : UINT32_MAX;
-}
-
-uint32_t zone_points_only_to(const struct state *state, uint32_t service, uint32_t zone,
-                             const struct zone_target *target,
-                             const struct driver_reading *reading) {
-    uint32_t active = state->services[service].active;
-    uint32_t wrong = sets_unlike(state, service, zone, active, target, reading);
+uint32_t zone_points_only_to(const struct zone_view *view) {
+    uint32_t active = active_of(view);
+    uint32_t wrong = sets_unlike(view, active);
     uint32_t found = NONE_INDEX, found_count = 0;
     /* A weighted or failover set with another value doesn't lead to the region that it names. */
-    if (wrong == 0 ||
-        find_other_set(state, service, zone, target, reading) < target->record_count) {
+    if (wrong == 0 || find_other_set(view) < view->target->record_count) {
         return NONE_INDEX;
     }
-    for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        if (spec_may_serve(&state->spec, service, r) &&
-            (wrong & sets_unlike(state, service, zone, r, target, reading)) == 0) {
+    for (uint32_t r = 0; r < view->state->spec.region_count; r++) {
+        if (spec_may_serve(&view->state->spec, view->service, r) &&
+            (wrong & sets_unlike(view, r)) == 0) {
             found = r;
             found_count++;
         }

@@ -1,7 +1,7 @@
 /* What an AWS account may still get from Route 53, on a clock of the test's own. */
 
 #include "test.h"
-#include "budget.h"
+#include "call.h"
 
 #define ROLE "arn:aws:iam::111122223333:role/dns"
 #define OTHER_ROLE "arn:aws:iam::111122223333:role/other"

@@ -6,7 +6,6 @@
 #include "test.h"
 #include "base/text.h"
 #include "latch_private.h"
-#include "object.h"
 #include "records.h"
 #include "stub_server.h"
 #include "driver/latch.h"

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "records.h"
-#include "budget.h"
+#include "call.h"
 #include "stub_server.h"
 #include "node_session.h"
 

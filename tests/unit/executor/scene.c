@@ -6,7 +6,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "object.h"
+#include "latch_private.h"
 #include "records.h"
 
 static uint64_t boottime_ms(void *context) {

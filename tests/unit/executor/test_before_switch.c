@@ -1,4 +1,5 @@
 /* The leader and a run of `before_switch`: pauses, the time-out, and a program that was stopped. */
+#include "driver/capacity.h"
 #include "executor/runs.h"
 #include "play.h"
 

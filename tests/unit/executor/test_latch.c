@@ -3,7 +3,7 @@
 #include "executor/latch_watch.h"
 
 #include "executor_test.h"
-#include "object.h"
+#include "latch_private.h"
 #include "records.h"
 
 #define HALVES(first, second)                                                                      \

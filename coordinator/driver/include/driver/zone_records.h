@@ -1,7 +1,6 @@
 /* Compares the records that the spec wants in a zone with the records that a read found there.
  * Every kind of zone writes the same canonical state, so all kinds share this code.
- * All functions are pure. `zone` is the zone's place in the service's spec, and `target` names the
- * zone's records as zone_name_records wrote them. */
+ * All functions are pure. */
 #ifndef DRIVER_ZONE_RECORDS_H
 #define DRIVER_ZONE_RECORDS_H
 
@@ -74,56 +73,47 @@ enum error_code zone_other_ttl(const struct zone_target *target, const struct dr
 void zone_name_records(const struct state *state, uint32_t service, uint32_t zone,
                        struct zone_target *ret);
 
+/* A zone as it was read, beside the spec that it is compared with. */
+struct zone_view {
+    const struct state *state;
+    uint32_t service, zone;           /* places in the spec */
+    const struct zone_target *target; /* with the records as zone_name_records wrote them */
+    const struct driver_reading *reading;
+};
+
 /* What the records should be once `region` serves; diff: one line for people. */
-enum error_code zone_desired(const struct state *state, uint32_t service, uint32_t zone,
-                             uint32_t region, const struct zone_target *target,
-                             const struct driver_reading *reading, struct driver_blob *ret,
+enum error_code zone_desired(const struct zone_view *view, uint32_t region, struct driver_blob *ret,
                              char *diff, size_t diff_size, struct error *error);
 
 /* A zone's records such that the latch moves traffic: of each pair the first one names the home
  * region, the second one the latch's. INVALID: they aren't pairs yet. */
-enum error_code zone_armed(const struct state *state, uint32_t service, uint32_t zone,
-                           const struct zone_target *target, const struct driver_reading *reading,
-                           struct driver_blob *ret, char *diff, size_t diff_size,
-                           struct error *error);
-bool zone_is_armed(const struct state *state, uint32_t service, uint32_t zone,
-                   const struct zone_target *target, const struct driver_reading *reading);
+enum error_code zone_armed(const struct zone_view *view, struct driver_blob *ret, char *diff,
+                           size_t diff_size, struct error *error);
+bool zone_is_armed(const struct zone_view *view);
 
 /* What is wrong in a zone while `region` serves; diff: "" when nothing is. A TTL never is, nor that
  * the latch is armed at home. */
-enum error_code zone_compare(const struct state *state, uint32_t service, uint32_t zone,
-                             uint32_t region, const struct zone_target *target,
-                             const struct driver_reading *reading, char *diff, size_t diff_size,
-                             struct error *error);
+enum error_code zone_compare(const struct zone_view *view, uint32_t region, char *diff,
+                             size_t diff_size, struct error *error);
 
 /* Whether a zone's records could be moved to each region that may serve; error: why not. */
-bool zone_can_move(const struct state *state, uint32_t service, uint32_t zone,
-                   const struct zone_target *target, const struct driver_reading *reading,
-                   struct error *error);
+bool zone_can_move(const struct zone_view *view, struct error *error);
 
 /* "3600s in the zone, 60s in the spec, nocturnal.com: noctuactl repair nocturnal"; "": all TTLs are
  * the spec's. */
-void zone_describe_ttl(const struct state *state, uint32_t service, uint32_t zone,
-                       const struct zone_target *target, const struct driver_reading *reading,
-                       char *text, size_t size);
+void zone_describe_ttl(const struct zone_view *view, char *text, size_t size);
 
 /* "nocturnal.com A, set us-west-2 has another value than the spec ...": of weighted and failover
  * sets a move changes the weight or role only, and of others nothing; "": all is well. */
-void zone_describe_sets(const struct state *state, uint32_t service, uint32_t zone,
-                        const struct zone_target *target, const struct driver_reading *reading,
-                        char *text, size_t size);
+void zone_describe_sets(const struct zone_view *view, char *text, size_t size);
 
 /* The region besides the active one to which some of a zone's records point, and which those are
  * (bits of their places in `target`); NONE_INDEX: none does. */
-uint32_t zone_points_to(const struct state *state, uint32_t service, uint32_t zone,
-                        const struct zone_target *target, const struct driver_blob *as_read,
-                        uint32_t *ret_records);
+uint32_t zone_points_to(const struct zone_view *view, uint32_t *ret_records);
 
 /* The one region to which all of a zone's wrong records point. NONE_INDEX: no record is wrong, or
  * one has a value that is another region's or no region's. */
-uint32_t zone_points_only_to(const struct state *state, uint32_t service, uint32_t zone,
-                             const struct zone_target *target,
-                             const struct driver_reading *reading);
+uint32_t zone_points_only_to(const struct zone_view *view);
 
 struct zone_checked_set {
     uint32_t record, region; /* places in the spec */
