@@ -1,4 +1,9 @@
-/* The entry of every command: who may, whether it was here before, then its own rules. */
+/* state_apply, through which every node applies each committed log entry. This file makes the
+ * checks that all entries share: the term and, for a person's command, the role and whether the
+ * command was applied before. It then calls the entry's own function from core/commands.def.
+ *
+ * The helpers that record events and the history of moves are here too. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -18,6 +23,7 @@ struct event *event_add(struct apply *a, enum event_kind kind) {
 }
 
 struct event *event_add_service(struct apply *a, enum event_kind kind, uint32_t service) {
+    assert(service < SERVICE_MAX);
     struct event *event = event_add(a, kind);
     const struct service *s = &a->state->services[service];
     memcpy(event->service, s->name, sizeof event->service);
@@ -36,8 +42,9 @@ void move_name_step(struct move *move, const char *name) {
     }
 }
 
-/* Whether its replica set may have a primary by it: asked for, or found. A forced config is enough:
- * where it landed, the survivors elect one by themselves. */
+/* Returns true if the execution may have given the replica set a new primary: a step that promotes
+ * has sent a request, or has found its work done. A forced config counts too, because the surviving
+ * members then elect a primary by themselves. */
 static bool may_have_promoted(const struct execution *execution) {
     bool may = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -49,9 +56,10 @@ static bool may_have_promoted(const struct execution *execution) {
     return may;
 }
 
-/* Only who has all that a majority acknowledged is elected; upon whom a config is forced may lack
- * some of it. */
-static void move_keep_loss(const struct state *state, uint32_t service, struct move *move) {
+/* Records in the history how the replica set was promoted, and which acknowledged writes may be
+ * lost. Only a forced config can lose such writes. An ordinary election is won only by a member
+ * that has every write that a majority acknowledged. */
+static void record_promotion_loss(const struct state *state, uint32_t service, struct move *move) {
     const struct execution *execution = &state->services[service].execution;
     struct mongo_verdict verdict;
     if (!may_have_promoted(execution)) {
@@ -70,6 +78,7 @@ static void move_keep_loss(const struct state *state, uint32_t service, struct m
 }
 
 void move_add(struct apply *a, uint32_t service) {
+    assert(service < a->state->spec.service_count);
     const struct service *s = &a->state->services[service];
     const struct execution *execution = &s->execution;
     struct move *move = &a->state->moves[a->state->move_count % MOVE_MAX];
@@ -92,7 +101,7 @@ void move_add(struct apply *a, uint32_t service) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         move_name_step(move, execution->steps[i].name);
     }
-    move_keep_loss(a->state, service, move);
+    record_promotion_loss(a->state, service, move);
 }
 
 const char *region_name(const struct state *state, uint32_t region) {
@@ -134,12 +143,13 @@ enum core_error find_owned_service(const struct apply *a, const char *name, uint
     return find_service_of(a->state, &a->command->origin, name, ret_service);
 }
 
-static enum core_error dispatch(struct apply *a) {
+static enum core_error apply_by_kind(struct apply *a) {
     return command_kinds[a->command->kind].apply(a);
 }
 
-/* The oldest answer makes room; from then on a command that may be as old as it is refused, because
- * nobody can tell any more whether it was applied. */
+/* Returns the slot that remembers the result of this client's last command. A new client gets a
+ * free slot, or else the oldest one. Reusing a slot raises client_floor, so that commands that may
+ * be as old as the forgotten one are refused: we can no longer tell whether they were applied. */
 static struct client *client_slot(struct state *state, const uint8_t id[16]) {
     struct client *oldest = &state->clients[0];
     for (uint32_t i = 0; i < CLIENT_MAX; i++) {
@@ -162,6 +172,7 @@ static struct client *client_slot(struct state *state, const uint8_t id[16]) {
     return oldest;
 }
 
+/* Returns CORE_OK only if the command is certain not to have been applied before. */
 static enum core_error check_duplicate(const struct state *state,
                                        const struct command_origin *origin) {
     const struct client *client = state_find_client(state, origin->client_id);
@@ -173,10 +184,11 @@ static enum core_error check_duplicate(const struct state *state,
     return origin->known_index < state->client_floor ? CORE_TOO_OLD : CORE_OK;
 }
 
+/* Applies a person's command at most once, and remembers the result for a client that retries. */
 static enum core_error apply_by_person(struct apply *a) {
     const struct command_origin *origin = &a->command->origin;
-    /* Nobody can have known an entry that comes after his command: with such a number it would
-     * never be too old. */
+    /* A client can't have seen an entry that follows its own command. With such a known_index, the
+     * command would never be refused as too old. */
     if (origin->sequence == 0 || origin->known_index >= a->index ||
         (unsigned)origin->role >= ROLE_COUNT) {
         return CORE_MALFORMED;
@@ -186,7 +198,7 @@ static enum core_error apply_by_person(struct apply *a) {
         return error;
     }
     error = origin->role != ROLE_NODE && origin->role >= command_least_role(a->command->kind)
-                ? dispatch(a)
+                ? apply_by_kind(a)
                 : CORE_ROLE;
     struct client *client = client_slot(a->state, origin->client_id);
     client->sequence = origin->sequence;
@@ -195,8 +207,9 @@ static enum core_error apply_by_person(struct apply *a) {
     return error;
 }
 
-/* A command counts only in the term of the last LEADER: what a deposed leader left in the log
- * behind its successor's LEADER does nothing. */
+/* An entry is valid only in the term of the last LEADER. So a deposed leader's entries have no
+ * effect if they follow its successor's LEADER in the log. The first NODES precedes every LEADER,
+ * and is exempt. */
 static bool term_is_current(const struct state *state, const struct command *command) {
     if (command->kind == COMMAND_LEADER) {
         return command->term > state->leader_term;
@@ -221,7 +234,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     } else if (command_is_by_person(command->kind)) {
         error = apply_by_person(&a);
     } else {
-        error = dispatch(&a);
+        error = apply_by_kind(&a);
     }
     if (error == CORE_OK) {
         repairs_withdraw(&a);
@@ -229,7 +242,8 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     }
     state->applied_index = index;
     if (error == CORE_OK && state_broken_invariant(state) != NULL) {
-        /* Every rule above exists to make this impossible. Stop moving; never crash on data. */
+        /* The rules of apply should make this impossible. If it happens anyway, stop automation
+         * instead of crashing: data must never take a node down. */
         state->halted = true;
         error = CORE_INVARIANT;
     }

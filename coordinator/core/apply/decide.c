@@ -1,6 +1,10 @@
-/* DECIDE and an operator's MOVE or ADOPT: besides REPAIR and TURN, only these raise an epoch. The
- * leader's judgement is checked here against committed facts; what it says of gates is kept as
- * evidence. */
+/* Opens executions: an automatic failover (DECIDE), or an operation that a person asks for (MOVE,
+ * ADOPT). Besides REPAIR and TURN, only these entries raise a service's epoch. LAPSE ends a decided
+ * move that did not begin in time.
+ *
+ * The leader's policy (verdict/policy.c) is not trusted: its evidence, gates and plan are checked
+ * here against committed state. Its gate readings are stored with the execution as evidence. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -13,6 +17,7 @@
 #include "words.h"
 
 void lapse(struct apply *a, uint32_t service, const char *why) {
+    assert(service < a->state->spec.service_count);
     struct service *s = &a->state->services[service];
     struct execution *execution = &s->execution;
     const struct execution_transition *row = execution_transition_find(execution, ON_LAPSE);
@@ -31,7 +36,7 @@ void lapse(struct apply *a, uint32_t service, const char *why) {
     move_add(a, service);
     runs_note_end(a, service);
     if (s->suspect.open) {
-        /* One window serves one DECIDE: the next one starts anew. */
+        /* A confirm window allows only one DECIDE. The next decision needs a new window. */
         memset(&s->suspect, 0, sizeof s->suspect);
     }
 }
@@ -50,9 +55,11 @@ enum core_error apply_lapse(struct apply *a) {
     return CORE_OK;
 }
 
-/* A report proves "down" when its node's committed facts are not newer, nothing alive was committed
- * since SUSPECT, all its probes started after SUSPECT was applied there, and the last one started
- * after LEADER and the last TICK, or still stood after that TICK (struct report_opinion). */
+/* Checks one report that a DECIDE cites. The report must not be older than what is committed about
+ * its node. A report that is cited for "down" must meet three more conditions. No alive opinion of
+ * the node was committed since SUSPECT (errors_may_cite has the rule for errors). All its probes
+ * started after the node had applied SUSPECT. The last probe started after LEADER and the last
+ * TICK, or its failure still stood after that TICK (see struct report_opinion). */
 static enum core_error check_citation(const struct apply *a, const struct cited_report *cited,
                                       const struct suspect *suspect, uint32_t service) {
     const struct state *state = a->state;
@@ -74,7 +81,7 @@ static enum core_error check_citation(const struct apply *a, const struct cited_
     return down_since && fresh ? CORE_OK : CORE_EVIDENCE;
 }
 
-/* Votes for down, from the cited reports alone. */
+/* Counts the regions that vote down, using only the cited reports. */
 static uint32_t cited_votes(const struct state *state, const struct command_decide *c) {
     uint32_t down = 0;
     for (uint32_t i = 0; i < c->cited_count; i++) {
@@ -83,6 +90,8 @@ static uint32_t cited_votes(const struct state *state, const struct command_deci
     return votes_tally(state, c->from, down).others;
 }
 
+/* Checks that the cited reports alone give the verdict "down", and that a majority of the nodes has
+ * known of the suspicion for the whole confirm window. */
 static enum core_error check_evidence(const struct apply *a) {
     const struct command_decide *c = &a->command->decide;
     const struct state *state = a->state;
@@ -108,7 +117,7 @@ static enum core_error check_evidence(const struct apply *a) {
     }
     struct votes votes;
     votes_count(state, c->service, c->from, &votes);
-    if (votes.regions < 3 || cited_votes(state, c) < votes.need) {
+    if (votes.regions < VERDICT_REGIONS_MIN || cited_votes(state, c) < votes.need) {
         return CORE_VOTES;
     }
     return confirmed >= majority(state->node_count) ? CORE_OK : CORE_NOT_CONFIRMED;
@@ -116,6 +125,7 @@ static enum core_error check_evidence(const struct apply *a) {
 
 enum core_error check_overrides(const struct state *state, uint32_t service, uint32_t to,
                                 uint32_t skip) {
+    assert(service < SERVICE_MAX);
     const char *name = state->services[service].name;
     if ((skip & GATE_BIT(GATE_VETOED)) == 0 &&
         state_override(state, OVERRIDE_VETO, name, NULL) != NULL) {
@@ -132,10 +142,10 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
     return CORE_OK;
 }
 
-/* By the facts that the command carries: what no move may do, whoever asked for it (invariants 6
- * and 37). */
-static bool set_may_move(const struct state *state, uint32_t service, uint32_t to, uint32_t skip,
-                         const struct mongo_view *view) {
+/* Recomputes the replica set's gates from the view in the entry. They apply to every move, whoever
+ * asked for it. See invariants 6 and 37 (docs/internals/protocol.md). */
+static bool replica_set_gates_pass(const struct state *state, uint32_t service, uint32_t to,
+                                   uint32_t skip, const struct mongo_view *view) {
     struct gate_reading gates[GATE_COUNT];
     mongo_read_gates(&state->spec.services[service].mongo, view, to, gates);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
@@ -158,9 +168,11 @@ bool leaders_gates_pass(const struct state *state, const struct command_decide *
                          c->mongo.feature_level < 3;
     return c->mongo.dead == 0 && c->mongo.readmit[0] == '\0' && !has_old_rules &&
            !mongo_is_old_side(&state->services[c->service], &c->mongo) &&
-           set_may_move(state, c->service, c->to, 0, &c->mongo);
+           replica_set_gates_pass(state, c->service, c->to, 0, &c->mongo);
 }
 
+/* Recomputes the gates of an automatic failover from committed state, as far as that is
+ * possible. */
 static enum core_error check_automatic_gates(const struct apply *a) {
     const struct command_decide *c = &a->command->decide;
     const struct state *state = a->state;
@@ -193,8 +205,10 @@ static enum core_error check_automatic_gates(const struct apply *a) {
     return leaders_gates_pass(state, c) ? check_overrides(state, c->service, c->to, 0) : CORE_GATE;
 }
 
-/* Frozen now: the peak may fall while the move goes on. */
-static uint32_t copies_of(const struct state *state, uint32_t service, const struct step *step) {
+/* Returns the number of copies that a step `scale` or `lower` asks for, and 0 for other steps. The
+ * number is fixed when the execution opens, because the recorded peak may fall during the move. */
+static uint32_t copies_for_step(const struct state *state, uint32_t service,
+                                const struct step *step) {
     if (step_kinds[step->kind].target != TARGET_COPIES) {
         return 0;
     }
@@ -206,6 +220,8 @@ static uint32_t copies_of(const struct state *state, uint32_t service, const str
 struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
                                  enum execution_kind kind, uint64_t epoch,
                                  const struct plan *plan) {
+    assert(service < a->state->spec.service_count);
+    assert(plan->count <= STEP_MAX);
     struct service *s = &a->state->services[service];
     execution_give_way(a, service, ENDING_GAVE_WAY);
     if (a->state->feature_level >= 3) {
@@ -235,7 +251,7 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
         step->continue_on_failure = plan->steps[i].continue_on_failure;
         step->state_before = NONE_INDEX;
         step->state_after = NONE_INDEX;
-        step->number = copies_of(a->state, service, step);
+        step->number = copies_for_step(a->state, service, step);
         if (step_is(step->kind, CLASS_BURN)) {
             memcpy(step->debt_eid, s->debts[step->debt].eid, sizeof step->debt_eid);
         }
@@ -254,6 +270,7 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
     return execution;
 }
 
+/* Checks that the DECIDE was made for the current spec, epoch, confirm window and TICK. */
 static enum core_error check_decide(const struct apply *a) {
     const struct command_decide *c = &a->command->decide;
     const struct state *state = a->state;
@@ -283,8 +300,9 @@ static enum core_error check_decide(const struct apply *a) {
     return CORE_OK;
 }
 
-/* Who said yes in mode advise, and why: the move is that person's, from feature level 2 on. NULL:
- * nobody was asked, or 4096 events came since. */
+/* Returns the event in which a person approved this failover in mode `advise`. From feature level 2
+ * on, the move carries that person's name and reason. Returns NULL if no approval was needed, or if
+ * the event has already left the ring of events. */
 static const struct event *find_approval(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     if (state->feature_level < 2 || !s->suspect.approved ||
@@ -352,8 +370,9 @@ bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t t
     return (failing & ~skip) == 0;
 }
 
-/* The next one. An adoption may go over those that only the targets know: the group's disks were
- * put back from older copies. */
+/* An operation must take the next epoch. Only an adoption may skip epochs: after the group's disks
+ * were restored from older copies, the fences at the targets have epochs that the group doesn't
+ * know. */
 static bool epoch_is_right(const struct state *state, const struct service *service,
                            const struct command_move *c) {
     bool may_jump = c->kind == EXECUTION_ADOPT && state->feature_level >= 2;
@@ -361,17 +380,18 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
            c->epoch - service->epoch <= (may_jump ? ADOPT_EPOCHS_MAX : 1);
 }
 
-/* Only a failover takes the place of a move: of one that gives way, or of a switchover that is
- * being prepared. */
-static bool another_holds(const struct service *service, enum execution_kind kind) {
+/* Returns true if the open operation prevents a new one of this kind. Only a failover may replace a
+ * move, namely a move that gives way (core/move.h) or a switchover that is still preparing. */
+static bool is_blocked_by_open_operation(const struct service *service, enum execution_kind kind) {
     const struct execution *execution = &service->execution;
     return kind == EXECUTION_FAILOVER
                ? move_holds_failover(service, false)
                : execution_is_moving(execution) || execution_is_preparing(execution);
 }
 
-/* Capacity is taken back in quiet times only. */
-static bool may_stand_by(const struct state *state, uint32_t service) {
+/* A standby's capacity may be lowered only while the service is at rest: not suspected, not
+ * half-moved, without an open operation, and past its cooldown. */
+static bool may_lower_standby(const struct state *state, uint32_t service) {
     uint64_t end_ms = service_last_move_ms(state, service);
     uint64_t cooldown_ms = state->spec.services[service].policy.cooldown_ms;
     const struct service *s = &state->services[service];
@@ -391,10 +411,10 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     if (!adopt && !service_is_managed(s)) {
         return CORE_NOT_ADOPTED;
     }
-    if (another_holds(s, c->kind)) {
+    if (is_blocked_by_open_operation(s, c->kind)) {
         return CORE_IN_PROGRESS;
     }
-    if (c->kind == EXECUTION_STANDBY && !may_stand_by(state, service)) {
+    if (c->kind == EXECUTION_STANDBY && !may_lower_standby(state, service)) {
         return CORE_GATE;
     }
     if (c->spec_index != state->spec_index || !epoch_is_right(state, s, c)) {
@@ -404,7 +424,8 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
         !execution_kind_may_name(c->kind, to, s->active, s->half_moved)) {
         return CORE_NO_REGION;
     }
-    /* A person's word about members says what it is for, or nothing. */
+    /* Members may be declared dead only for a move that needs a forced config without exactly those
+     * members. A member to readmit must be named in a readmission, and nowhere else. */
     struct mongo_verdict verdict;
     mongo_judge(&state->spec.services[service].mongo, &c->mongo, to, &verdict);
     if ((c->mongo.dead != 0 && !(verdict.declared && execution_kind_moves(c->kind))) ||
@@ -417,7 +438,7 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     bool is_old_side = state->feature_level >= 4 && mongo_is_old_side(s, &c->mongo);
     if (execution_kind_moves(c->kind) &&
         (is_old_side || !operator_gates_pass(state, service, to, c->skipped_gates) ||
-         !set_may_move(state, service, to, c->skipped_gates, &c->mongo))) {
+         !replica_set_gates_pass(state, service, to, c->skipped_gates, &c->mongo))) {
         return CORE_GATE;
     }
     enum core_error error = check_overrides(state, service, to, c->skipped_gates);
@@ -446,7 +467,7 @@ enum core_error move_open(struct apply *a, const struct command_move *c,
     }
     struct execution *execution = open_execution(a, service, to, c->kind, c->epoch, &c->plan);
     if (!execution_is_preparing(execution)) {
-        /* The person's move takes the window's place. */
+        /* The person's operation replaces any open suspicion. */
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }
     execution->skipped_gates = c->skipped_gates;

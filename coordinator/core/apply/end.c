@@ -1,4 +1,8 @@
-/* How an execution ends: when, with which result, and what that says of its service. */
+/* Ends executions. An execution ends when all its steps have ended (execution_settle), or at once
+ * when it gives way (execution_give_way). This file computes the result, and what the result means
+ * for the service, such as being half-moved. The other files of apply call it whenever they have
+ * ended a step or given up an execution. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -9,7 +13,7 @@
 #include "plan_rules.h"
 #include "words.h"
 
-/* A step whose needs have failed for good will never start. */
+/* Returns true if a step that this step depends on has failed for good. */
 static bool can_never_start(const struct execution *execution, uint32_t step) {
     for (uint32_t i = 0; i < step; i++) {
         const struct step *need = &execution->steps[i];
@@ -27,35 +31,39 @@ bool step_may_promote(const struct step *step) {
     return promotes && step->attempts > 0 && step->phase != STEP_REFUSED;
 }
 
-static enum execution_result result_of(const struct execution *execution) {
+static enum execution_result compute_execution_result(const struct execution *execution) {
     uint32_t released = 0;
     uint32_t failed = 0;
-    bool stands = false; /* something of the move can be seen by users */
+    bool has_effect = false; /* the move has changed something that users may notice */
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool is_done = step->phase == STEP_DONE;
         released += step->phase == STEP_RELEASED;
-        /* What a cancel has kept from being tried hasn't failed harmlessly, but for copies that
-         * were still to come, and the latch, which says nothing once the records have changed. */
+        /* The failure of a step with continue_on_failure normally doesn't spoil the result. After a
+         * cancel it does, because the step may never have been tried. The exceptions are `scale`,
+         * whose copies were merely still to come, and the latch, which has no effect once the
+         * records have changed. */
         bool counts = !step->continue_on_failure ||
                       (execution->cancelled && step->kind != STEP_SCALE && !step_is_latch(step));
         failed += counts && (step->phase == STEP_REFUSED || step->phase == STEP_UNKNOWN);
-        stands =
-            stands || step_may_promote(step) ||
+        has_effect =
+            has_effect || step_may_promote(step) ||
             (is_done && (step_is(step->kind, CLASS_ENTRY) || step_kinds[step->kind].has_states));
     }
     if (failed == 0 && !execution->gave_way) {
         return released > 0 ? RESULT_RELEASED : RESULT_DONE;
     }
-    if (stands && execution_kind_moves(execution->kind)) {
+    if (has_effect && execution_kind_moves(execution->kind)) {
         return RESULT_HALF_MOVED;
     }
-    /* An automatic repair that fails leaves things as they were: nobody has to end it. */
+    /* The result "stopped" calls for a person. A failed automatic repair leaves things as they
+     * were, so it counts as cancelled instead. */
     bool needs_nobody =
         execution->cancelled || execution->gave_way || execution_is_own_repair(execution);
     return needs_nobody ? RESULT_CANCELLED : RESULT_STOPPED;
 }
 
+/* Returns true if the execution has waited for the old region's lease to run out. */
 static bool lease_was_outlasted(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_LEASE) {
@@ -65,12 +73,14 @@ static bool lease_was_outlasted(const struct execution *execution) {
     return false;
 }
 
-/* Whether the set's primary may be, or come to be, where this execution wanted it. */
+/* Returns true if the execution may have made its destination writable, or may still do so,
+ * although that region has not become active. */
 static bool promotes_away(const struct service *service) {
     return move_has_promoted(&service->execution) && service->execution.to != service->active;
 }
 
-/* Every zone's records were. */
+/* Returns true if the execution is a `dns prepare` whose `dns` steps are all done. The latch can
+ * move traffic from then on. */
 static bool has_armed(const struct execution *execution) {
     bool any = false;
     bool all = true;
@@ -86,30 +96,34 @@ static void execution_end(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     struct execution *execution = &s->execution;
     execution->phase = EXECUTION_ENDED;
-    execution->result = result_of(execution);
+    execution->result = compute_execution_result(execution);
     execution->end_wall_ms = a->command->wall_ms;
-    bool through = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
+    bool has_succeeded = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
     s->promoted_away = s->promoted_away || promotes_away(s);
     s->armed = s->armed || has_armed(execution);
-    if (execution->has_stages && through) {
-        s->users_behind = 0; /* a person who releases a step `dns` takes care of the records */
+    if (execution->has_stages && has_succeeded) {
+        /* A person who releases a step `dns` takes responsibility for the records. */
+        s->users_behind = 0;
     }
     if (s->active == execution->to && lease_was_outlasted(execution)) {
-        /* What stands now was granted by this spec. */
+        /* All older leases have run out, so every lease from now on has the current spec's
+         * length. */
         s->longest_lease_ms = a->state->spec.services[service].policy.lease_ms;
     }
     if (execution->kind == EXECUTION_READMIT) {
-        /* It says nothing of where the service is. */
+        /* A readmission doesn't affect whether the service is half-moved. */
     } else if (!execution_kind_moves(execution->kind)) {
-        /* Its targets say what it says: nothing is between two regions any more. */
+        /* An operation that moves nothing, such as a repair or an adoption, brings the targets in
+         * line with the active region. If it is done, the service is no longer half-moved. */
         s->half_moved = s->half_moved && execution->result != RESULT_DONE;
     } else if (execution->begun_index != 0 && !execution->withdrawn) {
-        s->half_moved = execution->result == RESULT_HALF_MOVED || (s->half_moved && !through);
+        s->half_moved = execution->result == RESULT_HALF_MOVED || (s->half_moved && !has_succeeded);
     }
     if (!execution->has_stages && execution_kind_moves(execution->kind)) {
         old_move_count(a, service);
     }
-    s->half_moved = s->half_moved || s->promoted_away; /* no repair of records brings it back */
+    /* Repairing the records doesn't bring back a primary that may be in another region. */
+    s->half_moved = s->half_moved || s->promoted_away;
     struct event *event = event_add_service(a, EVENT_MOVE_ENDED, service);
     (void)TEXT_COPY(event->region, region_name(a->state, execution->from));
     (void)TEXT_COPY(event->to, region_name(a->state, execution->to));
@@ -118,8 +132,9 @@ static void execution_end(struct apply *a, uint32_t service) {
     runs_note_end(a, service);
 }
 
-/* Ends what isn't ended. What was sent may still land: more copies than
- * wanted harm nobody. */
+/* Ends all open steps, or only those of capacity. A step that has sent a request ends as unknown,
+ * because the request may still take effect. For a step of capacity that is harmless: it leaves
+ * more copies than are needed. */
 static void end_steps(struct apply *a, struct execution *execution, bool of_capacity_only,
                       const char *why) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -133,6 +148,7 @@ static void end_steps(struct apply *a, struct execution *execution, bool of_capa
 }
 
 void execution_give_way(struct apply *a, uint32_t service, enum move_ending ending) {
+    assert(service < a->state->spec.service_count);
     struct execution *execution = &a->state->services[service].execution;
     if (execution_transition_find(execution, ON_GIVE_WAY) == NULL) {
         return;
@@ -161,7 +177,7 @@ void execution_note_withdrawal(struct apply *a, uint32_t service, const char *wh
     struct event *event = event_add_service(a, EVENT_CANCEL, service);
     (void)TEXT_COPY(event->actor, WORDS_AUTO);
     (void)TEXT_COPY(event->detail, why);
-    if (execution->automatic) { /* a person's reason stays */
+    if (execution->automatic) { /* a person's move keeps the person's reason */
         (void)TEXT_COPY(execution->reason, why);
     }
     execution->withdrawn = true;
@@ -175,7 +191,8 @@ void execution_withdraw(struct apply *a, uint32_t service, const char *why) {
     execution_settle(a, service);
 }
 
-/* Nobody will come to the region that was to take over: nothing is raised there any more. */
+/* Returns true if the execution is being cancelled or its switch has failed. No users will then
+ * come to the destination, so there is no need to scale it up any further. */
 static bool needs_no_capacity(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
@@ -187,6 +204,7 @@ static bool needs_no_capacity(const struct execution *execution) {
 }
 
 void execution_settle(struct apply *a, uint32_t service) {
+    assert(service < a->state->spec.service_count);
     struct execution *execution = &a->state->services[service].execution;
     bool cancelling = execution->phase == EXECUTION_CANCELLING;
     bool all_ended = true;
@@ -208,8 +226,10 @@ void execution_settle(struct apply *a, uint32_t service) {
         end_steps(a, execution, true, cancelling ? WORDS_CANCELLED_SENT : WORDS_NEEDS);
     }
     if (capacity_only_continues(execution) && execution->kind != EXECUTION_READMIT &&
-        result_of(execution) == RESULT_DONE) {
-        /* As at its end: missing copies must not keep a repaired service from failing over. */
+        compute_execution_result(execution) == RESULT_DONE) {
+        /* The operation has done its own work, and only waits for copies. Update half_moved now, as
+         * execution_end will, so that missing copies don't keep a repaired service from failing
+         * over. */
         struct service *s = &a->state->services[service];
         s->half_moved = s->promoted_away;
     }

@@ -1,6 +1,9 @@
-/* Facts about the group and the world: NODES, LEADER, FEATURE, OPINION, EXPIRE, TICK, SUSPECT and
- * the derived UNSUSPECT (docs/internals/protocol.md, "From a failure to a move";
- * tests/model/decide.pml). */
+/* Applies the entries that record facts about the group and the regions: NODES, LEADER, FEATURE,
+ * OPINION, EXPIRE, TICK, SUSPECT, NOTE, HALT and ROSTER. The end of a suspicion has no entry of its
+ * own; it is derived here from the others.
+ *
+ * See "From a failure to a move" in docs/internals/protocol.md, and tests/model/decide.pml. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -12,6 +15,7 @@
 #include "words.h"
 
 void unsuspect(struct apply *a, uint32_t service, const char *why) {
+    assert(service < a->state->spec.service_count);
     struct service *s = &a->state->services[service];
     if (!s->suspect.open) {
         return;
@@ -32,8 +36,8 @@ static bool bytes_are_zero(const uint8_t *bytes, size_t size) {
     return true;
 }
 
-/* A node that is known keeps its region and storage: a vote doesn't change sides by itself, and a
- * wiped directory isn't the same node. */
+/* Once a node's region and data directory are known, they must not change. Another region would
+ * silently move the node's vote there, and a node with a wiped directory is not the same node. */
 static enum core_error check_node_kept(const struct node *old, const char *region,
                                        const uint8_t storage[16]) {
     if (old->region[0] != '\0' && !text_equal(old->region, region)) {
@@ -59,7 +63,9 @@ static enum core_error check_nodes(const struct apply *a) {
         (c->incarnation != state->incarnation || !text_equal(c->cluster, state->cluster))) {
         return CORE_CHANGED;
     }
-    /* Two have a reason to write it, and one must not take back what the other has just written. */
+    /* Both the policy (verdict/policy.c) and changes of membership (replica/members.c) propose
+     * NODES. Refuse an entry that was made from an older list, because it would undo the other's
+     * change. */
     if (c->nodes_index != state->nodes_index) {
         return CORE_CHANGED;
     }
@@ -85,8 +91,9 @@ static enum core_error check_nodes(const struct apply *a) {
     return CORE_OK;
 }
 
-/* Opinions are kept by a node's place: they move with it. */
-static void move_opinions(struct state *state, const struct node *old, uint32_t old_count) {
+/* Opinions are stored by the node's index in state->nodes. When that array changes, move each
+ * node's opinions to its new index. */
+static void reindex_opinions(struct state *state, const struct node *old, uint32_t old_count) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         for (uint32_t r = 0; r < REGION_MAX; r++) {
             struct opinion kept[NODE_MAX];
@@ -130,14 +137,15 @@ enum core_error apply_nodes(struct apply *a) {
     state->nodes_index = a->index;
     memcpy(state->cluster, c->cluster, sizeof state->cluster);
     state->incarnation = c->incarnation;
-    move_opinions(state, old, old_count);
+    reindex_opinions(state, old, old_count);
     event_add(a, EVENT_NODES)->value = c->count;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         for (uint32_t r = 0; state->feature_level >= 4 && r < state->spec.region_count; r++) {
-            standing_note_votes(state, s, r); /* the same opinions may make another majority now */
+            /* With other nodes, the same opinions may add up to a different majority. */
+            standing_note_votes(state, s, r);
         }
         unsuspect(a, s, WORDS_NODES);
-        /* What a person asked for doesn't rest on who observes. */
+        /* Only an automatic move rests on the nodes' votes, so a person's move stays. */
         if (state->services[s].execution.automatic) {
             lapse(a, s, WORDS_NODES);
         }
@@ -165,7 +173,8 @@ enum core_error apply_leader(struct apply *a) {
     return CORE_OK;
 }
 
-/* From level 2 on the cooldown counts only what moved by itself. */
+/* From feature level 2 on, only automatic moves start the cooldown. Recompute its start from
+ * recent_move_ms, which holds only automatic moves. */
 static void forget_moves_by_people(struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         struct service *service = &state->services[s];
@@ -194,13 +203,14 @@ enum core_error apply_feature(struct apply *a) {
     return CORE_OK;
 }
 
-static bool is_alive(enum opinion_value value) {
+static bool opinion_value_is_alive(enum opinion_value value) {
     return value == OPINION_UP || value == OPINION_DEGRADED;
 }
 
-/* An opinion that was alive until this entry hasn't been down ever since an earlier SUSPECT. */
+/* last_alive_index is also set by the entry that ends an alive opinion. A node that saw the region
+ * alive until now must not count as having seen it down since an earlier SUSPECT. */
 static void set_opinion(struct apply *a, struct opinion *opinion, enum opinion_value value) {
-    if (is_alive(opinion->value) || is_alive(value)) {
+    if (opinion_value_is_alive(opinion->value) || opinion_value_is_alive(value)) {
         opinion->last_alive_index = a->index;
     }
     opinion->value = value;
@@ -216,6 +226,7 @@ static void set_errors(struct apply *a, struct opinion *opinion, enum opinion_er
 }
 
 static void forget_opinions(struct apply *a, uint32_t node) {
+    assert(node < NODE_MAX);
     for (uint32_t s = 0; s < a->state->spec.service_count; s++) {
         for (uint32_t r = 0; r < a->state->spec.region_count; r++) {
             set_opinion(a, &a->state->services[s].opinions[r][node], OPINION_UNKNOWN);
@@ -224,10 +235,13 @@ static void forget_opinions(struct apply *a, uint32_t node) {
     }
 }
 
-/* UNSUSPECT: the down votes are short and another region sees it alive. Missing votes only pause
- * the window (model: an entry of its own would let a DECIDE slip in between). A window that goes on
- * only by votes that came late could never end in a DECIDE: it ends, so that the next one has them
- * from its beginning. */
+/* Closes the confirm windows that the votes no longer support. A window closes when too few regions
+ * vote down and another region sees the suspected region alive. Missing votes alone only delay the
+ * decision. This happens within the entry that changed the votes, because the model shows that a
+ * DECIDE could slip in before a separate entry.
+ *
+ * A window also closes if its majority depends on regions that began to vote down after SUSPECT.
+ * DECIDE can't cite those votes in this window, but can in the next one. */
 static void derive_unsuspect(struct apply *a) {
     struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -243,7 +257,7 @@ static void derive_unsuspect(struct apply *a) {
         } else if (is_alive_again && service->suspect.of_errors) {
             unsuspect(a, s, WORDS_ERRORS_OVER);
         } else if (is_alive_again) {
-            /* 0 says "never" in the ring. */
+            /* Record a false alarm. In this ring, a time of 0 marks an unused element. */
             service->unsuspect_ms[service->unsuspect_next] =
                 state->time_ms > 0 ? state->time_ms : 1;
             service->unsuspect_next = (service->unsuspect_next + 1) % RECENT_MOVE_MAX;
@@ -254,6 +268,8 @@ static void derive_unsuspect(struct apply *a) {
     }
 }
 
+/* Returns true if the report is older than the node's last committed report, or is the very report
+ * after which the node was expired. */
 static bool report_is_stale(const struct node *node, uint64_t boot, uint64_t sequence) {
     return boot < node->boot ||
            (boot == node->boot &&
@@ -268,7 +284,8 @@ enum core_error apply_opinion(struct apply *a) {
         return CORE_NO_NODE;
     }
     if (c->spec_index != state->spec_index) {
-        return CORE_CHANGED; /* its places may be other services' now */
+        /* Under another spec, the entry's indexes may name other services and regions. */
+        return CORE_CHANGED;
     }
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
@@ -329,7 +346,8 @@ enum core_error apply_expire(struct apply *a) {
     return CORE_OK;
 }
 
-static void end_overrides(struct apply *a) {
+/* Removes the vetoes, pauses and maintenances whose end committed time has reached. */
+static void end_expired_overrides(struct apply *a) {
     struct state *state = a->state;
     for (uint32_t i = 0; i < state->override_count;) {
         struct override *held = &state->overrides[i];
@@ -348,8 +366,6 @@ static void end_overrides(struct apply *a) {
     }
 }
 
-/* Committed time := max(itself, the highest time that the clocks of a majority of all configured
- * nodes have reached): no minority moves it, in either direction. */
 /* Committed time may have stood still for days when a person orders a move, so the first TICK after
  * the order says when the move started. */
 static void date_ordered_moves(struct state *state) {
@@ -362,12 +378,16 @@ static void date_ordered_moves(struct state *state) {
     }
 }
 
+/* Advances committed time to the latest time that the clocks of a majority of all configured nodes
+ * have reached. Committed time never goes back, and a minority of wrong clocks can't move it in
+ * either direction. */
 enum core_error apply_tick(struct apply *a) {
     const struct command_tick *c = &a->command->tick;
     struct state *state = a->state;
     if (c->count != state->node_count) {
         return CORE_CHANGED;
     }
+    /* Sort the clocks, the latest first. */
     uint64_t sorted[NODE_MAX] = {0};
     for (uint32_t i = 0; i < c->count; i++) {
         if (c->clock_ms[i] > TIME_MAX_MS) {
@@ -390,7 +410,7 @@ enum core_error apply_tick(struct apply *a) {
             state->services[s].last_move_end_ms = state->time_ms > 0 ? state->time_ms : 1;
         }
     }
-    end_overrides(a);
+    end_expired_overrides(a);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         standing_note_time(state, s, reached);
         move_note_time(a, s);
@@ -442,8 +462,9 @@ enum core_error apply_suspect(struct apply *a) {
     return CORE_OK;
 }
 
-/* History tells once a window what would have happened. */
-static bool would_have_is_kept(const struct state *state, const char *service,
+/* The history gets at most one "would have moved" row for each confirm window. Returns true if the
+ * window that began at suspect_index has its row already. */
+static bool has_would_have_row(const struct state *state, const char *service,
                                uint64_t suspect_index) {
     uint64_t kept = state->move_count < MOVE_MAX ? state->move_count : MOVE_MAX;
     for (uint64_t i = state->move_count - kept; i < state->move_count; i++) {
@@ -455,7 +476,8 @@ static bool would_have_is_kept(const struct state *state, const char *service,
     return false;
 }
 
-static void keep_would_have(struct apply *a, const struct event *event) {
+/* Adds a row to the history for the failover that mode `observe` has not carried out. */
+static void add_would_have_row(struct apply *a, const struct event *event) {
     const struct command_note *c = &a->command->note;
     struct state *state = a->state;
     struct move *move = &state->moves[state->move_count % MOVE_MAX];
@@ -478,6 +500,7 @@ static void keep_would_have(struct apply *a, const struct event *event) {
 }
 
 enum core_error apply_note(struct apply *a) {
+    /* Indexed by enum suspect_note. NOTE_NONE is refused below. */
     static const enum event_kind kinds[] = {EVENT_KIND_COUNT, EVENT_WOULD_HAVE, EVENT_ASKED,
                                             EVENT_BLOCKED};
     const struct command_note *c = &a->command->note;
@@ -499,8 +522,8 @@ enum core_error apply_note(struct apply *a) {
     (void)TEXT_COPY(event->region, region_name(state, suspect->region));
     (void)TEXT_COPY(event->to, region_name(state, c->to));
     event->value = c->failing_gates;
-    if (c->note == NOTE_WOULD_HAVE && !would_have_is_kept(state, event->service, suspect->index)) {
-        keep_would_have(a, event);
+    if (c->note == NOTE_WOULD_HAVE && !has_would_have_row(state, event->service, suspect->index)) {
+        add_would_have_row(a, event);
     }
     return CORE_OK;
 }
@@ -538,6 +561,7 @@ enum core_error apply_roster(struct apply *a) {
     const struct command_roster *c = &a->command->roster;
     static const struct roster_member none[MONGO_MEMBER_MAX];
     struct state *state = a->state;
+    /* A roster needs feature level 3, and level 4 if it has details about the members. */
     if (state->feature_level < (memcmp(c->roster.members, none, sizeof none) == 0 ? 3 : 4)) {
         return CORE_NOT_SUPPORTED;
     }

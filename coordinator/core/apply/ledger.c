@@ -1,5 +1,6 @@
-/* Keeps the ledger (core/ledger.h). The functions here read what a command has changed, and write
- * nothing but the ledger. */
+/* Maintains the ledger (core/ledger.h): the outages, backups and drills that `noctuactl report`
+ * shows. state_apply calls ledger_follow after each accepted entry. The functions here read what
+ * the entry has changed, and write nothing but the ledger. */
 #include <string.h>
 
 #include "apply.h"
@@ -8,13 +9,14 @@
 #include "core/steady.h"
 #include "words.h"
 
-#define LATCH_FOLLOWS_MS                                                                           \
-    40000 /* until Route 53's checkers have read the object (docs/topics/dns.md#the-latch)         \
-           */
+/* The time that Route 53's health checkers need to notice a change of the latch's object
+ * (docs/topics/dns.md#the-latch). */
+#define LATCH_FOLLOWS_MS 40000
 
 /* --- outages --- */
 
-static uint64_t last_end_wall_ms(const struct state *state, const char *service) {
+/* Returns when the service's last outage ended, or 0 if the ledger has no outage of the service. */
+static uint64_t last_outage_end_wall_ms(const struct state *state, const char *service) {
     for (uint64_t i = 0; i < state->outage_count && i < OUTAGE_MAX; i++) {
         const struct outage_record *old =
             &state->outages[(state->outage_count - 1 - i) % OUTAGE_MAX];
@@ -29,14 +31,14 @@ static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms : b_ms;
 }
 
-/* The opinion that completes the votes dates the outage back to its first failed probe. So neither
- * `fall` nor an election shortens the outage, and one node with a broken route doesn't lengthen
- * it. */
+/* Opens an outage. It is dated back to the first failed probe of the node whose opinion completed
+ * the majority. So neither `fall` nor an election shortens the outage, and a single node with a
+ * broken network path doesn't lengthen it. */
 static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
     struct service *s = &a->state->services[service];
     const struct command *c = a->command;
     uint64_t failing_ms = c->kind == COMMAND_OPINION ? c->opinion.failing_ms : 0;
-    uint64_t earliest_ms = later_of(s->watched_wall_ms, last_end_wall_ms(a->state, s->name));
+    uint64_t earliest_ms = later_of(s->watched_wall_ms, last_outage_end_wall_ms(a->state, s->name));
     s->outage = (struct outage_record){
         .began_wall_ms = later_of(later_of(c->wall_ms, failing_ms) - failing_ms, earliest_ms),
         .of_errors = of_errors};
@@ -46,14 +48,15 @@ static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
 }
 
 static void end_outage(struct apply *a, struct outage_record *outage) {
-    /* The next leader's clock may be behind. */
+    /* The outage may have begun under another leader, whose clock was ahead of this leader's. */
     outage->ended_wall_ms = later_of(a->command->wall_ms, outage->began_wall_ms);
     a->state->outages[a->state->outage_count++ % OUTAGE_MAX] = *outage;
     memset(outage, 0, sizeof *outage);
 }
 
-/* Users come by the records of every zone, or by the latch. After an adoption, or a released step,
- * the records are a person's work. */
+/* Clears awaits_traffic once users are sent to the active region, either by the records of every
+ * zone or by the latch. After an adoption, or after a step `dns` was released, a person is
+ * responsible for the records, and they count as changed. */
 static void note_traffic(const struct service *s, struct outage_record *outage) {
     const struct execution *execution = &s->execution;
     bool by_latch = false;
@@ -86,7 +89,8 @@ static void note_switch(const struct state *state, uint32_t service, struct outa
     }
 }
 
-/* A region with errors is alive all along: its outage lasts while Noctua wants to leave it. */
+/* Returns true if the outage is over. A region with errors is voted alive all the time, so its
+ * outage lasts for as long as it is suspected or a move is leaving it. */
 static bool are_users_served(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool is_leaving =
@@ -95,7 +99,8 @@ static bool are_users_served(const struct state *state, uint32_t service) {
            votes_say_alive(state, service, s->active);
 }
 
-static void follow_service(struct apply *a, uint32_t service) {
+/* Begins, updates or ends the service's outage, according to the state after this entry. */
+static void update_outage(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     struct outage_record *outage = &s->outage;
     if (!service_is_managed(s)) {
@@ -128,7 +133,8 @@ static void follow_service(struct apply *a, uint32_t service) {
 
 /* --- backups and drills --- */
 
-static struct run_day *find_today(struct apply *a, const char *service) {
+/* Returns the service's row for the day of this entry, and creates the row if necessary. */
+static struct run_day *find_or_add_run_day(struct apply *a, const char *service) {
     struct state *state = a->state;
     uint64_t today = a->command->wall_ms / DAY_MS;
     for (uint64_t i = 0; i < state->run_day_count && i < RUN_DAY_MAX; i++) {
@@ -143,8 +149,9 @@ static struct run_day *find_today(struct apply *a, const char *service) {
     return row;
 }
 
-/* RUN: also for a runbook that this entry has taken out of the spec. */
-static enum run_purpose purpose_of(const struct spec *spec, const struct event *event) {
+/* Returns what the event's runbook counts as. A runbook that this entry has removed from the spec
+ * counts as an ordinary run. */
+static enum run_purpose purpose_of_run_event(const struct spec *spec, const struct event *event) {
     uint32_t service = spec_find_service(spec, event->service);
     uint32_t runbook = service == NONE_INDEX
                            ? NONE_INDEX
@@ -153,7 +160,8 @@ static enum run_purpose purpose_of(const struct spec *spec, const struct event *
                                  : spec->services[service].runbooks[runbook].counts_as;
 }
 
-/* A run that lost its place in the table is gone, and only its event says why. */
+/* Returns true if Noctua stopped the run for another reason than a failure. A run whose slot went
+ * to another run is no longer in the table, so only its event has the reason. */
 static bool has_given_way(const struct state *state, const struct event *ended) {
     const struct run *run = state_find_run(state, ended->value);
     if (run == NULL) {
@@ -164,11 +172,11 @@ static bool has_given_way(const struct state *state, const struct event *ended) 
 }
 
 static void count_run(struct apply *a, const struct event *event) {
-    enum run_purpose purpose = purpose_of(&a->state->spec, event);
+    enum run_purpose purpose = purpose_of_run_event(&a->state->spec, event);
     if (purpose == COUNTS_AS_RUN) {
         return;
     }
-    struct run_day *row = find_today(a, event->service);
+    struct run_day *row = find_or_add_run_day(a, event->service);
     struct run_tally *tally = purpose == COUNTS_AS_BACKUP ? &row->backups : &row->drills;
     if (event->kind == EVENT_RUN_MISSED) {
         tally->missed += (uint32_t)event->value;
@@ -184,9 +192,10 @@ static void count_run(struct apply *a, const struct event *event) {
 void ledger_follow(struct apply *a, uint64_t known_events) {
     const struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        /* Opinions come in bursts, and each gives votes about one service. */
+        /* An OPINION changes the votes about one service only. These entries come in bursts, so
+         * skip the other services. */
         if (a->command->kind != COMMAND_OPINION || a->command->opinion.service == s) {
-            follow_service(a, s);
+            update_outage(a, s);
         }
     }
     for (uint64_t n = known_events; n < state->event_count; n++) {

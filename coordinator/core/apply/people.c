@@ -1,4 +1,8 @@
-/* What people command: spec, veto, pause, maintenance, approve, reject, cancel, release. */
+/* Applies people's commands, other than moves and runs: a new spec, vetoes, pauses and maintenance
+ * (together called overrides), approve, reject, cancel, release, and resuming automation. apply.c
+ * has already checked the person's role, and that the command is no duplicate. The functions here
+ * check ownership and the command's own conditions. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -17,12 +21,15 @@ static bool latch_is_kept(const struct spec *from, uint32_t old, const struct sp
            text_equal(from->regions[a->region].name, to->regions[b->region].name);
 }
 
+/* Checks that the new spec may change a service that both specs have. `old` and `new` are the
+ * service's indexes in the two specs. */
 static enum core_error check_kept_service(const struct state *state, uint32_t old,
                                           const struct spec *spec, uint32_t new) {
     const struct service *service = &state->services[old];
     bool unchanged = spec_service_is_unchanged(&state->spec, old, spec, new);
-    /* What has begun, or was asked for by a person, keeps its spec to the end. What automation
-     * decided and hasn't begun lapses with the window that it rests on. */
+    /* A service's spec can't change during an operation that has begun, or that a person asked for.
+     * An automatic move that has not begun is no obstacle: it lapses when the new spec closes its
+     * confirm window. */
     bool lapses = service->execution.phase == EXECUTION_DECIDED && service->execution.automatic;
     if (execution_is_open(&service->execution) && !unchanged && !lapses) {
         return CORE_SPEC_IN_USE;
@@ -31,11 +38,15 @@ static enum core_error check_kept_service(const struct state *state, uint32_t ol
         return CORE_OK;
     }
     if (service->armed && !service->released && !latch_is_kept(&state->spec, old, spec, new)) {
-        return CORE_SPEC_IN_USE; /* its object would still move traffic, and nobody look after it */
+        /* The old latch's object would still move traffic, but Noctua would no longer maintain
+         * it. */
+        return CORE_SPEC_IN_USE;
     }
     const char *home = region_name(state, state->spec.services[old].home);
     if (!service->released && !text_equal(home, spec->regions[spec->services[new].home].name)) {
-        return CORE_SPEC_IN_USE; /* it would say that users are where they are not */
+        /* The home region of an adopted service can't change: the spec would claim that users are
+         * in a region where they are not. */
+        return CORE_SPEC_IN_USE;
     }
     uint32_t active = spec_find_region(spec, region_name(state, service->active));
     return active != NONE_INDEX && spec_may_serve(spec, new, active) ? CORE_OK : CORE_SPEC_IN_USE;
@@ -54,14 +65,15 @@ enum core_error state_judge_spec(const struct state *state, const struct command
     if (spec_beyond_level(c->spec, state->feature_level) != NULL) {
         return CORE_NOT_SUPPORTED;
     }
-    bool moves_places = false;
+    bool changes_indexes = false;
     bool open = false;
     for (uint32_t old = 0; old < state->spec.service_count; old++) {
         const struct service *service = &state->services[old];
         uint32_t new = spec_find_service(c->spec, service->name);
         if (new == NONE_INDEX) {
-            moves_places = true;
-            /* Its fences, and what an open move has sent, would be left without an owner. */
+            changes_indexes = true;
+            /* The service can't be removed yet, because its fences, and the requests that an open
+             * move or a debt has sent, would be left without an owner. */
             if (execution_is_open(&service->execution) || service_is_managed(service) ||
                 service->debt_count > 0) {
                 return CORE_SPEC_IN_USE;
@@ -72,14 +84,16 @@ enum core_error state_judge_spec(const struct state *state, const struct command
         if (error != CORE_OK) {
             return error;
         }
-        moves_places = moves_places || new != old;
+        changes_indexes = changes_indexes || new != old;
         open = open || execution_is_open(&service->execution);
     }
-    /* Commands on their way name services by place: none may meet another service's steps. */
-    return moves_places && open ? CORE_SPEC_IN_USE : CORE_OK;
+    /* Entries about steps name their service by its index. If the indexes changed during an
+     * operation, an entry that is already proposed could hit another service's step. */
+    return changes_indexes && open ? CORE_SPEC_IN_USE : CORE_OK;
 }
 
-static void keep_revision(struct apply *a) {
+/* Stores the spec's text in the ring of revisions. */
+static void store_spec_revision(struct apply *a) {
     struct state *state = a->state;
     const struct command_spec *c = &a->command->spec;
     struct spec_revision *kept = &state->revisions[state->revision_count % SPEC_REVISION_MAX];
@@ -120,13 +134,14 @@ enum core_error apply_spec(struct apply *a) {
         }
     }
     state->spec_index = a->index;
-    keep_revision(a);
+    store_spec_revision(a);
     event_add(a, EVENT_SPEC)->value = a->index;
     return CORE_OK;
 }
 
-/* An override's service exists and is the actor's; one over all services is an admin's or an
- * operator's of every owner. */
+/* Validates an override, and checks that the person may set or end it. An override of one service
+ * needs the right to act on that service. An override of all services needs an admin, or an
+ * operator who isn't restricted to one owner. */
 static enum core_error check_override_scope(const struct apply *a) {
     const struct command_override *c = &a->command->override;
     const struct command_origin *origin = &a->command->origin;
@@ -139,7 +154,8 @@ static enum core_error check_override_scope(const struct apply *a) {
     }
     bool ends = a->command->kind == COMMAND_OVERRIDE_END;
     if (ends && origin->role == ROLE_ADMIN) {
-        return CORE_OK; /* also what the spec doesn't have any more */
+        /* An admin may also end an override whose service is no longer in the spec. */
+        return CORE_OK;
     }
     if (names_region && !ends && spec_find_region(&a->state->spec, c->region) == NONE_INDEX) {
         return CORE_NO_REGION;
@@ -151,16 +167,17 @@ static enum core_error check_override_scope(const struct apply *a) {
     return find_owned_service(a, c->service, &service);
 }
 
-/* Ties go to the veto: whatever has not begun ends here. */
+/* Lapses the operations that the new override covers and that have not begun, so a veto wins a race
+ * with a decision. Maintenance of a suspected region also closes the confirm window. */
 static void lapse_covered(struct apply *a, const struct command_override *c) {
     struct state *state = a->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct execution *execution = &state->services[s].execution;
         bool covered = c->service[0] == '\0' || text_equal(c->service, state->services[s].name);
-        bool target = c->kind != OVERRIDE_MAINTENANCE ||
-                      text_equal(c->region, region_name(state, execution->to)) ||
-                      text_equal(c->region, region_name(state, execution->from));
-        if (covered && target) {
+        bool covers_region = c->kind != OVERRIDE_MAINTENANCE ||
+                             text_equal(c->region, region_name(state, execution->to)) ||
+                             text_equal(c->region, region_name(state, execution->from));
+        if (covered && covers_region) {
             lapse(a, s, override_kind_text(c->kind));
         }
         const struct suspect *suspect = &state->services[s].suspect;
@@ -172,6 +189,7 @@ static void lapse_covered(struct apply *a, const struct command_override *c) {
 }
 
 struct override *override_add(struct apply *a, const struct command_override *c) {
+    assert(a->state->override_count < OVERRIDE_MAX);
     struct override *held = &a->state->overrides[a->state->override_count++];
     memset(held, 0, sizeof *held);
     held->kind = c->kind;
@@ -200,7 +218,7 @@ enum core_error apply_override(struct apply *a) {
     if (c->until_ms != 0 && c->until_ms <= state->time_ms) {
         return CORE_MALFORMED;
     }
-#ifdef NOCTUA_NEXT /* a rule of its own level: nodes of both versions must agree until it holds */
+#ifdef NOCTUA_NEXT /* a rule of the next version, which applies only from its feature level on */
     if (state->feature_level >= FEATURE_LEVEL_NEWEST &&
         strnlen(a->command->origin.reason, REASON_SIZE) < 8) {
         return CORE_MALFORMED;
@@ -236,7 +254,7 @@ void override_drop(struct apply *a, uint64_t index) {
     }
 }
 
-static bool is_meant(const struct override *held, const struct command_override *c) {
+static bool override_matches(const struct override *held, const struct command_override *c) {
     return held->kind == c->kind && text_equal(held->service, c->service) &&
            text_equal(held->region, c->region);
 }
@@ -253,12 +271,14 @@ enum core_error apply_override_end(struct apply *a) {
     bool any_of_people = false;
     for (uint32_t i = 0; i < count; i++) {
         const struct override *held = &state->overrides[i];
-        any_of_people = any_of_people || (is_meant(held, c) && !override_is_of_run(state, held));
+        any_of_people =
+            any_of_people || (override_matches(held, c) && !override_is_of_run(state, held));
     }
     for (uint32_t i = 0; i < count; i++) {
         struct override *held = &state->overrides[i];
-        /* That of a run ends only when it is the one that is left. */
-        if (!is_meant(held, c) || (any_of_people && override_is_of_run(state, held))) {
+        /* The veto that a run has set for itself ends only if no person's veto matches the
+         * command. */
+        if (!override_matches(held, c) || (any_of_people && override_is_of_run(state, held))) {
             if (kept != i) {
                 state->overrides[kept] = *held;
             }
@@ -323,6 +343,7 @@ enum core_error apply_reject(struct apply *a) {
     }
     uint64_t index = s->suspect.index;
     lapse(a, service, WORDS_REJECTED);
+    /* If a move has lapsed, the window has closed with it, and there is nothing left to mark. */
     if (s->suspect.index == index) {
         s->suspect.rejected = true;
         s->suspect.approved = false;
@@ -331,8 +352,9 @@ enum core_error apply_reject(struct apply *a) {
     return CORE_OK;
 }
 
-/* The open execution that a person names by service and epoch (0: whichever is open). */
-static enum core_error find_open(const struct apply *a, uint32_t *ret_service) {
+/* Finds the service whose open execution the command names. Epoch 0 means whichever execution is
+ * open. */
+static enum core_error find_named_execution(const struct apply *a, uint32_t *ret_service) {
     const struct command_choice *c = &a->command->choice;
     enum core_error error = find_owned_service(a, c->service, ret_service);
     if (error != CORE_OK) {
@@ -345,7 +367,7 @@ static enum core_error find_open(const struct apply *a, uint32_t *ret_service) {
 
 enum core_error apply_cancel(struct apply *a) {
     uint32_t service;
-    enum core_error error = find_open(a, &service);
+    enum core_error error = find_named_execution(a, &service);
     if (error != CORE_OK) {
         return error;
     }
@@ -356,18 +378,21 @@ enum core_error apply_cancel(struct apply *a) {
         return CORE_PHASE;
     }
     event_add_service(a, EVENT_CANCEL, service);
-    /* Beside a move that holds no failover, a window is about another failure. */
+    /* Close the confirm window that led to this move. If the move doesn't prevent failovers, an
+     * open window is about another failure, and stays open. */
     if (move_holds_failover(&a->state->services[service], true)) {
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }
     execution->cancelled = true;
     execution->phase = row->to;
-    /* Without an attempt every step ends here, and with them the execution. */
+    /* If no request has been sent yet, this ends every step, and so the execution. */
     execution_settle(a, service);
     return CORE_OK;
 }
 
 enum core_error debt_add(struct apply *a, uint32_t service, uint32_t step_index) {
+    assert(service < a->state->spec.service_count);
+    assert(step_index < STEP_MAX);
     struct service *s = &a->state->services[service];
     struct step *step = &s->execution.steps[step_index];
     if (s->debt_count >= DEBT_MAX) {
@@ -389,7 +414,7 @@ enum core_error debt_add(struct apply *a, uint32_t service, uint32_t step_index)
 enum core_error apply_release(struct apply *a) {
     const struct command_choice *c = &a->command->choice;
     uint32_t service;
-    enum core_error error = find_open(a, &service);
+    enum core_error error = find_named_execution(a, &service);
     if (error != CORE_OK) {
         return error;
     }

@@ -1,6 +1,10 @@
-/* REPAIR. Apply takes the leader's word for what the records say, and checks all else. */
+/* Automatic repairs of DNS records that somebody has pointed to a dead region (core/repair.h). The
+ * leader proposes REPAIR. Apply trusts the leader about what the records say, and checks every
+ * other condition. After each later entry, repairs_withdraw checks that the repair is still
+ * justified. */
 #include "core/repair.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -14,38 +18,40 @@ _Static_assert(ZONE_MAX <= 8, "a byte has a bit for each zone");
 _Static_assert(sizeof WORDS_REPAIR + NAME_SIZE <= REASON_SIZE, "the reason has room for a region");
 _Static_assert(REPAIR_MAX == 3, "the refusal names the number");
 
-/* --- when --- */
+/* --- the conditions for a repair --- */
 
-static enum core_error refuse(enum core_error error, const char *why, const char **ret_why) {
+static enum core_error refuse_repair(enum core_error error, const char *why, const char **ret_why) {
     *ret_why = why;
     return error;
 }
 
-/* What must hold at the beginning of a repair, and for as long as it sends requests. */
-static enum core_error check_reasons(const struct state *state, uint32_t service, uint32_t region,
-                                     const char **ret_why) {
+/* Checks the conditions that must hold when a repair begins, and for as long as it sends requests.
+ * `region` is the region to which the wrong records point. */
+static enum core_error check_repair_conditions(const struct state *state, uint32_t service,
+                                               uint32_t region, const char **ret_why) {
     const struct service *s = &state->services[service];
     if (!steady_is_voted_down(state, service, region)) {
-        return refuse(CORE_VOTES, "that region isn't voted down", ret_why);
+        return refuse_repair(CORE_VOTES, "that region isn't voted down", ret_why);
     }
     if (s->suspect.open || !votes_say_alive(state, service, s->active)) {
-        return refuse(CORE_GATE, "the active region isn't up", ret_why);
+        return refuse_repair(CORE_GATE, "the active region isn't up", ret_why);
     }
     if (state->halted) {
-        return refuse(CORE_GATE, "automation is stopped", ret_why);
+        return refuse_repair(CORE_GATE, "automation is stopped", ret_why);
     }
     enum core_error error = check_overrides(state, service, s->active, 0);
     if (error == CORE_OK) {
         error = check_overrides(state, service, region, 0);
     }
-    return error == CORE_OK ? CORE_OK : refuse(error, core_error_text(error), ret_why);
+    return error == CORE_OK ? CORE_OK : refuse_repair(error, core_error_text(error), ret_why);
 }
 
 static bool is_open_raise(const struct step *step) {
     return step->kind == STEP_SCALE && !step_is_ended(step->phase);
 }
 
-/* A repair takes over the raise of the last move, and waits for all other steps. */
+/* Returns true if the execution has an open step other than `scale`. A repair takes over the open
+ * `scale` steps of the last move, but must wait for all other steps. */
 static bool has_other_work(const struct execution *execution) {
     bool has = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -62,42 +68,44 @@ uint64_t repair_limit_end_ms(const struct service *service) {
 
 enum core_error repair_refusal(const struct state *state, uint32_t service, uint32_t region,
                                const char **ret_why) {
+    assert(service < SERVICE_MAX);
+    assert(ret_why != NULL);
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
     if (spec->policy.foreign_change != FOREIGN_REPAIR) {
-        return refuse(CORE_GATE, "the spec says `foreign_change: page`", ret_why);
+        return refuse_repair(CORE_GATE, "the spec says `foreign_change: page`", ret_why);
     }
     if (!service_is_managed(s)) {
-        return refuse(CORE_NOT_ADOPTED, "the service isn't adopted", ret_why);
+        return refuse_repair(CORE_NOT_ADOPTED, "the service isn't adopted", ret_why);
     }
     if (!spec_may_serve(&state->spec, service, region) || region == s->active) {
-        return refuse(CORE_NO_REGION, "the records point to no other region", ret_why);
+        return refuse_repair(CORE_NO_REGION, "the records point to no other region", ret_why);
     }
     if (spec->mode != MODE_AUTO) {
-        return refuse(CORE_GATE, "the mode isn't auto", ret_why);
+        return refuse_repair(CORE_GATE, "the mode isn't auto", ret_why);
     }
     if (s->half_moved) {
-        return refuse(CORE_GATE, "the service is between two regions", ret_why);
+        return refuse_repair(CORE_GATE, "the service is between two regions", ret_why);
     }
     if (has_other_work(&s->execution)) {
-        return refuse(CORE_IN_PROGRESS, "an operation is open", ret_why);
+        return refuse_repair(CORE_IN_PROGRESS, "an operation is open", ret_why);
     }
     if (s->debt_count > 0) {
-        return refuse(CORE_GATE, "a released step has left a debt", ret_why);
+        return refuse_repair(CORE_GATE, "a released step has left a debt", ret_why);
     }
-    enum core_error error = check_reasons(state, service, region, ret_why);
+    enum core_error error = check_repair_conditions(state, service, region, ret_why);
     if (error == CORE_OK && state->feature_level >= 4 &&
         standing_of(state, service, region) != STANDING_DEAD) {
-        return refuse(CORE_NOT_CONFIRMED, "that region hasn't been down for `confirm` yet",
-                      ret_why);
+        return refuse_repair(CORE_NOT_CONFIRMED, "that region hasn't been down for `confirm` yet",
+                             ret_why);
     }
     if (error == CORE_OK && state->time_ms < repair_limit_end_ms(s)) {
-        return refuse(CORE_LIMIT, "there were three repairs within an hour", ret_why);
+        return refuse_repair(CORE_LIMIT, "there were three repairs within an hour", ret_why);
     }
     return error;
 }
 
-/* --- the beginning --- */
+/* --- beginning a repair --- */
 
 static enum core_error check_repair(const struct state *state, const struct command_repair *c) {
     const char *why;
@@ -113,34 +121,37 @@ static enum core_error check_repair(const struct state *state, const struct comm
     if (c->zones == 0 || c->zones >> state->spec.services[c->service].zone_count != 0) {
         return CORE_MALFORMED;
     }
-    /* The limit counts by committed time, which stands still between TICKs. */
+    /* The limit on repairs is measured in committed time, which stands still between TICKs. So the
+     * entry must cite the latest TICK, and that TICK must be of this leader. */
     if (state->tick_index < state->leader_index || c->tick_index != state->tick_index) {
         return CORE_NO_TICK;
     }
     return repair_refusal(state, c->service, c->region, &why);
 }
 
-static void add_step(struct plan *plan, const char *name, enum step_kind kind, uint32_t place) {
+static void add_repair_step(struct plan *plan, const char *name, enum step_kind kind,
+                            uint32_t target_index) {
     uint32_t i = plan->count++;
     (void)TEXT_COPY(plan->steps[i].name, name);
     plan->steps[i].kind = kind;
-    plan->steps[i].zone = place;
+    plan->steps[i].zone = target_index;
     plan->steps[i].debt = NONE_INDEX;
     plan->steps[i].continue_on_failure = kind == STEP_SCALE;
 }
 
-/* Other zones, and the latch, stay as they are. */
+/* Plans a step `dns` for each zone in the bit set `zones`, and continues the open `scale` steps of
+ * the last execution. The other zones and the latch are not changed. */
 static void plan_repair(const struct execution *last, uint32_t zones, struct plan *ret) {
     memset(ret, 0, sizeof *ret);
     for (uint32_t z = 0; z < ZONE_MAX; z++) {
         const char numbered[] = {'d', 'n', 's', '-', (char)('1' + z), '\0'};
         if ((zones >> z & 1) != 0) {
-            add_step(ret, z == 0 ? "dns" : numbered, STEP_DNS, z);
+            add_repair_step(ret, z == 0 ? "dns" : numbered, STEP_DNS, z);
         }
     }
     for (uint32_t i = 0; i < last->step_count; i++) {
         if (is_open_raise(&last->steps[i])) {
-            add_step(ret, last->steps[i].name, STEP_SCALE, last->steps[i].zone);
+            add_repair_step(ret, last->steps[i].name, STEP_SCALE, last->steps[i].zone);
         }
     }
 }
@@ -156,7 +167,8 @@ enum core_error apply_repair(struct apply *a) {
     plan_repair(&s->execution, c->zones, &plan);
     struct execution *execution =
         open_execution(a, c->service, s->active, EXECUTION_REPAIR, c->epoch, &plan);
-    /* A repair has no window that could lapse: repairs_withdraw judges it after every entry. */
+    /* A repair begins at once. It has no confirm window with which it could lapse; instead,
+     * repairs_withdraw checks its conditions after every entry. */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
     execution->begun_index = a->index;
     execution->tick_index = c->tick_index;
@@ -175,9 +187,10 @@ enum core_error apply_repair(struct apply *a) {
     return CORE_OK;
 }
 
-/* --- the end --- */
+/* --- withdrawing a repair --- */
 
-/* A change that Route 53 has accepted can only be waited for. */
+/* Returns true if a step `dns` may still send a request. Once Route 53 has accepted all changes,
+ * there is nothing to withdraw, and the repair only waits for them. */
 static bool may_still_send(const struct execution *execution) {
     bool may = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -194,8 +207,8 @@ void repairs_withdraw(struct apply *a) {
         const char *why;
         if (execution_is_own_repair(&s->execution) && s->execution.phase == EXECUTION_RUNNING &&
             may_still_send(&s->execution) &&
-            check_reasons(state, i, spec_find_region(&state->spec, s->repairs.region), &why) !=
-                CORE_OK) {
+            check_repair_conditions(state, i, spec_find_region(&state->spec, s->repairs.region),
+                                    &why) != CORE_OK) {
             execution_withdraw(a, i, WORDS_REPAIR_WITHDRAWN);
         }
     }

@@ -1,5 +1,9 @@
-/* Taking a new spec over: services and regions are known by their places, so everything that is
- * kept by place moves to where the new spec has its name. */
+/* Installs a new spec in the state, after apply_spec (people.c) has accepted it.
+ *
+ * The state refers to services, regions, capacities and runbooks by their indexes in the spec, and
+ * a new spec may add, remove or reorder them. So everything that is stored by index is moved to the
+ * index that the same name has in the new spec. `from` is the old spec, and `to` the new one. */
+#include <assert.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -47,69 +51,74 @@ static void copy_spec(struct spec *to, const struct spec *from) {
     to->service_count = from->service_count;
 }
 
-static uint32_t moved_region(const struct spec *from, const struct spec *to, uint32_t region) {
+/* Returns the region's index in the new spec, or NONE_INDEX if the new spec lacks the region. */
+static uint32_t new_region_index(const struct spec *from, const struct spec *to, uint32_t region) {
     return region < from->region_count ? spec_find_region(to, from->regions[region].name)
                                        : NONE_INDEX;
 }
 
-static uint32_t moved_regions(const struct spec *from, const struct spec *to, uint32_t bits) {
+/* Translates a set of regions, given as bits, to the indexes of the new spec. */
+static uint32_t new_region_bits(const struct spec *from, const struct spec *to, uint32_t bits) {
     uint32_t moved = 0;
     for (uint32_t r = 0; r < from->region_count; r++) {
-        uint32_t place = moved_region(from, to, r);
-        moved |= place == NONE_INDEX ? 0 : (bits >> r & 1) << place;
+        uint32_t new_index = new_region_index(from, to, r);
+        moved |= new_index == NONE_INDEX ? 0 : (bits >> r & 1) << new_index;
     }
     return moved;
 }
 
-static void move_times(uint64_t times_ms[REGION_MAX], const struct spec *from,
-                       const struct spec *to) {
+static void reindex_times(uint64_t times_ms[REGION_MAX], const struct spec *from,
+                          const struct spec *to) {
     uint64_t kept_ms[REGION_MAX] = {0};
     for (uint32_t r = 0; r < from->region_count; r++) {
-        uint32_t place = moved_region(from, to, r);
-        if (place != NONE_INDEX) {
-            kept_ms[place] = times_ms[r];
+        uint32_t new_index = new_region_index(from, to, r);
+        if (new_index != NONE_INDEX) {
+            kept_ms[new_index] = times_ms[r];
         }
     }
     memcpy(times_ms, kept_ms, sizeof kept_ms);
 }
 
-static void move_regions(struct service *service, const struct spec *from, const struct spec *to) {
+static void reindex_regions(struct service *service, const struct spec *from,
+                            const struct spec *to) {
     struct opinion kept[REGION_MAX][NODE_MAX];
-    uint32_t writable = moved_regions(from, to, service->writable);
+    uint32_t writable = new_region_bits(from, to, service->writable);
     memset(kept, 0, sizeof kept);
     for (uint32_t r = 0; r < from->region_count; r++) {
-        uint32_t place = moved_region(from, to, r);
-        if (place != NONE_INDEX) {
-            memcpy(kept[place], service->opinions[r], sizeof kept[place]);
+        uint32_t new_index = new_region_index(from, to, r);
+        if (new_index != NONE_INDEX) {
+            memcpy(kept[new_index], service->opinions[r], sizeof kept[new_index]);
         }
     }
     memcpy(service->opinions, kept, sizeof kept);
-    move_times(service->back_ms, from, to);
-    move_times(service->down_ms, from, to);
-    move_times(service->failed_start_ms, from, to);
-    service->active = moved_region(from, to, service->active);
+    reindex_times(service->back_ms, from, to);
+    reindex_times(service->down_ms, from, to);
+    reindex_times(service->failed_start_ms, from, to);
+    service->active = new_region_index(from, to, service->active);
     bool has_runbook = to->services[spec_find_service(to, service->name)].before_switch[0] != '\0';
     bool has_stray =
         service->active < REGION_MAX && (writable & ~(UINT32_C(1) << service->active)) != 0;
     service->writable = has_runbook && has_stray ? writable : 0;
-    service->users_behind = moved_regions(from, to, service->users_behind);
+    service->users_behind = new_region_bits(from, to, service->users_behind);
     if (service->execution.approved_by[0] != '\0') {
-        uint32_t place = moved_region(from, to, service->execution.approved_to);
-        service->execution.approved_to = place == NONE_INDEX ? 0 : place;
+        uint32_t new_index = new_region_index(from, to, service->execution.approved_to);
+        service->execution.approved_to = new_index == NONE_INDEX ? 0 : new_index;
     }
     if (service->suspect.open) {
-        service->suspect.region = moved_region(from, to, service->suspect.region);
+        service->suspect.region = new_region_index(from, to, service->suspect.region);
         service->suspect.approved_to =
-            service->suspect.approved ? moved_region(from, to, service->suspect.approved_to) : 0;
+            service->suspect.approved ? new_region_index(from, to, service->suspect.approved_to)
+                                      : 0;
     }
     if (service->execution.phase != EXECUTION_NONE) {
-        service->execution.from = moved_region(from, to, service->execution.from);
-        service->execution.to = moved_region(from, to, service->execution.to);
+        service->execution.from = new_region_index(from, to, service->execution.from);
+        service->execution.to = new_region_index(from, to, service->execution.to);
     }
 }
 
-/* What the new spec has under the same name keeps its peak, and its part of the last raise. */
-static void move_peaks(struct service *service, const struct spec *from, const struct spec *to) {
+/* A capacity that has the same name in the new spec keeps its recorded peak, and the numbers that
+ * the last move asked for. */
+static void reindex_peaks(struct service *service, const struct spec *from, const struct spec *to) {
     const struct spec_service *old = &from->services[spec_find_service(from, service->name)];
     const struct spec_service *new = &to->services[spec_find_service(to, service->name)];
     uint32_t kept[CAPACITY_MAX] = {0};
@@ -127,8 +136,10 @@ static void move_peaks(struct service *service, const struct spec *from, const s
     service->raise = raise;
 }
 
-/* What became of a runbook goes with its name; a new schedule counts from now. */
-static void move_records(struct service *service, const struct spec *from, const struct spec *to) {
+/* A runbook that has the same name in the new spec keeps its record. If its schedule has changed,
+ * the schedule counts from now. */
+static void reindex_runbook_records(struct service *service, const struct spec *from,
+                                    const struct spec *to) {
     const struct spec_service *old = &from->services[spec_find_service(from, service->name)];
     const struct spec_service *new = &to->services[spec_find_service(to, service->name)];
     struct runbook_record kept[RUNBOOK_MAX];
@@ -152,8 +163,10 @@ static void move_records(struct service *service, const struct spec *from, const
     memcpy(service->records, kept, sizeof kept);
 }
 
-/* Another `uri` may name another replica set, perhaps one of the same name. */
-static void move_roster(struct service *service, const struct spec *from, const struct spec *to) {
+/* Forgets the known members if the `uri` has changed. The new `uri` may lead to another replica
+ * set, even if the set's name is the same. */
+static void reset_roster_if_changed(struct service *service, const struct spec *from,
+                                    const struct spec *to) {
     const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
     const struct spec_mongo *new = &to->services[spec_find_service(to, service->name)].mongo;
     if (!text_equal(old->uri, new->uri)) {
@@ -161,7 +174,8 @@ static void move_roster(struct service *service, const struct spec *from, const 
     }
 }
 
-/* Settling a debt at the set writes the config, which the new spec forbids. */
+/* Drops the debts at the replica set. Settling them would write the set's config, which the new
+ * spec forbids. */
 static void drop_debts_of_set(struct service *service) {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < service->debt_count; i++) {
@@ -173,8 +187,10 @@ static void drop_debts_of_set(struct service *service) {
     service->debt_count = kept;
 }
 
-static void move_set_fence(struct service *service, const struct spec *from,
-                           const struct spec *to) {
+/* After a change of `uri` or `steer`, the replica set counts as one that has not been adopted
+ * yet. */
+static void reset_set_fence_if_changed(struct service *service, const struct spec *from,
+                                       const struct spec *to) {
     const struct spec_mongo *old = &from->services[spec_find_service(from, service->name)].mongo;
     const struct spec_mongo *new = &to->services[spec_find_service(to, service->name)].mongo;
     if (!text_equal(old->uri, new->uri) || old->steer != new->steer) {
@@ -194,7 +210,8 @@ static void swap_services(struct service *a, struct service *b) {
     }
 }
 
-/* Drops services that the new spec doesn't have; returns how many are left, at the front. */
+/* Drops the services that the new spec lacks, and moves the others to the front of the array.
+ * Returns the number of services that remain. */
 static uint32_t drop_removed(struct state *state, const struct spec *spec) {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < state->spec.service_count; i++) {
@@ -204,7 +221,9 @@ static uint32_t drop_removed(struct state *state, const struct spec *spec) {
     }
     for (uint32_t i = kept; i < state->spec.service_count; i++) {
         if (state->services[i].epoch > state->epoch_floor) {
-            state->epoch_floor = state->services[i].epoch; /* no eid is ever used again */
+            /* New services start above this epoch, so that no step's ID (eid) is ever used
+             * again. */
+            state->epoch_floor = state->services[i].epoch;
         }
         memset(&state->services[i], 0, sizeof state->services[i]);
     }
@@ -212,14 +231,16 @@ static uint32_t drop_removed(struct state *state, const struct spec *spec) {
 }
 
 void state_take_spec(struct state *state, const struct spec *spec) {
+    assert(spec->service_count <= SERVICE_MAX);
+    assert(spec->region_count <= REGION_MAX);
     uint32_t count = drop_removed(state, spec);
     for (uint32_t i = 0; i < count; i++) {
-        move_regions(&state->services[i], &state->spec, spec);
-        move_peaks(&state->services[i], &state->spec, spec);
-        move_records(&state->services[i], &state->spec, spec);
-        move_roster(&state->services[i], &state->spec, spec);
+        reindex_regions(&state->services[i], &state->spec, spec);
+        reindex_peaks(&state->services[i], &state->spec, spec);
+        reindex_runbook_records(&state->services[i], &state->spec, spec);
+        reset_roster_if_changed(&state->services[i], &state->spec, spec);
         if (state->feature_level >= 3) {
-            move_set_fence(&state->services[i], &state->spec, spec);
+            reset_set_fence_if_changed(&state->services[i], &state->spec, spec);
         }
     }
     for (uint32_t i = 0; i < spec->service_count; i++) {
@@ -229,7 +250,8 @@ void state_take_spec(struct state *state, const struct spec *spec) {
             at++;
         }
         if (at == count) {
-            /* New: `count` is below SERVICE_MAX here, since all kept ones are in the new spec. */
+            /* The service is new. There is room for it, because all `count` services so far are
+             * also in the new spec. */
             memset(&state->services[count], 0, sizeof state->services[count]);
             memcpy(state->services[count].name, name, sizeof state->services[count].name);
             state->services[count].active = NONE_INDEX;

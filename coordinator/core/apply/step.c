@@ -1,5 +1,9 @@
-/* The life of a step: intent, attempts, acceptance, closing, outcome (docs/internals/protocol.md,
- * "Exactly once at a target"; tests/model/move.pml). */
+/* Applies the entries that take a step of the open execution through its phases: INTENT, ATTEMPT,
+ * ACCEPTED, CLOSING, OUTCOME and SWITCH. The leader's executor proposes them. The allowed
+ * transitions are the table in core/execution.c; this file adds the checks of fences and evidence.
+ *
+ * See "Exactly once at a target" in docs/internals/protocol.md, and tests/model/move.pml. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -11,7 +15,8 @@
 #include "plan_rules.h"
 #include "words.h"
 
-/* The open execution and the step that a command names. */
+/* Finds the service and the step that the entry names. The step must belong to the open
+ * execution. */
 static enum core_error find_step(const struct apply *a, struct service **ret_service,
                                  struct step **ret_step) {
     const struct command_step *c = &a->command->step;
@@ -31,15 +36,17 @@ static enum core_error find_step(const struct apply *a, struct service **ret_ser
     return CORE_OK;
 }
 
-/* Without a fence at the target there is nothing that refuses a late request, so a move takes only
- * this service's own, of an earlier epoch: the chain at a target never goes back. An adoption puts
- * a fence where there is none, or in a foreign one's place, but never over a later one of this
- * group: then another incarnation owns the target. */
+/* Checks the fence that the leader has read at the target for an INTENT.
+ *
+ * Only a fence makes a target refuse a late request. So a move continues only from this service's
+ * own fence of an earlier epoch, and the fences at a target never go back. An adoption may create a
+ * fence or replace a foreign one. But it never replaces a later fence of this group, which shows
+ * that another incarnation owns the target. */
 static enum core_error check_fence(const struct apply *a, const struct service *service,
                                    const struct step *step) {
     struct fence fence;
     if (step->kind == STEP_UNMARK && a->command->step.fence[0] == '\0') {
-        return CORE_OK; /* nothing is to be deleted */
+        return CORE_OK; /* there is no fence to delete */
     }
     bool ours = fence_parse(a->command->step.fence, a->state->cluster, &fence);
     bool same_service = ours && text_equal(fence.service, service->name);
@@ -56,15 +63,17 @@ static enum core_error check_fence(const struct apply *a, const struct service *
         (ours && fence.incarnation > incarnation)) {
         return CORE_CHANGED;
     }
-    /* An old side is no target, but a person may adopt it. */
+    /* The members that a forced config left out may form a replica set of their own, the "old
+     * side". No step may change that set, but a person may adopt it. */
     bool old_side = same_service && step->zone == PLACE_OF_SET && step->kind != STEP_ADOPT &&
                     fence_is_of_old_side(&fence, service->forced_epoch);
     return old_side ? CORE_CHANGED : CORE_OK;
 }
 
-/* The beginning: what DECIDE rested on must still be fresh, by the same leader's own stopwatch. The
- * leader counts from the last TICK, so that must be DECIDE's. */
-static enum core_error check_begin(const struct apply *a, const struct service *service) {
+/* Checks that the execution may begin with its first step. The evidence for an automatic move must
+ * still be fresh by the stopwatch of the leader that decided. That leader measures begin_age_ms
+ * from the last TICK, so no TICK may have followed the one that DECIDE cited. */
+static enum core_error check_execution_begin(const struct apply *a, const struct service *service) {
     const struct execution *execution = &service->execution;
     const struct state *state = a->state;
     enum core_error error = check_overrides(state, (uint32_t)(service - state->services),
@@ -82,9 +91,9 @@ static enum core_error check_begin(const struct apply *a, const struct service *
                : CORE_BEGIN_EXPIRED;
 }
 
-/* Whether a step may leave WAITING now. */
-static enum core_error check_start(const struct apply *a, const struct service *service,
-                                   const struct step *step) {
+/* Returns CORE_OK if the step may leave the phase WAITING now. */
+static enum core_error check_step_start(const struct apply *a, const struct service *service,
+                                        const struct step *step) {
     const struct execution *execution = &service->execution;
     if (execution->phase == EXECUTION_CANCELLING) {
         return CORE_PHASE;
@@ -96,11 +105,11 @@ static enum core_error check_start(const struct apply *a, const struct service *
     if (paused && (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0) {
         return CORE_PAUSED;
     }
-    return execution->begun_index == 0 ? check_begin(a, service) : CORE_OK;
+    return execution->begun_index == 0 ? check_execution_begin(a, service) : CORE_OK;
 }
 
-/* A step leaves WAITING. */
-static void begin(struct apply *a, struct service *service, struct step *step) {
+/* Records that a step leaves the phase WAITING. The first step to do so begins the execution. */
+static void note_step_start(struct apply *a, struct service *service, struct step *step) {
     struct execution *execution = &service->execution;
     const struct execution_transition *row = execution_transition_find(execution, ON_BEGIN);
     if (row != NULL) {
@@ -112,7 +121,8 @@ static void begin(struct apply *a, struct service *service, struct step *step) {
         move_note_step(a->state, a->command->step.service);
     }
     if (move_holds_failover(service, true)) {
-        /* From here on only cancel and pause act. */
+        /* The move has begun, so its confirm window is over. From now on a person can stop the move
+         * only with a cancel or a pause, not with a veto. */
         memset(&service->suspect, 0, sizeof service->suspect);
     }
 }
@@ -125,7 +135,10 @@ static struct event *step_event(struct apply *a, enum event_kind kind, const str
     return event;
 }
 
-static uint32_t blob_take(struct state *state, const struct blob *from) {
+/* Copies `from` into a free blob of the state. Returns the blob's index, or NONE_INDEX if all blobs
+ * are in use. */
+static uint32_t blob_store(struct state *state, const struct blob *from) {
+    assert(from->size_bytes <= BLOB_SIZE);
     for (uint32_t i = 0; i < BLOB_MAX; i++) {
         struct blob *blob = &state->blobs[i];
         if (!blob->used) {
@@ -148,7 +161,8 @@ static void blob_drop(struct state *state, uint32_t *index) {
     *index = NONE_INDEX;
 }
 
-/* For what a step finds and what it wants. */
+/* A step needs one blob for the target's state as read, and one for the state that it will
+ * write. */
 static bool has_two_blobs_free(const struct state *state) {
     uint32_t most = state->feature_level >= 2 ? BLOB_MAX : BLOB_LEVEL_1_MAX;
     uint32_t count = 0;
@@ -178,13 +192,16 @@ static bool is_left_out(const struct command_step *c, const char *host) {
     return found;
 }
 
-/* Just those that were declared dead, each with a document; and room for them. */
+/* Checks the list of members that a forced config leaves out. The list must name exactly the
+ * members that were declared dead, each with its config document of a valid size. The INTENT of any
+ * other kind of step must have no such list. */
 static enum core_error check_left_out(const struct service *service, const struct step *step,
                                       const struct command_step *c) {
     if (step->kind != STEP_FORCE) {
         return c->left_out_count == 0 && c->forced_version == 0 ? CORE_OK : CORE_MALFORMED;
     }
-    /* Above whatever an earlier one may have become. */
+    /* MongoDB adds a random number to the version of a forced config. The new version must exceed
+     * the highest version that an earlier forced config can have received. */
     uint64_t earlier = service->forced_version;
     if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {
         return CORE_MALFORMED;
@@ -208,8 +225,9 @@ static enum core_error check_left_out(const struct service *service, const struc
     return dead == c->left_out_count ? CORE_OK : CORE_MALFORMED;
 }
 
-/* Elections count up from what the survivors know; what they don't know, those that are left out
- * may have used already. The voter that knows least may be the first to be elected. */
+/* Returns the lowest term in which the surviving members can elect a primary. An election counts up
+ * from the term that the survivors know, although the members that are left out may have used
+ * higher terms already. The voter with the lowest term may be the first to be elected. */
 static uint64_t first_term_without(const struct mongo_view *view) {
     uint64_t known = UINT64_MAX;
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
@@ -232,9 +250,10 @@ static uint64_t newest_known_term(const struct mongo_facts *facts) {
     return known;
 }
 
-/* What was said of a member before is forgotten: it is in the config now, or said anew. Older ones
- * make room. */
-static void take_left_out(struct service *service, const struct command_step *c) {
+/* Remembers the members that this forced config leaves out. An earlier record about a member of the
+ * current config is dropped first: that member either stays in the config, or gets a new record. If
+ * the list is full, the oldest records make room. */
+static void remember_left_out(struct service *service, const struct command_step *c) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {
         left_out_remove(service, facts->members[i].host);
@@ -253,6 +272,7 @@ static void take_left_out(struct service *service, const struct command_step *c)
 static enum core_error check_intent(const struct apply *a, const struct service *service,
                                     const struct step *step) {
     const struct command_step *c = &a->command->step;
+    /* A step gets a second INTENT only if a debt's request has reached the latch before its own. */
     bool is_first = step->phase == STEP_WAITING;
     if (step_transition_find(step, ON_INTENT) == NULL ||
         (!is_first && !step_has_lost_to_debt(a->state, c->service, c->step, c->fence))) {
@@ -263,7 +283,7 @@ static enum core_error check_intent(const struct apply *a, const struct service 
     }
     if (!step_has_fence(step->kind)) {
         bool bare = c->fence[0] == '\0' && c->before.size_bytes == 0 && c->after.size_bytes == 0;
-        return bare ? check_start(a, service, step) : CORE_MALFORMED;
+        return bare ? check_step_start(a, service, step) : CORE_MALFORMED;
     }
     enum core_error error = check_fence(a, service, step);
     if (error != CORE_OK) {
@@ -278,7 +298,7 @@ static enum core_error check_intent(const struct apply *a, const struct service 
         return CORE_LIMIT;
     }
     error = check_left_out(service, step, c);
-    return error == CORE_OK && is_first ? check_start(a, service, step) : error;
+    return error == CORE_OK && is_first ? check_step_start(a, service, step) : error;
 }
 
 static bool adopts_set(const struct state *state, const struct step *step) {
@@ -297,7 +317,7 @@ enum core_error apply_intent(struct apply *a) {
         return error;
     }
     if (step->phase == STEP_WAITING) {
-        begin(a, service, step);
+        note_step_start(a, service, step);
         step->started_wall_ms = a->command->wall_ms;
     } else {
         blob_drop(a->state, &step->state_before);
@@ -306,14 +326,16 @@ enum core_error apply_intent(struct apply *a) {
     step->phase = step_transition_find(step, ON_INTENT)->to;
     memcpy(step->fence_before, c->fence, sizeof step->fence_before);
     if (step_kinds[step->kind].has_states) {
-        step->state_before = blob_take(a->state, &c->before);
-        step->state_after = blob_take(a->state, &c->after);
+        step->state_before = blob_store(a->state, &c->before);
+        step->state_after = blob_store(a->state, &c->after);
     }
     if (adopts_set(a->state, step) && !service_is_managed(service)) {
-        service->set_is_new = true; /* noted now: the switch may come before the step is done */
+        /* Note this at INTENT, because the adoption's switch may make the service managed before
+         * this step is done. */
+        service->set_is_new = true;
     }
     if (step->kind == STEP_FORCE) {
-        take_left_out(service, c);
+        remember_left_out(service, c);
         service->forced_version = c->forced_version;
     }
     memcpy(step->detail, c->detail, sizeof step->detail);
@@ -338,7 +360,8 @@ enum core_error apply_attempt(struct apply *a) {
         return CORE_PHASE;
     }
     if (step->kind == STEP_LOWER && service->suspect.open) {
-        return CORE_GATE; /* the region may have to take over in a moment */
+        /* The active region is suspected, so the standby may need its capacity in a moment. */
+        return CORE_GATE;
     }
     if (attempt_is_held(a->state, c->service, step)) {
         return CORE_GATE;
@@ -386,11 +409,11 @@ enum core_error apply_closing(struct apply *a) {
         return CORE_PHASE;
     }
     if (step->phase == STEP_WAITING) {
-        error = check_start(a, service, step);
+        error = check_step_start(a, service, step);
         if (error != CORE_OK) {
             return error;
         }
-        begin(a, service, step);
+        note_step_start(a, service, step);
         step->started_wall_ms = a->command->wall_ms;
     }
     step->phase = row->to;
@@ -411,12 +434,14 @@ static void debt_remove(struct service *service, const char *eid) {
     }
 }
 
-/* The fence that was read must prove what the outcome says. */
+/* Returns true if the fence that the leader has read at the target proves the outcome in the
+ * entry. */
 static bool outcome_is_proved(const struct state *state, uint32_t service_index,
                               uint32_t step_index, const struct command_step *c) {
+    assert(step_index < STEP_MAX);
     const struct execution *execution = &state->services[service_index].execution;
     const struct step *step = &execution->steps[step_index];
-    bool of_marks = execution_kind_marks(execution->kind);
+    bool only_changes_fences = execution_kind_marks(execution->kind);
     char eid[EID_SIZE];
     char fence[FENCE_SIZE];
     char burnt[FENCE_SIZE];
@@ -424,7 +449,7 @@ static bool outcome_is_proved(const struct state *state, uint32_t service_index,
     fence_format(fence, state->cluster, eid);
     fence_format_void(burnt, state->cluster, eid);
     bool landed = text_equal(c->fence, fence);
-    bool void_there = text_equal(c->fence, burnt);
+    bool is_burnt = text_equal(c->fence, burnt);
     bool overtaken = step_is_overtaken(state, service_index, step_index, c->fence);
     bool unsent = step->phase == STEP_WAITING || step->phase == STEP_INTENDED;
     bool gone = c->fence[0] == '\0';
@@ -434,19 +459,21 @@ static bool outcome_is_proved(const struct state *state, uint32_t service_index,
         if (step->kind == STEP_UNMARK) {
             return gone;
         }
-        /* How long a grant may still be held, only its leader's stopwatch knows: core/lease.h. Who
-         * is primary, and what a majority holds, only a read shows. */
+        /* Apply has to trust the leader about a step without a fence. Only the leader's stopwatch
+         * shows whether a lease has run out (core/lease.h), and only a read of the replica set
+         * shows which member is primary and which writes a majority has. */
         return landed || !step_has_fence(step->kind) ||
                (step_is(step->kind, CLASS_BURN) &&
-                (void_there || overtaken || (of_marks && (gone || obscured))));
+                (is_burnt || overtaken || (only_changes_fences && (gone || obscured))));
     case STEP_REFUSED:
-        return void_there || unsent;
+        return is_burnt || unsent;
     default:
         return gone || overtaken || obscured || step_is(step->kind, CLASS_ONCE);
     }
 }
 
 void step_end(struct apply *a, struct step *step, enum step_phase phase) {
+    assert(step_is_ended(phase));
     step->phase = phase;
     step->ended_wall_ms = a->command->wall_ms;
     if (step->started_wall_ms == 0) {
@@ -456,16 +483,18 @@ void step_end(struct apply *a, struct step *step, enum step_phase phase) {
     blob_drop(a->state, &step->state_after);
 }
 
-/* Else the fence is of this very group, from after the copies that its disks were put back from:
- * an adoption goes on above it. */
+/* Returns true if the fence was written by a later incarnation of the group. A newer fence of the
+ * same incarnation means instead that the nodes' disks were restored from older copies. An adoption
+ * recovers from that by continuing above the fence's epoch. */
 static bool is_of_later_incarnation(const struct state *state, const char *text) {
     struct fence fence;
     return fence_parse(text, state->cluster, &fence) && fence.incarnation > state->incarnation;
 }
 
-/* One that was in the config when it was readmitted; else it has come in without a vote, and what
- * it had is kept until all nodes know it there. */
-static bool has_its_vote(const struct execution *execution) {
+/* Returns true if this readmission has given the member its vote, which is the case if the member
+ * was in the config already. Otherwise the member has only been added without a vote, and its
+ * left_out record must stay until the second readmission. */
+static bool readmission_gives_vote(const struct execution *execution) {
     const struct mongo_facts *facts = &execution->mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {
         if (text_equal(facts->members[i].host, execution->mongo.readmit)) {
@@ -475,7 +504,8 @@ static bool has_its_vote(const struct execution *execution) {
     return false;
 }
 
-/* An adoption has put its fence into the replica set. */
+/* Called when an adoption has put its fence into the replica set. If the set had no fence although
+ * it is not new, the earlier fence had vanished, and the service remembers that. */
 static void note_set_fence(struct service *service, const struct step *step) {
     if (step->fence_before[0] == '\0') {
         service->set_fence_restored = !service->set_is_new;
@@ -495,14 +525,15 @@ enum core_error apply_outcome(struct apply *a) {
                          : c->outcome == STEP_REFUSED ? ON_REFUSED
                                                       : ON_UNKNOWN;
     const struct step_transition *row = step_transition_find(step, on);
-    /* Before the beginning a step that can't start would end what nobody has begun: lapse that. */
+    /* An automatic move that has not begun can't get an outcome for a waiting step, because that
+     * would begin the move without check_begin. If the step can't start, the move must lapse. */
     if (row == NULL || row->to != c->outcome ||
         (step->phase == STEP_WAITING && service->execution.begun_index == 0 &&
          service->execution.automatic)) {
         return CORE_PHASE;
     }
     if (step->kind == STEP_BEFORE_SWITCH) {
-        return CORE_PHASE; /* its run ends it */
+        return CORE_PHASE; /* only the end of its run ends this step */
     }
     if (!outcome_is_proved(a->state, c->service, c->step, c)) {
         return CORE_EVIDENCE;
@@ -512,7 +543,7 @@ enum core_error apply_outcome(struct apply *a) {
         return CORE_GATE;
     }
     if (service->execution.begun_index == 0) {
-        begin(a, service, step);
+        note_step_start(a, service, step);
     }
     step_end(a, step, row->to);
     memcpy(step->detail, c->detail, sizeof step->detail);
@@ -522,7 +553,8 @@ enum core_error apply_outcome(struct apply *a) {
                                             : EVENT_STEP_UNKNOWN,
                step);
     if (a->state->feature_level >= 3 && step->kind == STEP_CAPACITY && row->to == STEP_REFUSED) {
-        service->execution.withdrawn = service->execution.automatic; /* users have stayed */
+        /* The move can't switch any more, so users have stayed at the origin. */
+        service->execution.withdrawn = service->execution.automatic;
     }
     if (step->kind == STEP_FORCE && row->to == STEP_DONE) {
         service->forced_epoch = service->execution.epoch;
@@ -538,15 +570,18 @@ enum core_error apply_outcome(struct apply *a) {
         move_note_redirect(a->state, c->service);
     }
     if (step->kind == STEP_DNS && row->to == STEP_DONE && step->zone != PLACE_OF_LATCH) {
-        service->armed = false; /* both records of a pair name the active region */
+        /* Both records of each pair now name the active region, so the latch moves no traffic. */
+        service->armed = false;
     }
-    if (step->kind == STEP_READMIT && row->to == STEP_DONE && has_its_vote(&service->execution)) {
+    if (step->kind == STEP_READMIT && row->to == STEP_DONE &&
+        readmission_gives_vote(&service->execution)) {
         left_out_remove(service, service->execution.mongo.readmit);
     }
     if ((row->to == STEP_UNKNOWN || row->to == STEP_REFUSED) &&
         step_is_overtaken(a->state, c->service, c->step, c->fence) &&
         (a->state->feature_level < 2 || is_of_later_incarnation(a->state, c->fence))) {
-        automation_halt(a); /* another group owns the targets: this one is over */
+        /* Another group has taken over the targets, so this group must stop acting. */
+        automation_halt(a);
     }
     execution_settle(a, c->service);
     return CORE_OK;
@@ -565,11 +600,11 @@ enum core_error apply_switch(struct apply *a) {
         return CORE_PHASE;
     }
     bool is_held = move_hold_of(a->state, c->service, step->kind) != HOLD_NONE;
-    error = is_held ? CORE_GATE : check_start(a, service, step);
+    error = is_held ? CORE_GATE : check_step_start(a, service, step);
     if (error != CORE_OK) {
         return error;
     }
-    begin(a, service, step);
+    note_step_start(a, service, step);
     step->started_wall_ms = a->command->wall_ms;
     step_end(a, step, row->to);
     struct event *event = step_event(a, EVENT_SWITCHED, step);

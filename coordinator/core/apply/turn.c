@@ -1,5 +1,8 @@
-/* What apply does with a move whose destination is dead: it ends the move at a TICK, or takes the
- * leader's TURN, which undoes or redirects the move. core/move.c says which is due. */
+/* Gives up an open move whose destination is down. Either a TICK simply ends the move, or the
+ * leader's entry TURN replaces it with a failover: back to the active region (an undo), or to a
+ * third region (a redirection). core/move.c decides which of these is due. See "When the
+ * destination is dead" in docs/internals/protocol.md. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply.h"
@@ -10,7 +13,8 @@
 #include "plan_rules.h"
 #include "words.h"
 
-/* Errors in the active region mustn't raise the same standby again and again. */
+/* If the move that is being given up leads to a cold standby, remember that the standby failed to
+ * start. Otherwise errors in the active region would scale the same standby up again and again. */
 static void note_failed_start(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX) {
@@ -19,11 +23,12 @@ static void note_failed_start(struct state *state, uint32_t service) {
 }
 
 void move_note_time(struct apply *a, uint32_t service) {
+    assert(service < a->state->spec.service_count);
     struct execution *execution = &a->state->services[service].execution;
     if (execution->approved_by[0] != '\0' &&
         standing_is_alive(standing_of(a->state, service, execution->to))) {
-        memset(execution->approved_by, 0,
-               sizeof execution->approved_by); /* it was for that failure */
+        /* The destination has recovered, and the approval was only for its last failure. */
+        memset(execution->approved_by, 0, sizeof execution->approved_by);
         execution->approved_to = 0;
     }
     if (!execution->has_stages) {
@@ -73,8 +78,11 @@ enum core_error apply_turn(struct apply *a) {
         return error;
     }
     struct service *s = &a->state->services[c->service];
-    struct execution *execution = &s->execution; /* the old move, and then the new one */
+    /* This points to the old move until open_execution, and to the new move afterwards. */
+    struct execution *execution = &s->execution;
     bool undoes = c->to == s->active;
+    /* For `max_moves`, an undo or a first redirection counts as part of the old move, and a further
+     * redirection as a new move. People's moves never count. */
     bool was_counted = !execution->automatic || execution->is_counted;
     bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     bool is_approved = execution->approved_by[0] != '\0' && execution->approved_to == c->to;
@@ -84,15 +92,17 @@ enum core_error apply_turn(struct apply *a) {
     note_failed_start(a->state, c->service);
     execution_give_way(a, c->service, undoes ? ENDING_UNDONE : ENDING_REDIRECTED);
     (void)open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
-    /* The old move is gone, so this one must not lapse. The question guards each of its steps. */
+    /* The new move begins at once: the old move is gone, so the new one must not lapse.
+     * move_hold_of still checks the regions' standings before its steps start. */
     execution->phase = execution_transition_find(execution, ON_BEGIN)->to;
     execution->begun_index = a->index;
     execution->automatic = true;
     execution->turn = undoes ? TURN_UNDO : TURN_REDIRECT;
     execution->is_counted = is_counted;
     for (uint32_t i = 0; undoes && i < execution->step_count; i++) {
-        if (execution->steps[i].kind ==
-            STEP_BEFORE_SWITCH) { /* the active region may be read-only */
+        if (execution->steps[i].kind == STEP_BEFORE_SWITCH) {
+            /* The old move may have made the active region read-only, so an undo must not switch
+             * unless the runbook succeeds. */
             execution->steps[i].continue_on_failure = false;
         }
     }

@@ -1,3 +1,6 @@
+/* Counts a replica set's voters, and the members that a majority write needs, by the same rules as
+ * the MongoDB server. The gates, `ready` and the driver all use these counts. See
+ * core/mongo_count.h. */
 #include "core/mongo_count.h"
 
 uint32_t mongo_vote_majority(uint32_t voters) {
@@ -39,7 +42,8 @@ bool mongo_survivor_votes(const struct mongo_member *member, struct mongo_premis
     return member->votes && (member->arbiter || !is_slow || premise.ignores_delays);
 }
 
-static bool votes_in(enum mongo_state state) {
+/* Returns true if a member in this state can vote in an election. */
+static bool member_state_can_vote(enum mongo_state state) {
     switch (state) {
     case MONGO_PRIMARY:
     case MONGO_SECONDARY:
@@ -62,7 +66,8 @@ struct mongo_count mongo_count(const struct mongo_facts *facts, struct mongo_pre
         }
         bool votes = premise.left_out != 0 ? mongo_survivor_votes(member, premise) : member->votes;
         bool is_there = (premise.lost >> i & 1) == 0;
-        bool is_alive = premise.all_are_well || (member->answers && votes_in(member->state));
+        bool is_alive =
+            premise.all_are_well || (member->answers && member_state_can_vote(member->state));
         bool acknowledges = is_there && !member->arbiter &&
                             (premise.all_are_well || mongo_member_has_data(member)) &&
                             (member->delay_s == 0 || premise.ignores_delays);

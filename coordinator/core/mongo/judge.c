@@ -1,11 +1,17 @@
+/* Judges a view of a replica set (view.c) for a move: which member to promote and by which method,
+ * whether the set's gates pass, and whether a member may be readmitted. The leader calls these
+ * functions with its current view. Apply calls them again with the view in the log entry, so their
+ * results must depend only on their arguments. */
 #include "judge.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "core/mongo_count.h"
 
-/* From here on the order of configs is (term, version), and one voter changes at a time. */
+/* From MongoDB 4.4 on, configs are ordered by term and then by version, and a new config may change
+ * only one voter. */
 #define SAFE_RECONFIG_VERSION 404
 
 const char *mongo_case_text(enum mongo_case kind) {
@@ -15,7 +21,8 @@ const char *mongo_case_text(enum mongo_case kind) {
     return (unsigned)kind < MONGO_CASE_COUNT ? texts[kind] : "?";
 }
 
-/* A step-down must last longer than its wait for the secondaries, and both are whole seconds. */
+/* The bounds of the hold. A step-down must last longer than its wait for the secondaries, and both
+ * times are whole seconds, so the hold is at least 2 s. */
 #define HOLD_LEAST_S 2
 #define HOLD_MOST_S 10
 
@@ -38,7 +45,9 @@ uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime
     return (seconds + 1) * 1000;
 }
 
-static bool is_better(const struct mongo_member *a, const struct mongo_member *b) {
+/* Returns true if `a` is the better member to promote. The newer optime wins, then the higher
+ * priority, then the lower ID. */
+static bool is_better_candidate(const struct mongo_member *a, const struct mongo_member *b) {
     int order = mongo_optime_compare(&a->optime, &b->optime);
     if (order == 0 && a->priority_milli != b->priority_milli) {
         order = a->priority_milli > b->priority_milli ? 1 : -1;
@@ -46,8 +55,9 @@ static bool is_better(const struct mongo_member *a, const struct mongo_member *b
     return order != 0 ? order > 0 : a->id < b->id;
 }
 
-/* A person's word that just those are dead that nobody can ask. Only of a set that is told whole:
- * all survivors must be named. */
+/* Returns true if a person has declared exactly the silent members dead, and the spec allows a
+ * forced config. The view must contain every member of the set, because the forced config has to
+ * name all survivors. */
 static bool declaration_holds(const struct spec_mongo *mongo, const struct mongo_view *view) {
     const struct mongo_facts *facts = &view->facts;
     if (view->dead == 0 || spec_forbids_force(mongo) != NULL ||
@@ -61,8 +71,9 @@ static bool declaration_holds(const struct spec_mongo *mongo, const struct mongo
     return silent == view->dead;
 }
 
-static void note_member(const struct mongo_view *view, const struct mongo_member *member,
-                        struct mongo_verdict *ret) {
+/* Adds one member to the verdict's counts, its range of server versions, and its worst lag. */
+static void add_member_to_verdict(const struct mongo_view *view, const struct mongo_member *member,
+                                  struct mongo_verdict *ret) {
     ret->silent += !member->answers;
     ret->rolling_back += member->answers && member->state == MONGO_ROLLBACK;
     if (member->answers && member->version != 0) {
@@ -76,8 +87,8 @@ static void note_member(const struct mongo_view *view, const struct mongo_member
     }
 }
 
-static enum mongo_case case_of(const struct mongo_view *view, uint32_t to,
-                               const struct mongo_verdict *verdict) {
+static enum mongo_case find_promotion_case(const struct mongo_view *view, uint32_t to,
+                                           const struct mongo_verdict *verdict) {
     if (view->primary != NONE_INDEX && view->facts.members[view->primary].region == to) {
         return MONGO_CASE_THERE;
     }
@@ -90,7 +101,8 @@ static enum mongo_case case_of(const struct mongo_view *view, uint32_t to,
     return view->primary != NONE_INDEX ? MONGO_CASE_HANDOVER : MONGO_CASE_ELECTION;
 }
 
-/* Counts all but those in `left_out` (bits of places), and finds the one to promote. */
+/* Counts the members that are not in the bit set `left_out`, and chooses the member to promote in
+ * the region `to`. */
 static void count_members(const struct mongo_view *view, uint32_t to, uint32_t left_out,
                           struct mongo_verdict *ret) {
     memset(ret, 0, sizeof *ret);
@@ -102,11 +114,12 @@ static void count_members(const struct mongo_view *view, uint32_t to, uint32_t l
         if ((left_out >> i & 1) != 0) {
             continue;
         }
-        note_member(view, member, ret);
+        add_member_to_verdict(view, member, ret);
         bool electable = member->region == to && mongo_member_is_electable(member);
         ret->electable += electable;
         if (electable && mongo_member_has_data(member) &&
-            (ret->member == NONE_INDEX || is_better(member, &view->facts.members[ret->member]))) {
+            (ret->member == NONE_INDEX ||
+             is_better_candidate(member, &view->facts.members[ret->member]))) {
             ret->member = i;
         }
     }
@@ -129,10 +142,12 @@ void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, 
         return;
     }
     count_members(view, to, 0, ret);
-    ret->kind = case_of(view, to, ret);
+    ret->kind = find_promotion_case(view, to, ret);
     if (ret->kind == MONGO_CASE_FORCED && declaration_holds(mongo, view)) {
         count_members(view, to, view->dead, ret);
-        ret->kind = MONGO_CASE_FORCED; /* of the whole set */
+        /* The counts are now those of the survivors, but the case is still that of the whole
+         * set. */
+        ret->kind = MONGO_CASE_FORCED;
         ret->declared = true;
     }
     ret->leaderless_ms = view->primary != NONE_INDEX ? 0 : view->facts.primary_age_ms;
@@ -182,8 +197,9 @@ static struct gate_reading read_lag(const struct spec_mongo *mongo,
                                  .age_limit_ms = mongo->max_lag_age_ms};
 }
 
-/* Bits of the gates that guard a step which the service never takes. */
-static uint32_t idle_gates(const struct spec_mongo *mongo) {
+/* Returns the bits of the gates that don't apply, because the service's `steer` rules out the steps
+ * that they guard. */
+static uint32_t inapplicable_gates(const struct spec_mongo *mongo) {
     const uint32_t of_config = GATE_BIT(GATE_MONGO_CONFIG) | GATE_BIT(GATE_MONGO_VERSIONS);
     const uint32_t of_promotion = GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_MONGO_MEMBER) |
                                   GATE_BIT(GATE_MONGO_ROLLBACK) | GATE_BIT(GATE_MONGO_OPLOG);
@@ -210,19 +226,20 @@ void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *v
     gates[GATE_MONGO_MAJORITY] = at_least(verdict.voters_alive, verdict.need);
     gates[GATE_MONGO_DATA] = at_least(verdict.data_alive, verdict.data_need);
     gates[GATE_MONGO_ROLLBACK] = at_most(verdict.rolling_back, 0);
-    bool two_rules =
+    bool has_mixed_config_rules =
         verdict.oldest < SAFE_RECONFIG_VERSION && verdict.newest >= SAFE_RECONFIG_VERSION;
-    gates[GATE_MONGO_VERSIONS] =
-        at_most(verdict.newest, two_rules ? SAFE_RECONFIG_VERSION - 1 : verdict.newest);
+    gates[GATE_MONGO_VERSIONS] = at_most(
+        verdict.newest, has_mixed_config_rules ? SAFE_RECONFIG_VERSION - 1 : verdict.newest);
     if (view->facts.oplog_window_s != 0) {
         gates[GATE_MONGO_OPLOG] =
             at_most(verdict.worst_lag_ms, UINT64_C(1000) * view->facts.oplog_window_s);
     }
     if (verdict.voters_alive >= verdict.need) {
-        if (!verdict.declared) { /* a forced config takes the place of any */
+        if (!verdict.declared) { /* a forced config replaces any config, committed or not */
             gates[GATE_MONGO_CONFIG] = at_least(view->facts.config_committed, 1);
         }
-        /* The set is at it by itself; after twice its time-out it needs help. */
+        /* A set without a primary holds an election by itself. Noctua intervenes only after twice
+         * the set's election timeout. */
         uint64_t bound_ms = 2 * (uint64_t)view->facts.election_timeout_ms;
         gates[GATE_MONGO_ELECTION] = at_least(verdict.leaderless_ms, bound_ms);
         if (view->primary != NONE_INDEX) {
@@ -230,7 +247,7 @@ void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *v
         }
     }
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if ((idle_gates(mongo) & GATE_BIT(gate)) != 0) {
+        if ((inapplicable_gates(mongo) & GATE_BIT(gate)) != 0) {
             gates[gate] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
         }
     }
@@ -245,17 +262,19 @@ static bool was_left_out(const struct service *service, const char *host) {
     return false;
 }
 
-/* Whether majority writes go on when the member at this place has its vote. */
-static bool writes_go_on_with_vote(const struct mongo_view *view, uint32_t place) {
+/* Returns true if majority writes can still be acknowledged once this member has a vote. */
+static bool writes_go_on_with_vote(const struct mongo_view *view, uint32_t index) {
     struct mongo_facts after = view->facts;
-    after.members[place].votes = true;
+    after.members[index].votes = true;
     struct mongo_count count = mongo_count(&after, mongo_premise_of(view, 0));
     return count.data_alive >= count.data_need;
 }
 
+/* Returns the reason why the member can't get its vote back yet, or NULL if it can. */
 static const char *vote_refusal(const struct spec_mongo *mongo, const struct mongo_view *view,
-                                uint32_t place) {
-    const struct mongo_member *member = &view->facts.members[place];
+                                uint32_t index) {
+    assert(index < MONGO_MEMBER_MAX);
+    const struct mongo_member *member = &view->facts.members[index];
     bool counts_delay = view->feature_level >= 3;
     if (!member->answers || member->state != MONGO_SECONDARY) {
         return "it is no secondary yet: it has to catch up, or to be looked at, first";
@@ -265,7 +284,7 @@ static const char *vote_refusal(const struct spec_mongo *mongo, const struct mon
         member->optime_age_ms > mongo->max_lag_age_ms) {
         return "it is behind by more than max_lag: it has to catch up first";
     }
-    if (counts_delay && member->delay_s > 0 && !writes_go_on_with_vote(view, place)) {
+    if (counts_delay && member->delay_s > 0 && !writes_go_on_with_vote(view, index)) {
         return "it is delayed, and majority writes would wait for it: readmit the others first";
     }
     return NULL;
@@ -273,6 +292,7 @@ static const char *vote_refusal(const struct spec_mongo *mongo, const struct mon
 
 const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
                                   const struct mongo_view *view) {
+    assert(service < SERVICE_MAX);
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     const struct mongo_facts *facts = &view->facts;
     const struct mongo_member *member = NULL;
@@ -296,7 +316,9 @@ const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
         return "the set has no primary, or no majority: nothing can be changed now";
     }
     if (member == NULL) {
-        return NULL; /* whether it answers, the driver asks */
+        /* The member is not in the config, so the view doesn't show it. The driver checks whether
+         * it answers. */
+        return NULL;
     }
     return vote_refusal(mongo, view, (uint32_t)(member - facts->members));
 }

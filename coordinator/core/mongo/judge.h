@@ -1,16 +1,17 @@
-/* What the replica set's facts mean for a move. Pure, as all of core. */
+/* The functions of core/mongo/ that only the rest of core uses: apply and the policy read the gates
+ * of a replica set with them. The public functions are declared in core/policy.h and
+ * core/mongo.h. */
 #ifndef CORE_MONGO_JUDGE_H
 #define CORE_MONGO_JUDGE_H
 
 #include "core/policy.h"
 
-/* What a member says counts for so long: two rounds of questions, and the way to the leader. */
+/* Returns how long a member's answer counts as fresh: two polling intervals, one timeout, and the
+ * time that a report takes to reach the leader. */
 uint64_t mongo_fresh_ms(const struct spec_mongo *mongo);
 
-/* policy_view_set (core/policy.h) puts the facts of all reports together. Reports about another
- * spec, or older than REPORT_EXPIRE_MS, don't count. member_total 0: nothing is known. */
-
-/* Fills in the gates that are about the set; NOT_APPLICABLE where there is none. */
+/* Fills in the gates about the replica set for a move to the region `to`, and leaves the other
+ * gates unchanged. Without a replica set, these gates read GATE_NOT_APPLICABLE. */
 void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                       struct gate_reading gates[GATE_COUNT]);
 

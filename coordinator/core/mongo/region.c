@@ -1,7 +1,10 @@
+/* Matches the region tags of replica set members with the spec's regions. A tag may have the
+ * region's own name or the spelling that MongoDB Atlas uses. See core/mongo_region.h. */
 #include "core/mongo_region.h"
 
 #include "base/text.h"
 
+/* For example, us-east-1 becomes US_EAST_1. */
 static void spell_as_atlas(const char *name, char ret[NAME_SIZE]) {
     (void)text_copy(ret, NAME_SIZE, name);
     for (char *at = ret; *at != '\0'; at++) {
@@ -21,6 +24,7 @@ struct mongo_region mongo_region_at(const char *const *names, uint32_t count, ui
         char other[NAME_SIZE];
         spell_as_atlas(names[r], other);
         if (r != place && text_equal(other, region.atlas)) {
+            /* The spelling would match two regions, so it must match neither. */
             region.atlas[0] = '\0';
         }
     }

@@ -1,4 +1,8 @@
+/* Finds out what else has a say in a service's replica set: another service that keeps its fence
+ * there, or member priorities that would move the primary away. See core/mongo_steer.h. */
 #include "core/mongo_steer.h"
+
+#include <assert.h>
 
 #include "base/text.h"
 #include "core/mongo_count.h"
@@ -7,8 +11,11 @@ static bool is_known(const struct roster *roster) {
     return roster->hosts[0][0] != '\0';
 }
 
-/* A host is a member of one set at most. Names don't tell sets apart: many are called rs0. */
+/* Sets are compared by their hosts, since a host is a member of at most one set. Their names don't
+ * tell sets apart: many are called rs0. */
 bool mongo_is_shared(const struct state *state, uint32_t service, uint32_t other) {
+    assert(service < SERVICE_MAX);
+    assert(other < SERVICE_MAX);
     const struct roster *a = &state->services[service].roster;
     const struct roster *b = &state->services[other].roster;
     for (uint32_t i = 0; i < MONGO_MEMBER_MAX; i++) {
@@ -31,7 +38,8 @@ uint32_t mongo_fence_keeper(const struct state *state, uint32_t service, const c
         !spec_writes_config(&state->spec.services[other].mongo)) {
         return NONE_INDEX;
     }
-    /* A service whose `uri` names another set by now has left its fence behind. */
+    /* If the other service's `uri` now names a different set, that service no longer needs the
+     * fence that it left in this one. */
     bool has_left = is_known(&state->services[service].roster) &&
                     is_known(&state->services[other].roster) &&
                     !mongo_is_shared(state, service, other);

@@ -1,4 +1,10 @@
-/* What all nodes know of a replica set, put together. */
+/* Merges what all nodes have reported about a replica set into one view (policy_view_set in
+ * core/policy.h). The view has the newest config that any node has read, and for each member the
+ * newest answer that any node has received. judge.c then judges the view.
+ *
+ * Reports carry ages instead of times. `late_ms`, the time since a report reached the leader, is
+ * added to each age in that report. */
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -8,14 +14,15 @@ uint64_t mongo_fresh_ms(const struct spec_mongo *mongo) {
     return 2 * (uint64_t)mongo->interval_ms + mongo->timeout_ms + REPORT_INTERVAL_MS;
 }
 
-static uint32_t older(uint32_t age_ms, uint64_t by_ms) {
+/* Adds by_ms to an age. The result saturates at MONGO_AGE_NEVER. */
+static uint32_t add_to_age(uint32_t age_ms, uint64_t by_ms) {
     return age_ms == MONGO_AGE_NEVER || by_ms >= MONGO_AGE_NEVER - age_ms
                ? MONGO_AGE_NEVER
                : age_ms + (uint32_t)by_ms;
 }
 
-/* The server's own order: by term and version, or by version alone where one of them was forced
- * (no term), or both come from before 4.4. */
+/* Orders configs as the server does: by term and then by version. The version alone decides if
+ * either config has no term, because it was forced or comes from a server older than 4.4. */
 static bool config_is_newer(const struct mongo_facts *a, const struct mongo_facts *b) {
     if (a->member_total == 0 || b->member_total == 0) {
         return a->member_total > b->member_total;
@@ -26,10 +33,13 @@ static bool config_is_newer(const struct mongo_facts *a, const struct mongo_fact
     return a->config_version > b->config_version;
 }
 
-/* The facts of one usable report, or NULL; *ret_late_ms: since it came in. */
-static const struct mongo_facts *facts_of(const struct state *state,
-                                          const struct policy_input *input, uint32_t service,
-                                          uint32_t node, uint64_t *ret_late_ms) {
+/* Returns what the node has reported about the service's replica set, and sets *ret_late_ms to the
+ * time since the report arrived. Returns NULL if there is no report, or if the report is about
+ * another spec or older than REPORT_EXPIRE_MS. */
+static const struct mongo_facts *reported_set_facts(const struct state *state,
+                                                    const struct policy_input *input,
+                                                    uint32_t service, uint32_t node,
+                                                    uint64_t *ret_late_ms) {
     const struct report *report = input->reports[node];
     if (report == NULL || report->spec_index != state->spec_index ||
         input->now_ms < input->received_ms[node]) {
@@ -49,25 +59,29 @@ static const struct mongo_member *find_member(const struct mongo_facts *facts,
     return NULL;
 }
 
-/* Whoever asked it last knows best; where nobody ever did, whoever heard of it last. */
-static bool knows_better(const struct mongo_member *a, uint64_t a_late_ms,
-                         const struct mongo_member *b) {
-    uint32_t age = older(a->age_ms, a_late_ms);
+/* Returns true if `a` is newer knowledge of a member than `b`. The more recent answer from the
+ * member wins. If the member has never answered either node, the more recent optime that other
+ * members have told wins. */
+static bool is_newer_observation(const struct mongo_member *a, uint64_t a_late_ms,
+                                 const struct mongo_member *b) {
+    uint32_t age = add_to_age(a->age_ms, a_late_ms);
     if (age != b->age_ms) {
         return age < b->age_ms;
     }
-    return age == MONGO_AGE_NEVER && older(a->optime_age_ms, a_late_ms) < b->optime_age_ms;
+    return age == MONGO_AGE_NEVER && add_to_age(a->optime_age_ms, a_late_ms) < b->optime_age_ms;
 }
 
-/* Of rollbacks whoever saw the last one. */
-static void take_rollback(struct mongo_member *to, const struct mongo_member *from,
-                          uint64_t late_ms) {
-    uint32_t age_ms = older(from->rollback_age_ms, late_ms);
+/* Keeps the most recent rollback of the member that either node has seen. */
+static void merge_rollback_age(struct mongo_member *to, const struct mongo_member *from,
+                               uint64_t late_ms) {
+    uint32_t age_ms = add_to_age(from->rollback_age_ms, late_ms);
     to->rollback_age_ms = age_ms < to->rollback_age_ms ? age_ms : to->rollback_age_ms;
 }
 
-static void take_what_was_found(struct mongo_member *to, const struct mongo_member *from,
-                                uint64_t late_ms) {
+/* Copies what a node has observed of the member, but keeps the member's settings from the newest
+ * config, and the rollback age that is already merged. */
+static void copy_member_observation(struct mongo_member *to, const struct mongo_member *from,
+                                    uint64_t late_ms) {
     struct mongo_member configured = *to;
     *to = *from;
     to->region = configured.region;
@@ -78,15 +92,16 @@ static void take_what_was_found(struct mongo_member *to, const struct mongo_memb
     to->delay_s = configured.delay_s;
     to->kept_out = configured.kept_out;
     to->rollback_age_ms = configured.rollback_age_ms;
-    to->age_ms = older(from->age_ms, late_ms);
-    to->optime_age_ms = older(from->optime_age_ms, late_ms);
+    to->age_ms = add_to_age(from->age_ms, late_ms);
+    to->optime_age_ms = add_to_age(from->optime_age_ms, late_ms);
 }
 
-/* Whoever saw a primary last; and where that one hasn't counted its writes, whoever has. */
-static void take_primary(struct mongo_facts *into, const struct mongo_facts *from,
-                         uint64_t late_ms) {
+/* Takes the primary from the node that saw one most recently. If that node has not measured the
+ * primary's write rate, the rate comes from another node that saw the same primary. */
+static void merge_primary(struct mongo_facts *into, const struct mongo_facts *from,
+                          uint64_t late_ms) {
     bool same = from->primary == into->primary && from->primary_term == into->primary_term;
-    bool newer = older(from->primary_age_ms, late_ms) < into->primary_age_ms;
+    bool newer = add_to_age(from->primary_age_ms, late_ms) < into->primary_age_ms;
     bool counted = from->write_rate_milli != MONGO_RATE_UNKNOWN;
     bool wanted = into->write_rate_milli == MONGO_RATE_UNKNOWN;
     if ((newer && (counted || !same)) || (same && wanted)) {
@@ -94,25 +109,27 @@ static void take_primary(struct mongo_facts *into, const struct mongo_facts *fro
     }
     if (newer) {
         into->primary = from->primary;
-        into->primary_age_ms = older(from->primary_age_ms, late_ms);
+        into->primary_age_ms = add_to_age(from->primary_age_ms, late_ms);
         into->primary_term = from->primary_term;
     }
 }
 
-static void merge(struct mongo_facts *into, const struct mongo_facts *from, uint64_t late_ms) {
+/* Merges one more node's facts into `into`, which has the newest config. */
+static void merge_set_facts(struct mongo_facts *into, const struct mongo_facts *from,
+                            uint64_t late_ms) {
     for (uint32_t i = 0; i < into->member_count; i++) {
         const struct mongo_member *other = find_member(from, &into->members[i]);
         if (other == NULL) {
             continue;
         }
-        take_rollback(&into->members[i], other, late_ms);
-        if (knows_better(other, late_ms, &into->members[i])) {
-            take_what_was_found(&into->members[i], other, late_ms);
+        merge_rollback_age(&into->members[i], other, late_ms);
+        if (is_newer_observation(other, late_ms, &into->members[i])) {
+            copy_member_observation(&into->members[i], other, late_ms);
         }
     }
-    take_primary(into, from, late_ms);
-    if (older(from->write_age_ms, late_ms) < into->write_age_ms) {
-        into->write_age_ms = older(from->write_age_ms, late_ms);
+    merge_primary(into, from, late_ms);
+    if (add_to_age(from->write_age_ms, late_ms) < into->write_age_ms) {
+        into->write_age_ms = add_to_age(from->write_age_ms, late_ms);
         into->write_took_ms = from->write_took_ms;
     }
     bool same_config = from->config_version == into->config_version &&
@@ -125,15 +142,18 @@ static void merge(struct mongo_facts *into, const struct mongo_facts *from, uint
     }
 }
 
-/* A node whose next report is overdue vouches for no member that another has found silent
- * meanwhile: with a region its node dies, too, and what that said last is of better days. */
-static void doubt_overdue(const struct state *state, const struct policy_input *input,
-                          uint32_t service, struct mongo_facts *facts) {
+/* Marks a member as silent if a recent report says so, and only reports that are overdue by
+ * comparison say that the member answers. When a region dies, its node dies too, and that node's
+ * last report describes the time before the failure. */
+static void discount_overdue_answers(const struct state *state, const struct policy_input *input,
+                                     uint32_t service, struct mongo_facts *facts) {
     for (uint32_t i = 0; i < facts->member_count; i++) {
-        uint64_t least_ms[2] = {REPORT_EXPIRE_MS, REPORT_EXPIRE_MS}; /* silent, answers */
+        /* The least delay of a report in which the member is silent [false], and in which the
+         * member answers [true]. */
+        uint64_t least_ms[2] = {REPORT_EXPIRE_MS, REPORT_EXPIRE_MS};
         uint64_t late_ms = 0;
         for (uint32_t n = 0; n < state->node_count; n++) {
-            const struct mongo_facts *from = facts_of(state, input, service, n, &late_ms);
+            const struct mongo_facts *from = reported_set_facts(state, input, service, n, &late_ms);
             const struct mongo_member *found =
                 from == NULL ? NULL : find_member(from, &facts->members[i]);
             if (found != NULL && late_ms < least_ms[found->answers]) {
@@ -150,8 +170,9 @@ static bool is_fresh(const struct mongo_member *member, uint64_t fresh_ms) {
     return member->answers && member->age_ms <= fresh_ms;
 }
 
-/* A primary that was cut off, or slept, still says so: one of an older term than any other member
- * knows of is none. */
+/* Returns the index of the writable primary, or NONE_INDEX. A primary that was cut off or suspended
+ * may still claim the role, so the claim is ignored if another answering member knows a newer
+ * term. */
 static uint32_t find_primary(const struct mongo_facts *facts) {
     uint32_t primary = NONE_INDEX;
     uint64_t term = 0;
@@ -166,6 +187,8 @@ static uint32_t find_primary(const struct mongo_facts *facts) {
     return primary != NONE_INDEX && facts->members[primary].term < term ? NONE_INDEX : primary;
 }
 
+/* Finds the newest known position in the oplog: the primary's, or without a primary the newest of
+ * any member. */
 static void find_head(struct mongo_view *view) {
     const struct mongo_facts *facts = &view->facts;
     view->head_age_ms = MONGO_AGE_NEVER;
@@ -177,7 +200,8 @@ static void find_head(struct mongo_view *view) {
         const struct mongo_optime *optime = &facts->members[i].optime;
         if (view->primary == NONE_INDEX && mongo_optime_compare(optime, &view->head) > 0) {
             view->head = *optime;
-            /* What it wrote after it was last asked, nobody knows. */
+            /* The old primary may have taken more writes after it last answered, so the head is
+             * only as fresh as that answer. */
             view->head_age_ms = facts->primary_age_ms;
         }
     }
@@ -203,6 +227,7 @@ void mongo_view_of(const struct mongo_facts *facts, uint64_t fresh_ms, struct mo
 
 void policy_view_set(const struct state *state, const struct policy_input *input, uint32_t service,
                      struct mongo_view *ret) {
+    assert(service < SERVICE_MAX);
     const struct mongo_facts *newest = NULL;
     uint64_t newest_late_ms = 0;
     uint64_t late_ms = 0;
@@ -217,13 +242,15 @@ void policy_view_set(const struct state *state, const struct policy_input *input
     ret->facts.write_age_ms = MONGO_AGE_NEVER;
     ret->facts.write_rate_milli = MONGO_RATE_UNKNOWN;
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct mongo_facts *facts = facts_of(state, input, service, n, &late_ms);
+        const struct mongo_facts *facts = reported_set_facts(state, input, service, n, &late_ms);
         if (facts != NULL && facts->member_total > 0 &&
             (newest == NULL || config_is_newer(facts, newest))) {
             newest = facts;
             newest_late_ms = late_ms;
         }
     }
+    /* No node has read a config. The view's member_total stays 0, which means that nothing is
+     * known. */
     if (newest == NULL) {
         return;
     }
@@ -232,20 +259,21 @@ void policy_view_set(const struct state *state, const struct policy_input *input
     facts->member_count =
         facts->member_count < MONGO_MEMBER_MAX ? facts->member_count : MONGO_MEMBER_MAX;
     for (uint32_t i = 0; i < facts->member_count; i++) {
-        facts->members[i].age_ms = older(facts->members[i].age_ms, newest_late_ms);
-        facts->members[i].optime_age_ms = older(facts->members[i].optime_age_ms, newest_late_ms);
+        facts->members[i].age_ms = add_to_age(facts->members[i].age_ms, newest_late_ms);
+        facts->members[i].optime_age_ms =
+            add_to_age(facts->members[i].optime_age_ms, newest_late_ms);
         facts->members[i].rollback_age_ms =
-            older(facts->members[i].rollback_age_ms, newest_late_ms);
+            add_to_age(facts->members[i].rollback_age_ms, newest_late_ms);
     }
-    facts->primary_age_ms = older(facts->primary_age_ms, newest_late_ms);
-    facts->write_age_ms = older(facts->write_age_ms, newest_late_ms);
+    facts->primary_age_ms = add_to_age(facts->primary_age_ms, newest_late_ms);
+    facts->write_age_ms = add_to_age(facts->write_age_ms, newest_late_ms);
     for (uint32_t n = 0; n < state->node_count; n++) {
-        const struct mongo_facts *other = facts_of(state, input, service, n, &late_ms);
+        const struct mongo_facts *other = reported_set_facts(state, input, service, n, &late_ms);
         if (other != NULL && other != newest) {
-            merge(facts, other, late_ms);
+            merge_set_facts(facts, other, late_ms);
         }
     }
-    doubt_overdue(state, input, service, facts);
+    discount_overdue_answers(state, input, service, facts);
     if (!spec_writes_config(&state->spec.services[service].mongo)) {
         facts->fence_epoch = 0; /* the fence may be another service's, with other epochs */
     }

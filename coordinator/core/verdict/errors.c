@@ -1,4 +1,9 @@
+/* Counts the regions' votes about errors, that is, about a region that answers but fails too many
+ * probes. The policy and apply both use these counts to open, keep and decide a confirm window
+ * because of errors. See core/errors.h. */
 #include "core/errors.h"
+
+#include <assert.h>
 
 #include "apply/apply.h"
 #include "base/text.h"
@@ -6,6 +11,8 @@
 #include "core/policy.h"
 #include "plan_rules.h"
 
+/* A condition on one node's opinion. The tests named "since" require that the condition has held
+ * since before the log entry `index`; the others ignore `index`. */
 typedef bool opinion_test(const struct opinion *opinion, uint64_t index);
 
 static bool has_errors(const struct opinion *opinion, uint64_t index) {
@@ -26,8 +33,9 @@ static bool is_down_since(const struct opinion *opinion, uint64_t index) {
     return opinion->value == OPINION_DOWN && opinion->last_alive_index < index;
 }
 
-static struct vote_tally count(const struct state *state, uint32_t service, uint32_t region,
-                               opinion_test *test, uint64_t index) {
+/* Counts the regions in which most nodes have an opinion of `region` that passes the test. */
+static struct vote_tally tally_opinions(const struct state *state, uint32_t service,
+                                        uint32_t region, opinion_test *test, uint64_t index) {
     uint32_t passing = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         passing |= (uint32_t)test(&state->services[service].opinions[region][n], index) << n;
@@ -39,13 +47,14 @@ static bool is_majority(struct vote_tally tally) {
     return tally.others + tally.own >= majority(tally.regions);
 }
 
-/* As for the verdict down: without the region's own vote, and two regions outvote nobody. */
+/* Applies the rule of the verdict "down": a majority without the judged region's own vote, in a
+ * group that has nodes in at least three regions. */
 static bool is_verdict(struct vote_tally tally) {
-    return tally.regions >= 3 && tally.others >= majority(tally.regions);
+    return tally.regions >= VERDICT_REGIONS_MIN && tally.others >= majority(tally.regions);
 }
 
 bool errors_are_seen(const struct state *state, uint32_t service, uint32_t region) {
-    return is_majority(count(state, service, region, has_errors, 0));
+    return is_majority(tally_opinions(state, service, region, has_errors, 0));
 }
 
 uint64_t errors_retry_ms(const struct state *state, uint32_t service, uint32_t region) {
@@ -58,22 +67,24 @@ bool errors_region_is_better(const struct state *state, uint32_t service, uint32
     if (is_cold && state->time_ms < errors_retry_ms(state, service, region)) {
         return false;
     }
-    return is_majority(count(state, service, region, is_better, 0)) ||
+    return is_majority(tally_opinions(state, service, region, is_better, 0)) ||
            (is_cold && !errors_are_seen(state, service, region));
 }
 
 uint32_t errors_votes(const struct state *state, uint32_t service, uint64_t before_index) {
     uint32_t active = state->services[service].active;
-    return count(state, service, active, has_too_many_since, before_index).others;
+    return tally_opinions(state, service, active, has_too_many_since, before_index).others;
 }
 
 bool errors_call_for_move(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     uint32_t active = state->services[service].active;
-    /* A move to the active region gives way if that region is down, but not for its errors. */
+    /* An open move to the active region gives way if that region is down, but not if it merely has
+     * errors. */
     bool is_arriving =
         execution->has_stages && execution_is_moving(execution) && execution->to == active;
-    if (is_arriving || !is_verdict(count(state, service, active, has_too_many_since, UINT64_MAX))) {
+    if (is_arriving ||
+        !is_verdict(tally_opinions(state, service, active, has_too_many_since, UINT64_MAX))) {
         return false;
     }
     bool has_better = false;
@@ -86,18 +97,21 @@ bool errors_call_for_move(const struct state *state, uint32_t service) {
 
 uint32_t votes_down_since_suspect(const struct state *state, uint32_t service) {
     const struct suspect *suspect = &state->services[service].suspect;
-    return count(state, service, suspect->region, is_down_since, suspect->index).others;
+    return tally_opinions(state, service, suspect->region, is_down_since, suspect->index).others;
 }
 
 bool errors_are_the_reason(const struct state *state, uint32_t service) {
     const struct suspect *suspect = &state->services[service].suspect;
     return suspect->open &&
-           is_verdict(count(state, service, suspect->region, has_too_many_since, suspect->index)) &&
-           !is_verdict(count(state, service, suspect->region, is_down_since, suspect->index)) &&
+           is_verdict(tally_opinions(state, service, suspect->region, has_too_many_since,
+                                     suspect->index)) &&
+           !is_verdict(
+               tally_opinions(state, service, suspect->region, is_down_since, suspect->index)) &&
            errors_call_for_move(state, service);
 }
 
 bool errors_may_cite(const struct state *state, uint32_t service, uint32_t node, bool by_errors) {
+    assert(node < NODE_MAX);
     const struct service *s = &state->services[service];
     const struct opinion *opinion = &s->opinions[s->suspect.region][node];
     return is_down_since(opinion, s->suspect.index) ||

@@ -1,4 +1,9 @@
-/* Reading the gates, and choosing the target. */
+/* Reads the gates of a move (core/gate.h), and chooses the destination of a failover or a TURN. The
+ * leader's policy decides with these functions, and previews and `status` use them to explain a
+ * decision. Apply recomputes the gates that depend only on committed state, with the helpers that
+ * plan_rules.h declares. As in the gates' names, "target" in a function's name is the
+ * destination. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -16,6 +21,7 @@ bool under_maintenance(const struct state *state, uint32_t service, uint32_t reg
                           region_name(state, region)) != NULL;
 }
 
+/* Returns true if each of the service's DNS records has a value for the region. */
 static bool target_has_values(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
     for (uint32_t i = 0; i < spec->record_count; i++) {
@@ -30,7 +36,7 @@ uint32_t services_at_region(const struct state *state, uint32_t service, uint32_
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *other = &state->services[s];
-        /* One that waits for capacity takes its place when it begins. */
+        /* A switchover that still waits for capacity doesn't count until its cut-over can begin. */
         bool moving = execution_is_open(&other->execution) && other->execution.to == region &&
                       other->execution.kind != EXECUTION_STANDBY &&
                       !execution_is_preparing(&other->execution);
@@ -44,8 +50,9 @@ bool target_has_room(const struct state *state, uint32_t service, uint32_t regio
     return room == 0 || services_at_region(state, service, region) < room;
 }
 
-/* A cold standby is judged when it has been raised. But the region that an open move has left is
- * still probed, and may be known to be down. */
+/* A cold standby passes target_healthy without votes, because its checks can pass only after a move
+ * has scaled it up. The exception is a cold standby that the open move has left: it is still
+ * probed, so it passes only while it is alive. */
 static bool passes_as_cold(const struct state *state, uint32_t service, uint32_t region) {
     bool is_left = region != state->services[service].execution.to && region < REGION_MAX &&
                    (capacity_probed_regions(state, service) >> region & 1) != 0;
@@ -62,9 +69,10 @@ bool policy_lacks_history(const struct state *state, const struct policy_input *
     return input->fence_epochs[service] > state->services[service].epoch;
 }
 
-/* The first gate that a region fails as a target; GATE_COUNT: none. */
-static enum gate target_fails(const struct state *state, const struct policy_input *input,
-                              uint32_t service, const struct mongo_view *view, uint32_t region) {
+/* Returns the first gate that rules the region out as a destination, or GATE_COUNT if none does. */
+static enum gate first_failing_destination_gate(const struct state *state,
+                                                const struct policy_input *input, uint32_t service,
+                                                const struct mongo_view *view, uint32_t region) {
     struct votes votes;
     votes_count_without(state, service, region, input->absent_nodes, &votes);
     enum opinion_value verdict = votes_verdict(&votes);
@@ -95,8 +103,8 @@ static bool shares_risk(const struct spec *spec, uint32_t a, uint32_t b) {
            text_equal(spec->regions[a].risk_group, spec->regions[b].risk_group);
 }
 
-/* Nothing vouches for a cold standby, but nodes there that have all fallen silent speak against it.
- */
+/* Returns true if the region has nodes and all of them are silent. No check shows whether a cold
+ * standby works, but silent nodes suggest that its region is down. */
 static bool has_fallen_silent(const struct state *state, uint32_t region) {
     uint32_t nodes = 0;
     uint32_t silent = 0;
@@ -111,6 +119,7 @@ static bool has_fallen_silent(const struct state *state, uint32_t region) {
 
 uint32_t policy_choose_target(const struct state *state, const struct policy_input *input,
                               uint32_t service, enum gate why_not[REGION_MAX]) {
+    assert(service < SERVICE_MAX);
     const struct spec_service *spec = &state->spec.services[service];
     struct mongo_view view;
     policy_view_set(state, input, service, &view);
@@ -134,10 +143,12 @@ uint32_t policy_choose_target(const struct state *state, const struct policy_inp
         if (region == active) {
             continue;
         }
-        why_not[region] = target_fails(state, input, service, &view, region);
+        why_not[region] = first_failing_destination_gate(state, input, service, &view, region);
         if (why_not[region] != GATE_COUNT) {
             continue;
         }
+        /* A risky region is chosen only if a person has approved it, or if no other region
+         * passes. */
         bool risky = active < state->spec.region_count && shares_risk(&state->spec, region, active);
         risky = risky || !steady_region_is(state, service, region);
         risky = risky || errors_are_seen(state, service, region);
@@ -154,7 +165,7 @@ uint32_t policy_choose_target(const struct state *state, const struct policy_inp
     return second_choice;
 }
 
-static struct gate_reading reading(bool pass, uint64_t value, uint64_t limit) {
+static struct gate_reading make_gate_reading(bool pass, uint64_t value, uint64_t limit) {
     return (struct gate_reading){
         .result = pass ? GATE_PASS : GATE_FAIL, .value = value, .limit = limit};
 }
@@ -163,10 +174,10 @@ static struct gate_reading read_cooldown(const struct state *state, uint32_t ser
     uint64_t end_ms = service_last_move_ms(state, service);
     uint64_t limit_ms = state->spec.services[service].policy.cooldown_ms;
     if (end_ms == 0) {
-        return reading(true, UINT64_MAX, limit_ms);
+        return make_gate_reading(true, UINT64_MAX, limit_ms);
     }
     uint64_t since_ms = state->time_ms > end_ms ? state->time_ms - end_ms : 0;
-    return reading(since_ms >= limit_ms, since_ms, limit_ms);
+    return make_gate_reading(since_ms >= limit_ms, since_ms, limit_ms);
 }
 
 uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
@@ -174,9 +185,10 @@ uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
     return end_ms == 0 ? 0 : end_ms + state->spec.services[service].policy.cooldown_ms;
 }
 
-/* When the newest times but `limit - 1` have left the window; 0: there are fewer of them. */
-static uint64_t crowded_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint32_t limit,
-                                 uint64_t window_ms) {
+/* Returns the time from which fewer than `limit` of the times are still within the window. Returns
+ * 0 if fewer than `limit` times are recorded. */
+static uint64_t limit_reached_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint32_t limit,
+                                       uint64_t window_ms) {
     uint64_t end_ms = 0;
     for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
         uint32_t younger = 0;
@@ -193,30 +205,34 @@ static uint64_t crowded_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint3
 uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct spec_policy *policy = &state->spec.services[service].policy;
-    return crowded_until_ms(s->recent_move_ms, policy->max_moves, policy->max_moves_window_ms);
+    return limit_reached_until_ms(s->recent_move_ms, policy->max_moves,
+                                  policy->max_moves_window_ms);
 }
 
 static struct gate_reading read_flapping(const struct state *state, uint32_t service) {
     uint32_t moves = service_recent_moves(state, service);
     uint32_t limit = state->spec.services[service].policy.max_moves;
-    return reading(moves < limit, moves, limit);
+    return make_gate_reading(moves < limit, moves, limit);
 }
 
-/* How far a majority's clocks lie apart, or this leader's from them. */
+/* Reads the gate `clock`. Its value is the spread among a majority's clocks, or this leader's
+ * distance from them, whichever is larger. */
 static struct gate_reading read_clock(const struct state *state, const struct policy_input *input) {
     struct clocks clocks;
     clocks_read(state, input, &clocks);
     uint64_t own_ms = clocks.wall_ms > input->wall_ms ? clocks.wall_ms - input->wall_ms
                                                       : input->wall_ms - clocks.wall_ms;
     uint64_t off_ms = own_ms > clocks.spread_ms ? own_ms : clocks.spread_ms;
-    return reading(off_ms <= CLOCK_SPREAD_MAX_MS, off_ms, CLOCK_SPREAD_MAX_MS);
+    return make_gate_reading(off_ms <= CLOCK_SPREAD_MAX_MS, off_ms, CLOCK_SPREAD_MAX_MS);
 }
 
-static void read_target(const struct state *state, const struct policy_input *input,
-                        uint32_t service, uint32_t to, struct gate_reading gates[GATE_COUNT]) {
+/* Reads the gates target_healthy, target_maintenance and target_ready. `to` may be NONE_INDEX. */
+static void read_destination_gates(const struct state *state, const struct policy_input *input,
+                                   uint32_t service, uint32_t to,
+                                   struct gate_reading gates[GATE_COUNT]) {
     struct votes votes;
     if (to >= state->spec.region_count) {
-        gates[GATE_TARGET_HEALTHY] = reading(false, 0, majority(state->node_count));
+        gates[GATE_TARGET_HEALTHY] = make_gate_reading(false, 0, majority(state->node_count));
         gates[GATE_TARGET_MAINTENANCE].result = GATE_NOT_APPLICABLE;
         gates[GATE_TARGET_READY].result = GATE_NOT_APPLICABLE;
         return;
@@ -226,67 +242,75 @@ static void read_target(const struct state *state, const struct policy_input *in
     uint32_t alive =
         votes.up + votes.degraded + (votes.own == OPINION_UP || votes.own == OPINION_DEGRADED);
     gates[GATE_TARGET_HEALTHY] =
-        reading(verdict == OPINION_UP || verdict == OPINION_DEGRADED, alive, votes.need);
+        make_gate_reading(verdict == OPINION_UP || verdict == OPINION_DEGRADED, alive, votes.need);
     if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL && passes_as_cold(state, service, to)) {
-        gates[GATE_TARGET_HEALTHY] = reading(true, GATE_TARGET_IS_COLD, votes.need);
+        gates[GATE_TARGET_HEALTHY] = make_gate_reading(true, GATE_TARGET_IS_COLD, votes.need);
     }
-    gates[GATE_TARGET_MAINTENANCE] = reading(!under_maintenance(state, service, to), 0, 0);
+    gates[GATE_TARGET_MAINTENANCE] =
+        make_gate_reading(!under_maintenance(state, service, to), 0, 0);
     uint32_t room = state->spec.regions[to].max_active;
     bool ready = target_has_values(state, service, to) && target_has_room(state, service, to);
-    gates[GATE_TARGET_READY] =
-        reading(ready, services_at_region(state, service, to), room == 0 ? UINT64_MAX : room - 1);
+    gates[GATE_TARGET_READY] = make_gate_reading(ready, services_at_region(state, service, to),
+                                                 room == 0 ? UINT64_MAX : room - 1);
     if (policy_lacks_history(state, input, service)) {
-        gates[GATE_TARGET_READY] = reading(false, GATE_TARGET_IS_NEWER, 0);
+        gates[GATE_TARGET_READY] = make_gate_reading(false, GATE_TARGET_IS_NEWER, 0);
     }
 }
 
-static void read_verdict(const struct state *state, const struct policy_input *input,
-                         uint32_t service, struct gate_reading gates[GATE_COUNT]) {
+/* Reads the gates `verdict`, `confirmed` and `observers`. */
+static void read_verdict_gates(const struct state *state, const struct policy_input *input,
+                               uint32_t service, struct gate_reading gates[GATE_COUNT]) {
     struct citations citations;
     struct votes votes;
     uint32_t active = state->services[service].active;
     policy_cite(state, input, service, &citations);
     uint64_t confirm_ms = steady_confirm_ms(state, service);
     if (active >= state->spec.region_count) {
-        gates[GATE_VERDICT] = reading(false, 0, 0);
-        gates[GATE_CONFIRMED] = reading(false, 0, confirm_ms);
-        gates[GATE_OBSERVERS] = reading(false, 0, 0);
+        gates[GATE_VERDICT] = make_gate_reading(false, 0, 0);
+        gates[GATE_CONFIRMED] = make_gate_reading(false, 0, confirm_ms);
+        gates[GATE_OBSERVERS] = make_gate_reading(false, 0, 0);
         return;
     }
     votes_count_without(state, service, active, input->absent_nodes, &votes);
     bool open = state->services[service].suspect.open;
     uint32_t down = open ? citations.votes : votes.down;
+    bool has_enough_regions = votes.regions >= VERDICT_REGIONS_MIN;
     gates[GATE_VERDICT] =
-        reading(open && votes.regions >= 3 && down >= votes.need, down, votes.need);
-    gates[GATE_CONFIRMED] = reading(open && citations.majority_age_ms >= confirm_ms,
-                                    citations.majority_age_ms, confirm_ms);
+        make_gate_reading(open && has_enough_regions && down >= votes.need, down, votes.need);
+    gates[GATE_CONFIRMED] = make_gate_reading(open && citations.majority_age_ms >= confirm_ms,
+                                              citations.majority_age_ms, confirm_ms);
     uint32_t observers = votes.up + votes.degraded + votes.down;
-    gates[GATE_OBSERVERS] = reading(votes.regions >= 3 && observers >= votes.need, observers,
-                                    votes.regions >= 3 ? votes.need : 3);
+    gates[GATE_OBSERVERS] =
+        make_gate_reading(has_enough_regions && observers >= votes.need, observers,
+                          has_enough_regions ? votes.need : VERDICT_REGIONS_MIN);
 }
 
 uint32_t policy_read_gates(const struct state *state, const struct policy_input *input,
                            uint32_t service, uint32_t to, bool automatic, uint32_t skip,
                            const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]) {
+    assert(service < SERVICE_MAX);
+    assert(gates != NULL);
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
     memset(gates, 0, GATE_COUNT * sizeof gates[0]);
     bool approved = s->suspect.approved && s->suspect.approved_to == to;
-    gates[GATE_MODE] = reading(spec->mode == MODE_AUTO || (spec->mode == MODE_ADVISE && approved),
-                               spec->mode, MODE_AUTO);
-    gates[GATE_AUTOMATION] = reading(!state->halted, state->halted, 0);
+    gates[GATE_MODE] = make_gate_reading(
+        spec->mode == MODE_AUTO || (spec->mode == MODE_ADVISE && approved), spec->mode, MODE_AUTO);
+    gates[GATE_AUTOMATION] = make_gate_reading(!state->halted, state->halted, 0);
     bool paused = state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL;
-    gates[GATE_PAUSED] = reading(!paused, paused, 0);
+    gates[GATE_PAUSED] = make_gate_reading(!paused, paused, 0);
     bool vetoed = state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL ||
                   (automatic && s->suspect.rejected);
-    gates[GATE_VETOED] = reading(!vetoed, vetoed, 0);
-    read_verdict(state, input, service, gates);
+    gates[GATE_VETOED] = make_gate_reading(!vetoed, vetoed, 0);
+    read_verdict_gates(state, input, service, gates);
     bool open = move_holds_failover(s, automatic);
-    gates[GATE_IN_PROGRESS] = reading(!open && !(automatic && move_needs_person(s)), open, 0);
+    gates[GATE_IN_PROGRESS] =
+        make_gate_reading(!open && !(automatic && move_needs_person(s)), open, 0);
     gates[GATE_COOLDOWN] = read_cooldown(state, service);
     gates[GATE_FLAPPING] = read_flapping(state, service);
-    read_target(state, input, service, to, gates);
-    /* Without a window, the target has the time of the next one to become steady. */
+    read_destination_gates(state, input, service, to, gates);
+    /* The destination must be steady only while a confirm window is open. Before that, it still has
+     * the whole next window in which to become steady. */
     if (automatic && s->suspect.open && gates[GATE_TARGET_HEALTHY].result == GATE_PASS &&
         !steady_region_is(state, service, to)) {
         gates[GATE_TARGET_HEALTHY].result = GATE_FAIL;
@@ -299,13 +323,17 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     }
     mongo_read_gates(&spec->mongo, view, to, gates);
     if (mongo_is_old_side(s, view)) {
-        gates[GATE_MONGO_CONFIG] = reading(false, GATE_CONFIG_OF_OLD_SIDE, 1);
-        skip &= ~GATE_BIT(GATE_MONGO_CONFIG); /* no step changes an old side */
+        gates[GATE_MONGO_CONFIG] = make_gate_reading(false, GATE_CONFIG_OF_OLD_SIDE, 1);
+        /* The gate can't be skipped, because no step may change the members that a forced config
+         * left out. */
+        skip &= ~GATE_BIT(GATE_MONGO_CONFIG);
     }
-    gates[GATE_DEBTS] = reading(s->debt_count < DEBT_MAX, s->debt_count, DEBT_MAX - 1);
+    gates[GATE_DEBTS] = make_gate_reading(s->debt_count < DEBT_MAX, s->debt_count, DEBT_MAX - 1);
     gates[GATE_CLOCK] = read_clock(state, input);
     if (policy_lacks_history(state, input, service)) {
-        skip &= ~GATE_BIT(GATE_TARGET_READY); /* it would end half-moved */
+        /* The gate can't be skipped: the targets would refuse the move's requests, and the service
+         * would end up half-moved. */
+        skip &= ~GATE_BIT(GATE_TARGET_READY);
     }
     uint32_t failing = 0;
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
@@ -321,6 +349,8 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     return failing;
 }
 
+/* Reads the gates of a TURN, which are those of a person's move except in_progress. Returns the
+ * gate that holds the TURN, or GATE_COUNT. GATE_MODE is returned only if no other gate fails. */
 static enum gate read_turn_gates(const struct state *state, const struct policy_input *input,
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]) {

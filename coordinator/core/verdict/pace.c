@@ -1,8 +1,11 @@
+/* Computes from a service's checks how long the group may need to decide a failover. People are
+ * shown these times as a promise. See core/pace.h. */
 #include "core/pace.h"
 
 #include "core/steady.h"
 
-/* The leader may die with the region. Enough for the default `raft.election`. */
+/* The allowance for an election, since the leader may die with the active region. It is enough for
+ * the default `raft.election`. */
 #define ELECTION_MS 5000
 #define ENTRIES_MS 2000 /* for the entries from OPINION to DECIDE, and one report */
 #define ROUNDING_MS 5000
@@ -16,9 +19,9 @@ uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t cou
     return count * larger(longest_interval_ms, timeout_ms) + timeout_ms;
 }
 
-/* Until `fall` new probes have failed. The slowest check counts: a region that hangs may still pass
- * a quicker one, such as a TCP check. Sources don't count, because their data lags by an unknown
- * time. */
+/* Returns the longest time until `fall` new probes have failed. The slowest check counts, because a
+ * region that hangs may still pass a quicker one, such as a TCP check. Checks that query Prometheus
+ * or CloudWatch don't count, because their data lags by an unknown time. */
 static uint64_t fall_ms(const struct spec_service *spec) {
     const struct spec_mongo *mongo = &spec->mongo;
     uint64_t slowest_ms =

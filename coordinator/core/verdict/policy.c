@@ -1,5 +1,12 @@
+/* The leader's policy (core/policy.h). policy_next compares committed state with the nodes' latest
+ * reports, and lists the entries that the leader should propose: changed opinions, TICKs,
+ * suspicions, decisions, repairs and scheduled runs. It is a pure function, and core/apply/ checks
+ * every proposal again.
+ *
+ * Among the indexes in this file, `s` is a service, `g` a region, and `n` a node. */
 #include "core/policy.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -12,23 +19,28 @@
 #include "plan_rules.h"
 #include "policy_private.h"
 
-#define TICK_FRESH_MS 2000 /* before SUSPECT and REPAIR */
-/* From feature level 4 on, DECIDE's TICK is no older. The rest of BEGIN_WITHIN_MS is enough to wait
- * once for a hanging member of a replica set. */
+#define TICK_FRESH_MS 2000 /* the greatest age of the last TICK at a SUSPECT or REPAIR */
+/* The greatest age of the last TICK at a DECIDE, from feature level 4 on. The rest of
+ * BEGIN_WITHIN_MS is enough to wait once for a hanging member of a replica set. */
 #define TICK_FOR_DECISION_MS 4000
-#define TICK_IN_EXECUTION_MS 1000
-#define TICK_FOR_EXPIRY_MS 10000 /* while something will end */
-#define TICK_AT_END_MS 1000      /* when it does, until committed time has got there */
-#define AGAIN_MS 250
+/* The intervals between TICKs. */
+#define TICK_IN_EXECUTION_MS 1000 /* while a move is under way */
+#define TICK_FOR_EXPIRY_MS 10000  /* while something, such as a veto, is due to end later */
+#define TICK_AT_END_MS 1000       /* from that end on, until committed time has reached it */
 
-struct round {
+#define AGAIN_MS 250 /* the longest time between two calls of policy_next */
+
+/* The context of one call of policy_next. */
+struct policy_round {
     const struct state *state;
     const struct policy_input *input;
     struct policy_output *out;
     bool wants_tick;
 };
 
-static struct command *propose(struct round *r, enum command_kind kind) {
+/* Appends an empty command of this kind to the output. Returns NULL if the output is full; a later
+ * call of policy_next then proposes the command. */
+static struct command *add_proposal(struct policy_round *r, enum command_kind kind) {
     if (r->out->count >= POLICY_COMMAND_MAX) {
         return NULL;
     }
@@ -40,22 +52,24 @@ static struct command *propose(struct round *r, enum command_kind kind) {
     return command;
 }
 
-static bool report_is_usable(const struct round *r, uint32_t node) {
+static bool report_is_usable(const struct policy_round *r, uint32_t node) {
     const struct report *report = r->input->reports[node];
     return report != NULL && r->input->now_ms - r->input->received_ms[node] <= REPORT_EXPIRE_MS &&
            report->spec_index == r->state->spec_index;
 }
 
-/* Regions and storages that nodes have told since NODES. */
-static void propose_nodes(struct round *r) {
+/* Proposes NODES when a node whose region was unknown has reported its region. The entry also fills
+ * in the IDs of data directories that were unknown. */
+static void propose_nodes(struct policy_round *r) {
     static const uint8_t zero[16];
-    bool news = false;
+    bool has_new_region = false;
     for (uint32_t n = 0; n < r->state->node_count; n++) {
         const struct report *report = r->input->reports[n];
         const struct node *node = &r->state->nodes[n];
-        news = news || (report != NULL && node->region[0] == '\0' && report->region[0] != '\0');
+        has_new_region = has_new_region ||
+                         (report != NULL && node->region[0] == '\0' && report->region[0] != '\0');
     }
-    struct command *command = news ? propose(r, COMMAND_NODES) : NULL;
+    struct command *command = has_new_region ? add_proposal(r, COMMAND_NODES) : NULL;
     if (command == NULL) {
         return;
     }
@@ -77,7 +91,8 @@ static void propose_nodes(struct round *r) {
     }
 }
 
-static void propose_feature(struct round *r) {
+/* Proposes FEATURE when every node has reported that it supports a higher feature level. */
+static void propose_feature(struct policy_round *r) {
     uint32_t level = FEATURE_LEVEL_NEWEST;
     for (uint32_t n = 0; n < r->state->node_count; n++) {
         const struct report *report = r->input->reports[n];
@@ -85,15 +100,16 @@ static void propose_feature(struct round *r) {
         level = supported < level ? supported : level;
     }
     if (level > r->state->feature_level) {
-        struct command *command = propose(r, COMMAND_FEATURE);
+        struct command *command = add_proposal(r, COMMAND_FEATURE);
         if (command != NULL) {
             command->feature.level = level;
         }
     }
 }
 
-/* Two nodes that applied the same entry and hold different states: corruption, or a bug. */
-static void propose_halt(struct round *r) {
+/* Proposes HALT if two nodes report different digests of their state after the same entry, which
+ * means corruption or a bug. */
+static void propose_halt(struct policy_round *r) {
     if (r->state->halted) {
         return;
     }
@@ -106,7 +122,7 @@ static void propose_halt(struct round *r) {
                 memcmp(a->digest, b->digest, sizeof a->digest) == 0) {
                 continue;
             }
-            struct command *command = propose(r, COMMAND_HALT);
+            struct command *command = add_proposal(r, COMMAND_HALT);
             if (command != NULL) {
                 command->halt.index = a->digest_index;
                 command->halt.node_id = a->node_id;
@@ -120,22 +136,25 @@ static bool is_probed(const struct state *state, uint32_t service, uint32_t regi
     return spec_may_serve(&state->spec, service, region);
 }
 
-static bool is_committed(const struct report_opinion *said, const struct opinion *committed) {
-    return said->value == committed->value && said->errors == committed->errors &&
-           said->is_better == committed->is_better;
+static bool opinion_is_committed(const struct report_opinion *reported,
+                                 const struct opinion *committed) {
+    return reported->value == committed->value && reported->errors == committed->errors &&
+           reported->is_better == committed->is_better;
 }
 
-/* By now: the report may have waited. */
-static uint32_t failing_ms_of(const struct round *r, uint32_t n,
-                              const struct report_opinion *said) {
-    uint64_t ms = said->failing_ms + (r->input->now_ms - r->input->received_ms[n]);
-    bool is_told = r->state->feature_level >= 3 && said->value == OPINION_DOWN;
-    return is_told && ms <= UINT32_MAX ? (uint32_t)ms : 0;
+/* Returns how long the node's probes have been failing by now, including the time since its report
+ * arrived. Returns 0 unless the opinion is "down" and the feature level is 3 or higher. */
+static uint32_t failing_ms_of(const struct policy_round *r, uint32_t n,
+                              const struct report_opinion *reported) {
+    uint64_t ms = reported->failing_ms + (r->input->now_ms - r->input->received_ms[n]);
+    bool is_recorded = r->state->feature_level >= 3 && reported->value == OPINION_DOWN;
+    return is_recorded && ms <= UINT32_MAX ? (uint32_t)ms : 0;
 }
 
-/* OPINION whenever it differs from the committed one (not only on a change: one may have been lost
- * with a dead leader, or by an EXPIRE). */
-static void propose_opinions_of(struct round *r, uint32_t n) {
+/* Proposes an OPINION wherever the node's report differs from its committed opinion. It would not
+ * be enough to react to changes between reports: an entry may have been lost with a dead leader, or
+ * an EXPIRE may have reset the opinion. */
+static void propose_opinions_of(struct policy_round *r, uint32_t n) {
     const struct report *report = r->input->reports[n];
     const struct node *node = &r->state->nodes[n];
     bool new_boot = report->boot != node->boot;
@@ -143,12 +162,13 @@ static void propose_opinions_of(struct round *r, uint32_t n) {
     for (uint32_t s = 0; s < r->state->spec.service_count; s++) {
         for (uint32_t g = 0; g < r->state->spec.region_count; g++) {
             static const struct opinion unknown;
-            const struct report_opinion *said = &report->opinions[s][g];
+            const struct report_opinion *reported = &report->opinions[s][g];
             if (!is_probed(r->state, s, g) ||
-                is_committed(said, new_boot ? &unknown : &r->state->services[s].opinions[g][n])) {
+                opinion_is_committed(reported,
+                                     new_boot ? &unknown : &r->state->services[s].opinions[g][n])) {
                 continue;
             }
-            struct command *command = propose(r, COMMAND_OPINION);
+            struct command *command = add_proposal(r, COMMAND_OPINION);
             if (command == NULL) {
                 return;
             }
@@ -157,17 +177,18 @@ static void propose_opinions_of(struct round *r, uint32_t n) {
                                                         .sequence = report->sequence,
                                                         .service = s,
                                                         .region = g,
-                                                        .value = said->value,
-                                                        .errors = said->errors,
-                                                        .is_better = said->is_better,
+                                                        .value = reported->value,
+                                                        .errors = reported->errors,
+                                                        .is_better = reported->is_better,
                                                         .spec_index = report->spec_index};
-            command->opinion.failing_ms = failing_ms_of(r, n, said);
+            command->opinion.failing_ms = failing_ms_of(r, n, reported);
             proposed = true;
         }
     }
     if (!proposed && (new_boot || node->expired) && r->state->spec.service_count > 0) {
-        /* Nothing to say, but the old boot's opinions must go, and it is heard again. */
-        struct command *command = propose(r, COMMAND_OPINION);
+        /* No opinion differs. Propose "unknown" anyway, so that apply drops the opinions of the
+         * node's previous boot, and no longer counts the node as expired. */
+        struct command *command = add_proposal(r, COMMAND_OPINION);
         if (command != NULL) {
             command->opinion = (struct command_opinion){.node_id = node->id,
                                                         .boot = report->boot,
@@ -177,7 +198,8 @@ static void propose_opinions_of(struct round *r, uint32_t n) {
     }
 }
 
-static void propose_opinions(struct round *r) {
+/* Proposes EXPIRE for each node that has fallen silent, and the changed opinions of the others. */
+static void propose_opinions(struct policy_round *r) {
     for (uint32_t n = 0; n < r->state->node_count; n++) {
         const struct node *node = &r->state->nodes[n];
         const struct report *report = r->input->reports[n];
@@ -187,7 +209,7 @@ static void propose_opinions(struct round *r) {
             report != NULL && (report->boot < node->boot ||
                                (report->boot == node->boot && report->sequence < node->sequence));
         if (silent && !node->expired && (node->boot != 0 || report != NULL)) {
-            struct command *command = propose(r, COMMAND_EXPIRE);
+            struct command *command = add_proposal(r, COMMAND_EXPIRE);
             if (command != NULL) {
                 bool newer = report != NULL && !older;
                 command->expire =
@@ -205,6 +227,8 @@ static void propose_opinions(struct round *r) {
 
 void policy_cite(const struct state *state, const struct policy_input *input, uint32_t service,
                  struct citations *ret) {
+    assert(service < SERVICE_MAX);
+    assert(state->node_count <= NODE_MAX);
     memset(ret, 0, sizeof *ret);
     const struct service *s = &state->services[service];
     if (!s->suspect.open || input == NULL) {
@@ -213,7 +237,7 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
     uint32_t region = s->suspect.region;
     bool by_errors = errors_are_the_reason(state, service);
     uint64_t ages[NODE_MAX] = {0};
-    uint32_t down = 0, down_but_tick = 0; /* nodes, as bits */
+    uint32_t down = 0, nodes_down_ignoring_tick = 0; /* bit sets of nodes */
     for (uint32_t n = 0; n < state->node_count; n++) {
         const struct report *report = input->reports[n];
         const struct node *node = &state->nodes[n];
@@ -234,17 +258,18 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
         ages[n] = cited->suspect_age_ms;
         bool says_so =
             opinion->value == OPINION_DOWN || (by_errors && opinion->errors == ERRORS_TOO_MANY);
-        bool but_tick = says_so && errors_may_cite(state, service, n, by_errors) &&
-                        opinion->first_index >= s->suspect.index &&
-                        opinion->last_index >= opinion->first_index &&
-                        opinion->last_index >= state->leader_index;
-        cited->down = but_tick && opinion->last_index >= state->tick_index;
+        bool down_ignoring_tick = says_so && errors_may_cite(state, service, n, by_errors) &&
+                                  opinion->first_index >= s->suspect.index &&
+                                  opinion->last_index >= opinion->first_index &&
+                                  opinion->last_index >= state->leader_index;
+        cited->down = down_ignoring_tick && opinion->last_index >= state->tick_index;
         down |= (uint32_t)cited->down << n;
-        down_but_tick |= (uint32_t)but_tick << n;
+        nodes_down_ignoring_tick |= (uint32_t)down_ignoring_tick << n;
     }
     ret->votes = votes_tally(state, region, down).others;
-    ret->votes_but_tick = votes_tally(state, region, down_but_tick).others;
-    /* Ages sorted down; what a majority has reached. */
+    ret->votes_ignoring_tick = votes_tally(state, region, nodes_down_ignoring_tick).others;
+    /* Sort the ages in descending order, to find the age that a majority of the nodes has
+     * reached. */
     for (uint32_t i = 1; i < state->node_count; i++) {
         uint64_t age = ages[i];
         uint32_t at = i;
@@ -256,24 +281,27 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
     ret->majority_age_ms = state->node_count == 0 ? 0 : ages[majority(state->node_count) - 1];
 }
 
-static bool tick_is_of_term(const struct round *r) {
+static bool tick_is_of_term(const struct policy_round *r) {
     return r->state->tick_index > r->state->leader_index;
 }
 
-static uint64_t tick_age_ms(const struct round *r) {
+/* Returns the time since this leader proposed the last TICK, or UINT64_MAX if the last TICK is not
+ * of this term. */
+static uint64_t tick_age_ms(const struct policy_round *r) {
     return tick_is_of_term(r) && r->input->tick_proposed_ms != 0
                ? r->input->now_ms - r->input->tick_proposed_ms
                : UINT64_MAX;
 }
 
-static bool tick_is_too_old_to_decide(const struct round *r) {
+static bool tick_is_too_old_to_decide(const struct policy_round *r) {
     return tick_age_ms(r) >
            (r->state->feature_level >= 4 ? TICK_FOR_DECISION_MS : TICK_IN_WINDOW_MS);
 }
 
-/* A TICK is the end of what rests on the one before: a move that is decided and not begun couldn't
- * begin any more. So it waits for the beginning, or for the lapse, at most BEGIN_WITHIN_MS. */
-static bool tick_must_wait(const struct round *r) {
+/* Returns true while an automatic move is decided, or about to be, and has not begun. A new TICK
+ * would invalidate the move's evidence, so that the move could no longer begin. The TICK waits
+ * until the move begins or lapses, which takes at most BEGIN_WITHIN_MS. */
+static bool tick_must_wait(const struct policy_round *r) {
     for (uint32_t i = 0; i < r->out->count; i++) {
         if (r->out->commands[i].kind == COMMAND_DECIDE) {
             return true;
@@ -288,8 +316,8 @@ static bool tick_must_wait(const struct round *r) {
     return false;
 }
 
-static void propose_tick(struct round *r) {
-    struct command *command = tick_must_wait(r) ? NULL : propose(r, COMMAND_TICK);
+static void propose_tick(struct policy_round *r) {
+    struct command *command = tick_must_wait(r) ? NULL : add_proposal(r, COMMAND_TICK);
     if (command == NULL) {
         return;
     }
@@ -313,22 +341,24 @@ static uint32_t longest_interval_ms(const struct spec_service *spec) {
     return longest;
 }
 
-/* The window is about to end, and only evidence after a TICK is missing, if that. Such evidence
- * takes one report; below feature level 4, one probe. */
-static bool window_is_ripe(const struct state *state, uint32_t service,
-                           const struct citations *citations) {
+/* Returns true if the confirm window is about to end, and the evidence for a decision lacks nothing
+ * except, perhaps, reports that are newer than the last TICK. Getting those takes one report
+ * interval, or one probe interval below feature level 4. */
+static bool window_is_about_to_end(const struct state *state, uint32_t service,
+                                   const struct citations *citations) {
     uint64_t ahead_ms = state->feature_level >= 4
                             ? REPORT_INTERVAL_MS
                             : longest_interval_ms(&state->spec.services[service]);
     struct votes votes;
     votes_count(state, service, state->services[service].active, &votes);
     return citations->majority_age_ms + ahead_ms >= steady_confirm_ms(state, service) &&
-           citations->votes_but_tick >= votes.need;
+           citations->votes_ignoring_tick >= votes.need;
 }
 
-/* When the standing of one of the service's regions changes next, or errors may raise a cold
- * standby again. UINT64_MAX: never. */
-static uint64_t next_change_ms(const struct state *state, uint32_t s) {
+/* Returns the next time at which the standing of one of the service's regions changes, or at which
+ * errors may again start a cold standby that has failed. Returns UINT64_MAX if there is no such
+ * time. */
+static uint64_t next_standing_change_ms(const struct state *state, uint32_t s) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t g = 0; g < state->spec.region_count; g++) {
         uint64_t change_ms = standing_changes_ms(state, s, g);
@@ -339,7 +369,8 @@ static uint64_t next_change_ms(const struct state *state, uint32_t s) {
     return next_ms;
 }
 
-/* A region has gone down or come back, and only a TICK says when. */
+/* Returns true if a region has gone down or come back since the last TICK. Only the next TICK gives
+ * that change a time. */
 static bool has_undated_region(const struct state *state) {
     bool has = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -350,8 +381,8 @@ static bool has_undated_region(const struct state *state) {
     return has;
 }
 
-/* The next moment, by committed time, at which something ends by that alone: an override, a
- * cooldown, `max_moves`, a standing. UINT64_MAX: nothing does. */
+/* Returns the next committed time at which something ends merely because time passes: an override,
+ * a cooldown, the limit `max_moves`, or a standing. Returns UINT64_MAX if nothing is due to end. */
 static uint64_t next_end_ms(const struct state *state) {
     uint64_t next_ms = UINT64_MAX;
     for (uint32_t i = 0; i < state->override_count; i++) {
@@ -361,7 +392,7 @@ static uint64_t next_end_ms(const struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         uint64_t cool_ms = policy_cooldown_end_ms(state, s);
         uint64_t calm_ms = state->services[s].suspect.open ? policy_flapping_end_ms(state, s) : 0;
-        uint64_t change_ms = next_change_ms(state, s);
+        uint64_t change_ms = next_standing_change_ms(state, s);
         next_ms = change_ms < next_ms ? change_ms : next_ms;
         next_ms = cool_ms > state->time_ms && cool_ms < next_ms ? cool_ms : next_ms;
         next_ms = calm_ms > state->time_ms && calm_ms < next_ms ? calm_ms : next_ms;
@@ -369,8 +400,9 @@ static uint64_t next_end_ms(const struct state *state) {
     return next_ms;
 }
 
-/* By the clocks of a majority: a TICK will show it, now or in a moment. */
-static bool has_come(const struct round *r, uint64_t end_ms) {
+/* Returns true if the clocks of a majority have reached end_ms, so that a TICK proposed now, or in
+ * a moment, advances committed time that far. */
+static bool clocks_have_reached(const struct policy_round *r, uint64_t end_ms) {
     struct clocks clocks;
     if (end_ms == UINT64_MAX) {
         return false;
@@ -379,19 +411,22 @@ static bool has_come(const struct round *r, uint64_t end_ms) {
     return clocks.agree && clocks.wall_ms >= end_ms;
 }
 
-/* TICKs that something in committed state waits for. A steady group needs none. While a window is
- * ripe they come only as often as it needs them itself: each one asks for younger evidence, and
- * with one a second the second service of a dead region might never be decided on. */
-static void want_due_tick(struct round *r) {
+/* Asks for a TICK if something in committed state is waiting for time to pass. An idle group needs
+ * no TICKs.
+ *
+ * While a confirm window is about to end, routine TICKs come only as often as that window needs
+ * them. Every TICK calls for newer evidence, so with one TICK a second, the second service of a
+ * dead region might never get its decision. */
+static void want_due_tick(struct policy_round *r) {
     const struct state *state = r->state;
     uint64_t age_ms = tick_age_ms(r);
-    bool ripe = false;
+    bool is_window_ending = false;
     bool execution = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if (state->services[s].suspect.open) {
             struct citations citations;
             policy_cite(state, r->input, s, &citations);
-            ripe = ripe || window_is_ripe(state, s, &citations);
+            is_window_ending = is_window_ending || window_is_about_to_end(state, s, &citations);
         }
         execution = execution || execution_is_moving(&state->services[s].execution);
     }
@@ -399,11 +434,12 @@ static void want_due_tick(struct round *r) {
     bool due = (execution && age_ms > TICK_IN_EXECUTION_MS) ||
                (age_ms > TICK_AT_END_MS && has_undated_region(state)) ||
                (age_ms > TICK_FOR_EXPIRY_MS && end_ms != UINT64_MAX);
-    bool ends = age_ms > TICK_AT_END_MS && has_come(r, end_ms);
-    r->wants_tick = r->wants_tick || ends || (due && (!ripe || tick_is_too_old_to_decide(r)));
+    bool ends = age_ms > TICK_AT_END_MS && clocks_have_reached(r, end_ms);
+    r->wants_tick =
+        r->wants_tick || ends || (due && (!is_window_ending || tick_is_too_old_to_decide(r)));
 }
 
-static void propose_suspect(struct round *r, uint32_t s) {
+static void propose_suspect(struct policy_round *r, uint32_t s) {
     const struct state *state = r->state;
     const struct service *service = &state->services[s];
     if (!service_is_managed(service) || service->suspect.open ||
@@ -421,32 +457,33 @@ static void propose_suspect(struct round *r, uint32_t s) {
         r->wants_tick = true;
         return;
     }
-    struct command *command = propose(r, COMMAND_SUSPECT);
+    struct command *command = add_proposal(r, COMMAND_SUSPECT);
     if (command != NULL) {
         command->suspect.service = s;
         command->suspect.region = service->active;
     }
 }
 
-/* The first region that records point to, and for which a repair may begin; or would after a TICK.
- */
-static uint32_t find_repair(const struct round *r, uint32_t s) {
+/* Returns the first region to which wrong records point and for which a repair may begin, either
+ * now or after the next TICK. Returns NONE_INDEX if there is no such region. */
+static uint32_t find_region_to_repair(const struct policy_round *r, uint32_t s) {
     for (uint32_t g = 0; g < r->state->spec.region_count; g++) {
         const char *why;
         enum core_error error = r->input->stray_zones[s][g] == 0
                                     ? CORE_NO_REGION
                                     : repair_refusal(r->state, s, g, &why);
         if (error == CORE_OK ||
-            (error == CORE_LIMIT && has_come(r, repair_limit_end_ms(&r->state->services[s])))) {
+            (error == CORE_LIMIT &&
+             clocks_have_reached(r, repair_limit_end_ms(&r->state->services[s])))) {
             return g;
         }
     }
     return NONE_INDEX;
 }
 
-static void propose_repair(struct round *r, uint32_t s) {
+static void propose_repair(struct policy_round *r, uint32_t s) {
     const struct state *state = r->state;
-    uint32_t region = find_repair(r, s);
+    uint32_t region = find_region_to_repair(r, s);
     if (region == NONE_INDEX || policy_lacks_history(state, r->input, s)) {
         return;
     }
@@ -455,7 +492,7 @@ static void propose_repair(struct round *r, uint32_t s) {
         return;
     }
     bool is_allowed = state->time_ms >= repair_limit_end_ms(&state->services[s]);
-    struct command *command = is_allowed ? propose(r, COMMAND_REPAIR) : NULL;
+    struct command *command = is_allowed ? add_proposal(r, COMMAND_REPAIR) : NULL;
     if (command != NULL) {
         command->repair = (struct command_repair){.spec_index = state->spec_index,
                                                   .epoch = state->services[s].epoch + 1,
@@ -466,12 +503,14 @@ static void propose_repair(struct round *r, uint32_t s) {
     }
 }
 
-static void propose_note(struct round *r, uint32_t s, enum suspect_note note, uint32_t to,
+/* Proposes a NOTE about why a confirmed failure leads to no move, unless the window has such a note
+ * already. A blocked move gets another note only if a new gate fails. */
+static void propose_note(struct policy_round *r, uint32_t s, enum suspect_note note, uint32_t to,
                          uint32_t failing, const struct gate_reading gates[GATE_COUNT]) {
     const struct suspect *suspect = &r->state->services[s].suspect;
-    bool told = note == NOTE_BLOCKED ? (failing & ~suspect->noted_gates) == 0
-                                     : suspect->note == (uint32_t)note;
-    struct command *command = told ? NULL : propose(r, COMMAND_NOTE);
+    bool is_noted = note == NOTE_BLOCKED ? (failing & ~suspect->noted_gates) == 0
+                                         : suspect->note == (uint32_t)note;
+    struct command *command = is_noted ? NULL : add_proposal(r, COMMAND_NOTE);
     if (command != NULL) {
         command->note = (struct command_note){.service = s,
                                               .suspect_index = suspect->index,
@@ -483,12 +522,13 @@ static void propose_note(struct round *r, uint32_t s, enum suspect_note note, ui
     }
 }
 
-/* NULL: there is no room for the command, or no plan. */
-static struct command_decide *propose_move(struct round *r, enum command_kind kind, uint32_t s,
-                                           uint32_t to,
+/* Appends a DECIDE or a TURN, with its plan. Returns NULL, and appends nothing, if the output is
+ * full or no plan can be made. */
+static struct command_decide *propose_move(struct policy_round *r, enum command_kind kind,
+                                           uint32_t s, uint32_t to,
                                            const struct gate_reading gates[GATE_COUNT]) {
     const struct service *service = &r->state->services[s];
-    struct command *command = propose(r, kind);
+    struct command *command = add_proposal(r, kind);
     if (command == NULL) {
         return NULL;
     }
@@ -507,7 +547,7 @@ static struct command_decide *propose_move(struct round *r, enum command_kind ki
     return c;
 }
 
-static void propose_decide(struct round *r, uint32_t s, uint32_t to,
+static void propose_decide(struct policy_round *r, uint32_t s, uint32_t to,
                            const struct citations *citations,
                            const struct gate_reading gates[GATE_COUNT]) {
     struct command_decide *c = propose_move(r, COMMAND_DECIDE, s, to, gates);
@@ -519,9 +559,10 @@ static void propose_decide(struct round *r, uint32_t s, uint32_t to,
     }
 }
 
-/* An open window: a TICK shortly before its end, which dates the evidence; then DECIDE, or what
- * mode and gates make of it. */
-static void propose_in_window(struct round *r, uint32_t s) {
+/* Handles an open confirm window. Shortly before the window ends, it asks for a TICK, which dates
+ * the evidence. Then it proposes DECIDE, or a NOTE if the mode or another gate prevents the
+ * move. */
+static void propose_in_window(struct policy_round *r, uint32_t s) {
     const struct state *state = r->state;
     const struct spec_service *spec = &state->spec.services[s];
     struct citations citations;
@@ -532,7 +573,7 @@ static void propose_in_window(struct round *r, uint32_t s) {
     uint32_t failing = policy_read_gates(state, r->input, s, to, true, 0, NULL, gates);
     const uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     uint32_t others = failing & ~evidence;
-    if (!window_is_ripe(state, s, &citations)) {
+    if (!window_is_about_to_end(state, s, &citations)) {
         return;
     }
     if (tick_is_too_old_to_decide(r) || state->tick_index < state->services[s].suspect.index) {
@@ -543,14 +584,18 @@ static void propose_in_window(struct round *r, uint32_t s) {
     }
     if (others == GATE_BIT(GATE_TARGET_HEALTHY) &&
         gates[GATE_TARGET_HEALTHY].value == GATE_TARGET_WAS_DOWN) {
-        return; /* passes by itself within `confirm`: nobody is needed */
+        /* The destination has just come back. The gate will pass by itself within `confirm`, so no
+         * person is needed. */
+        return;
     }
     bool confirmed = citations.majority_age_ms >= steady_confirm_ms(state, s);
     if (failing == 0) {
         propose_decide(r, s, to, &citations, gates);
     } else if (state->feature_level >= 4 && others == GATE_BIT(GATE_MODE) &&
                (failing & evidence) != 0) {
-        return; /* a TICK has just come: the note shall have the evidence of the next reports */
+        /* A TICK has just made the evidence too old. Wait for the next reports, so that the note
+         * contains their evidence. */
+        return;
     } else if (confirmed && others == GATE_BIT(GATE_MODE)) {
         propose_note(r, s, spec->mode == MODE_ADVISE ? NOTE_ASKED : NOTE_WOULD_HAVE, to, others,
                      gates);
@@ -559,7 +604,7 @@ static void propose_in_window(struct round *r, uint32_t s) {
     }
 }
 
-static void propose_turn(struct round *r, uint32_t s) {
+static void propose_turn(struct policy_round *r, uint32_t s) {
     struct gate_reading gates[GATE_COUNT];
     uint32_t to;
     if (policy_choose_turn(r->state, r->input, s, &to, gates) == GATE_COUNT && to != NONE_INDEX) {
@@ -567,13 +612,14 @@ static void propose_turn(struct round *r, uint32_t s) {
     }
 }
 
-static void propose_lapse(struct round *r, uint32_t s) {
+/* Proposes LAPSE for an automatic move that has not begun within BEGIN_WITHIN_MS of its TICK. */
+static void propose_lapse(struct policy_round *r, uint32_t s) {
     const struct execution *execution = &r->state->services[s].execution;
     if (execution->phase != EXECUTION_DECIDED || !execution->automatic ||
         tick_age_ms(r) <= BEGIN_WITHIN_MS) {
         return;
     }
-    struct command *command = propose(r, COMMAND_LAPSE);
+    struct command *command = add_proposal(r, COMMAND_LAPSE);
     if (command != NULL) {
         command->step.service = s;
         command->step.epoch = execution->epoch;
@@ -582,18 +628,21 @@ static void propose_lapse(struct round *r, uint32_t s) {
 
 void policy_next(const struct state *state, const struct policy_input *input,
                  struct policy_output *out) {
-    struct round r = {.state = state, .input = input, .out = out};
+    assert(input != NULL);
+    assert(out->commands != NULL);
+    struct policy_round r = {.state = state, .input = input, .out = out};
     out->count = 0;
     out->again_ms = AGAIN_MS;
     propose_nodes(&r);
     if (out->count > 0) {
-        return; /* places of nodes may change */
+        /* NODES may change the indexes of the nodes */
+        return;
     }
     propose_feature(&r);
     propose_halt(&r);
     propose_opinions(&r);
     if (out->count > 0) {
-        return; /* decide on committed facts */
+        return; /* these facts must be committed before anything is decided */
     }
     want_due_tick(&r);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -612,7 +661,7 @@ void policy_next(const struct state *state, const struct policy_input *input,
     }
     struct command_slot slot;
     if (state->feature_level >= 2 && schedule_due(state, input, &slot)) {
-        struct command *command = propose(&r, COMMAND_SLOT);
+        struct command *command = add_proposal(&r, COMMAND_SLOT);
         if (command != NULL) {
             command->slot = slot;
         }

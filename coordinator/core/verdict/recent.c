@@ -1,10 +1,15 @@
-/* What `cooldown`, `max_moves` and the count of false alarms remember of a service. */
+/* Records and counts a service's recent automatic moves, for the gates `cooldown` and `flapping`
+ * (`max_moves`), and counts its recent false alarms. Apply calls move_note_*() as a move proceeds.
+ * The functions are declared in plan_rules.h; old_moves.c has the rules below feature level 4. */
+#include <assert.h>
+
 #include "apply/apply.h"
 #include "core/move.h"
 #include "old_moves.h"
 #include "plan_rules.h"
 
 void service_note_move(struct state *state, uint32_t service) {
+    assert(service < SERVICE_MAX);
     struct service *s = &state->services[service];
     s->recent_move_ms[s->recent_move_next] = time_or_one(state);
     s->recent_move_next = (s->recent_move_next + 1) % RECENT_MOVE_MAX;
@@ -15,8 +20,9 @@ static bool may_start_cooldown(const struct execution *execution) {
            execution->turn != TURN_UNDO;
 }
 
-/* The times are noted as things happen: a move may stay open for good, and must not hold the next
- * failover for as long. */
+/* A move is counted when its cut-over starts, and its cooldown starts when it redirects users.
+ * Waiting for the move's end would be wrong: a move may stay open indefinitely, and must not block
+ * the next failover for that long. */
 void move_note_step(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     struct execution *execution = &s->execution;

@@ -1,6 +1,12 @@
-/* Two times for each region make its standing: `back_ms` says whether the region is down and since
- * when it is back, and `down_ms` says for how long it has been down. */
+/* Maintains and reads the standings of regions (core/standing.h). Apply calls standing_note_*()
+ * when votes change, when a move opens, and at each TICK. A standing follows from two times:
+ *
+ * `back_ms` is STEADY_DOWN while the region is down, then the time at which the region came back,
+ * and 0 once it has been alive for `confirm`. `down_ms` is the time at which the region went down,
+ * and DOWN_FOR_LONG once that was `confirm` ago. */
 #include "core/standing.h"
+
+#include <assert.h>
 
 #include "apply/apply.h"
 #include "core/capacity.h"
@@ -17,7 +23,7 @@ bool standing_is_starting(const struct state *state, uint32_t service, uint32_t 
 enum standing standing_of(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
     if (region >= state->spec.region_count) {
-        return STANDING_DEAD; /* an earlier move's region that has left the spec */
+        return STANDING_DEAD; /* a region of an earlier move that is no longer in the spec */
     }
     if (s->back_ms[region] == STEADY_DOWN) {
         bool is_dead =
@@ -50,6 +56,8 @@ uint64_t standing_changes_ms(const struct state *state, uint32_t service, uint32
 }
 
 void standing_note_votes(struct state *state, uint32_t service, uint32_t region) {
+    assert(service < SERVICE_MAX);
+    assert(region < REGION_MAX);
     struct service *s = &state->services[service];
     if (state->feature_level < 3) {
         return;
@@ -62,7 +70,8 @@ void standing_note_votes(struct state *state, uint32_t service, uint32_t region)
     }
 }
 
-/* Nobody has probed the standby at rest. It is dead unless it answers before `capacity` ends. */
+/* No node probes a cold standby at rest, so it starts as down. It counts as dead unless it answers
+ * before the step `capacity` ends. */
 void standing_note_move(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX && !votes_say_alive(state, service, cold)) {
@@ -71,8 +80,9 @@ void standing_note_move(struct state *state, uint32_t service) {
     }
 }
 
-/* Not by committed time: after clocks were ahead it stands still, perhaps for hours. A time that
- * lies ahead is undated, or the clocks went back. */
+/* Standings use the majority's clocks, not committed time: after the clocks were ahead, committed
+ * time stands still, perhaps for hours. A stored time that lies in the future is replaced by the
+ * present. It is either STEADY_UNDATED, or from before the clocks went back. */
 void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms) {
     struct service *s = &state->services[service];
     uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;

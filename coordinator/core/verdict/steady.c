@@ -1,3 +1,6 @@
+/* Keeps regions that fail and recover repeatedly from causing moves. False alarms lengthen the
+ * confirm window, and a region that was down must be alive for `confirm` before it can be the
+ * destination of an automatic move. See core/steady.h; standing.c maintains the times. */
 #include "core/steady.h"
 
 #include "core/capacity.h"

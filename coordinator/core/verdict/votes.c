@@ -1,23 +1,29 @@
-/* From opinions to votes to a verdict. */
+/* Turns the nodes' committed opinions into one vote for each region, and the votes into a verdict.
+ * The policy, apply and `status` all count here, so they always agree. The functions are declared
+ * in core/policy.h. See "From a failure to a move" in docs/internals/protocol.md. */
+#include <assert.h>
+
 #include "apply/apply.h"
 #include "base/text.h"
 #include "core/policy.h"
 
-/* The regions in which nodes stand: each has one vote. */
+/* The regions that have nodes. Each of them is a voter, with one vote. */
 struct voters {
-    uint32_t nodes[NODE_MAX]; /* of each voter, as bits; 0: one node whose region isn't known */
+    /* Each voter's nodes, as a bit set. 0 stands for a node whose region isn't known. */
+    uint32_t nodes[NODE_MAX];
     uint32_t count;
-    uint32_t own; /* the voter that is judged; NONE_INDEX: that region has no node */
+    uint32_t own; /* the voter that is the judged region; NONE_INDEX if that region has no node */
 };
 
-/* A node whose region isn't known yet counts as a region of its own that never votes. Too many
- * regions ask for too many votes, which is safe. */
+/* Groups the nodes by region. A node whose region isn't known yet counts as a region of its own
+ * that never votes. That may overestimate the number of regions, which is safe, because a verdict
+ * then needs more votes. */
 static struct voters find_voters(const struct state *state, uint32_t region) {
     struct voters voters = {.own = NONE_INDEX};
-    uint32_t placed = 0;
+    uint32_t grouped = 0;
     for (uint32_t first = 0; first < state->node_count; first++) {
         const char *name = state->nodes[first].region;
-        if ((placed >> first & 1) != 0) {
+        if ((grouped >> first & 1) != 0) {
             continue;
         }
         uint32_t nodes = 0;
@@ -28,13 +34,14 @@ static struct voters find_voters(const struct state *state, uint32_t region) {
             voters.own = voters.count;
         }
         voters.nodes[voters.count++] = nodes;
-        placed |= nodes;
+        grouped |= nodes;
     }
     return voters;
 }
 
-/* A region says what more than half of its configured nodes say. */
-static struct vote_tally tally_of(const struct voters *voters, uint32_t saying) {
+/* Counts the regions in which more than half of the configured nodes are in the bit set
+ * `saying`. */
+static struct vote_tally tally_voters(const struct voters *voters, uint32_t saying) {
     struct vote_tally tally = {.regions = voters->count};
     for (uint32_t v = 0; v < voters->count; v++) {
         uint32_t nodes = voters->nodes[v];
@@ -46,7 +53,7 @@ static struct vote_tally tally_of(const struct voters *voters, uint32_t saying) 
 
 struct vote_tally votes_tally(const struct state *state, uint32_t region, uint32_t saying) {
     struct voters voters = find_voters(state, region);
-    return tally_of(&voters, saying);
+    return tally_voters(&voters, saying);
 }
 
 void votes_count(const struct state *state, uint32_t service, uint32_t region, struct votes *ret) {
@@ -55,16 +62,18 @@ void votes_count(const struct state *state, uint32_t service, uint32_t region, s
 
 void votes_count_without(const struct state *state, uint32_t service, uint32_t region,
                          uint32_t absent_nodes, struct votes *ret) {
+    assert(service < SERVICE_MAX);
     uint32_t saying[OPINION_VALUE_COUNT] = {0};
     for (uint32_t n = 0; n < state->node_count; n++) {
         saying[state->services[service].opinions[region][n].value] |=
             (UINT32_C(1) << n) & ~absent_nodes;
     }
     struct voters voters = find_voters(state, region);
-    struct vote_tally up = tally_of(&voters, saying[OPINION_UP]);
-    struct vote_tally down = tally_of(&voters, saying[OPINION_DOWN]);
-    /* One node says up, the other degraded: their region votes degraded. */
-    struct vote_tally alive = tally_of(&voters, saying[OPINION_UP] | saying[OPINION_DEGRADED]);
+    struct vote_tally up = tally_voters(&voters, saying[OPINION_UP]);
+    struct vote_tally down = tally_voters(&voters, saying[OPINION_DOWN]);
+    /* A region votes degraded if it has a majority only with its "up" and "degraded" nodes
+     * together, or with the "degraded" nodes alone. */
+    struct vote_tally alive = tally_voters(&voters, saying[OPINION_UP] | saying[OPINION_DEGRADED]);
     *ret = (struct votes){
         .regions = voters.count,
         .need = majority(voters.count),
@@ -80,8 +89,7 @@ void votes_count_without(const struct state *state, uint32_t service, uint32_t r
 }
 
 enum opinion_value votes_verdict(const struct votes *votes) {
-    /* Two regions can't outvote each other: automation needs nodes in three. */
-    if (votes->regions >= 3 && votes->down >= votes->need) {
+    if (votes->regions >= VERDICT_REGIONS_MIN && votes->down >= votes->need) {
         return OPINION_DOWN;
     }
     uint32_t up = votes->up + (votes->own == OPINION_UP);

@@ -29,6 +29,8 @@
 
 #define NODE_MAX 9
 #define REGION_MAX 16
+/* The verdict "down" needs nodes in this many regions: two regions can't outvote each other. */
+#define VERDICT_REGIONS_MIN 3
 #define CHECK_MAX 32          /* a service */
 #define ZONE_MAX 4            /* a service */
 #define PLACE_OF_SET ZONE_MAX /* among a service's targets: its replica set, behind the zones */
