@@ -138,8 +138,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["moves a window (9)"],
         [(CORE + "apply/decide.c", "service_recent_moves(state, c->service) >= spec->policy.max_moves",
           "service_recent_moves(state, c->service) >= spec->policy.max_moves + 99"),
-         (CORE + "verdict/gates.c", "    return reading(moves < limit, moves, limit);",
-          "    return reading(moves < limit + 99, moves, limit);")],
+         (CORE + "verdict/gates.c", "    return make_gate_reading(moves < limit, moves, limit);",
+          "    return make_gate_reading(moves < limit + 99, moves, limit);")],
         world=(29, 100),
         options=("--with", "setbacks,repair"),
     ),
@@ -298,7 +298,7 @@ MUTANTS = MOVE_MUTANTS | {
           "    if (sent->reply == DRIVER_REPLY_REFUSED) {\n"
           "        task_propose_outcome(task, service, STEP_REFUSED, sent->message);\n        return;\n"
           "    }\n    if (sent->reply != DRIVER_REPLY_ACCEPTED) {\n"),
-         (CORE + "apply/step.c", "return void_there || unsent;", "return true;"),
+         (CORE + "apply/step.c", "return is_burnt || unsent;", "return true;"),
          (CORE + "execution.c",
           '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,',
           '    {STEP_ATTEMPTED, ON_REFUSED, STEP_REFUSED, ANY, NULL, "mutant"},\n'
@@ -312,7 +312,7 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "pending.c", "    *why = \"burn the fence: no older request can match it any more\";\n"
           "    return ACTION_BURN;",
           "    *why = \"mutant\";\n    return ACTION_REFUSED;"),
-         (CORE + "apply/step.c", "return void_there || unsent;", "return true;")],
+         (CORE + "apply/step.c", "return is_burnt || unsent;", "return true;")],
         world=(13, 100),
         options=("--wild",),
     ),
@@ -427,8 +427,8 @@ MUTANTS = MOVE_MUTANTS | {
     "veto-tie-lost": Mutant(
         "a veto that comes between decision and beginning holds nothing",
         ["no first intent under an override (8)"],
-        [(CORE + "apply/people.c", "        if (covered && target) {",
-          "        if (covered && target && c->kind == OVERRIDE_MAINTENANCE) {"),
+        [(CORE + "apply/people.c", "        if (covered && covers_region) {",
+          "        if (covered && covers_region && c->kind == OVERRIDE_MAINTENANCE) {"),
          (CORE + "apply/step.c", "    if (error != CORE_OK || !execution->automatic) {",
           "    if (!execution->automatic) {"),
          (CORE + "state.c", "bool waits = execution->automatic &&", "bool waits = false &&")],
@@ -497,8 +497,8 @@ MUTANTS = MOVE_MUTANTS | {
     "silence-is-down": Mutant(
         "a region that says nothing votes down",
         ["verdict (5)", "the question is asked (38)"],
-        [(CORE + "verdict/votes.c", "tally_of(&voters, saying[OPINION_DOWN])",
-          "tally_of(&voters, saying[OPINION_DOWN] | saying[OPINION_UNKNOWN])"),
+        [(CORE + "verdict/votes.c", "tally_voters(&voters, saying[OPINION_DOWN])",
+          "tally_voters(&voters, saying[OPINION_DOWN] | saying[OPINION_UNKNOWN])"),
          (CORE + "apply/decide.c", "votes_tally(state, c->from, down)", "votes_tally(state, c->from, down | ~0U)"),
          (CORE + "verdict/policy.c", "votes_tally(state, region, down)", "votes_tally(state, region, down | ~0U)"),
          (CORE + "verdict/policy.c", "votes_tally(state, region, down_but_tick)",
