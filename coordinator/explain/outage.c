@@ -248,7 +248,7 @@ static void say_nodes(const struct reasons *reasons, uint32_t nodes, const char 
 static void say_missing_votes(struct reasons *reasons) {
     const struct outage *outage = reasons->outage;
     uint32_t everybody = (UINT32_C(1) << reasons->facts->state->node_count) - 1;
-    if (outage->votes.regions < 3) {
+    if (outage->votes.regions < VERDICT_REGIONS_MIN) {
         concern_say(next_reason(reasons), "automatic moves need nodes in three regions");
         return;
     }
@@ -457,7 +457,7 @@ int outage_spare_observers(const struct facts *facts, uint32_t service) {
     votes_count(state, service, active, &votes);
     struct vote_tally observers = votes_tally(state, active, observing_nodes(facts, service));
     int spare = (int)observers.others - (int)votes.need;
-    return votes.regions < 3 || spare < 0 ? -1 : spare;
+    return votes.regions < VERDICT_REGIONS_MIN || spare < 0 ? -1 : spare;
 }
 
 int outage_least_spare_observers(const struct facts *facts, bool automatic_only) {

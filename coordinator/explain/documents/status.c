@@ -226,10 +226,11 @@ static json_t *verdict_of_active(const struct state *state, uint32_t service) {
  * which region, so every region of the service counts. */
 static json_t *regions_with_users(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    bool is_unknown = s->half_moved || (is_moving(s) && s->execution.turn == TURN_TAKEOVER);
+    bool moves = execution_is_moving(&s->execution);
+    bool is_unknown = s->half_moved || (moves && s->execution.turn == TURN_TAKEOVER);
     json_t *regions = json_array();
     for (uint32_t r = 0; s->adopted && r < state->spec.region_count; r++) {
-        bool is_being_left = is_moving(s) && s->execution.to == s->active && r == s->execution.from;
+        bool is_being_left = moves && s->execution.to == s->active && r == s->execution.from;
         if (r == s->active || is_being_left ||
             (is_unknown && spec_may_serve(&state->spec, service, r))) {
             document_append(regions, document_region(state, r));
