@@ -4,6 +4,8 @@
 #ifndef DRIVER_AWS_PLACE_H
 #define DRIVER_AWS_PLACE_H
 
+#include <stdint.h>
+
 #include "base/error.h"
 #include "core/limits.h"
 
