@@ -26,7 +26,7 @@ struct capacity_reading {
     uint64_t epoch;   /* the service's when `copies` were asked for; 0: a raise was under way */
     struct driver_copies copies;
     bool failed;               /* the last reading; `copies` and `epoch` are of the one before */
-    char caution[REASON_SIZE]; /* driver_seen's */
+    char caution[REASON_SIZE]; /* capacity_seen's */
     char words[REASON_SIZE];   /* why it failed, or what is in the way of a raise; "": nothing */
 };
 
