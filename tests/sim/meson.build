@@ -72,6 +72,7 @@ sim_sources = files(
   'set_world.c',
   'setbacks.c',
   'shrink.c',
+  'staging_mixes.c',
   'stagings.c',
   'standstill.c',
   'storage_faults.c',

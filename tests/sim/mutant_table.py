@@ -12,6 +12,8 @@ MUTANTS = MOVE_MUTANTS | {
          (CORE + "apply/step.c", "    return a->command->term == execution->decide_term &&\n",
           "    return true || a->command->term == execution->decide_term &&\n"),
          (CORE + "apply/decide.c", "    lapse(a, c->service, WORDS_NOT_BEGUN);\n", "")],
+        world=(3, 100),
+        options=("--staged", "decisions"),
     ),
     "never-decides": Mutant(
         "a dead region is suspected, and never left",
@@ -91,6 +93,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/replica/proposals.c",
           "        TAILQ_INSERT_TAIL(&replica->waiting, reader, link);",
           "        TAILQ_INSERT_TAIL(&replica->read, reader, link);")],
+        world=(2, 100),
+        options=("--staged", "handovers", "--with", "lease"),
     ),
     "burn-unannounced": Mutant(
         "a fence is burnt before CLOSING is committed",
@@ -125,6 +129,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["cooldown (9)"],
         [(CORE + "verdict/recent.c", "s->last_move_end_ms = time_or_one(state);",
           "s->last_move_end_ms = s->execution.start_ms + 1;")],
+        world=(4, 100),
+        options=("--staged", "decisions"),
     ),
     "cooldown-of-a-switchover": Mutant(
         "what a person moved holds the next failover up",
@@ -225,6 +231,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["one holder of a lease (2)"],
         [("coordinator/main/leasing.c", "        lease->until_ms = asked_ms + grant->length_ms;",
           "        lease->until_ms = now_ms + 0 * asked_ms + grant->length_ms;")],
+        world=(2, 100),
+        options=("--staged", "handovers", "--with", "lease"),
     ),
     "lease-new-leader": Mutant(
         "a new leader doesn't wait for what the last one has granted",
@@ -232,6 +240,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/executor/leases.c",
           "    uint64_t until_ms = leases->term_start_ms + outlasting_ms(s->longest_lease_ms);",
           "    uint64_t until_ms = leases->term_start_ms + 0 * outlasting_ms(s->longest_lease_ms);")],
+        world=(2, 100),
+        options=("--staged", "handovers", "--with", "lease"),
     ),
     "old-entries": Mutant(
         "entries from before the log reach libraft 0.22.1",
@@ -264,6 +274,8 @@ MUTANTS = MOVE_MUTANTS | {
           "    uint64_t now_ms = clock_wall_ms(node->clock);\n    struct seen_window kept"),
          ("coordinator/main/reporting.c", "now_ms - seen->seen_ms",
           "clock_wall_ms(node->clock) - seen->seen_ms")],
+        world=(2, 100),
+        options=("--staged", "clock-steps"),
     ),
     "snapshot-beside-change": Mutant(
         "a snapshot is taken before a change of the members counts (libraft 0.22.1)",
@@ -321,14 +333,16 @@ MUTANTS = MOVE_MUTANTS | {
         ["nothing of an older epoch (13, 16)"],
         [(CORE + "apply/people.c", "if (step_is(step->kind, CLASS_FENCED) && step->attempts > 0) {",
           "if (step->kind == STEP_KIND_COUNT) {")],
+        world=(1, 100),
+        options=("--staged", "late-requests"),
     ),
     "done-before-insync": Mutant(
         "a step is done before its change is in sync",
         ["done is done (14)"],
-        [(CORE + "pending.c", "    case TARGET_PENDING:\n", "    case TARGET_PENDING:\n"
-          "        *why = \"mutant\";\n        return proved;\n    case TARGET_SYNC_MUTANT:\n"),
-         (CORE + "include/core/pending.h", "TARGET_PENDING,", "TARGET_PENDING, TARGET_SYNC_MUTANT = 99,"),
-         (CORE + "include/core/pending.h", "TARGET_INSYNC,", "TARGET_INSYNC = 1,")],
+        [(CORE + "pending.c", 'not in sync yet";\n        return ACTION_WAIT;',
+          'not in sync yet";\n        return proved;')],
+        world=(7, 100),
+        options=("--staged", "late-requests"),
     ),
     "upsert": Mutant(
         "UPSERT instead of compare-and-swap",
@@ -432,6 +446,8 @@ MUTANTS = MOVE_MUTANTS | {
          (CORE + "apply/step.c", "    if (error != CORE_OK || !execution->automatic) {",
           "    if (!execution->automatic) {"),
          (CORE + "state.c", "bool waits = execution->automatic &&", "bool waits = false &&")],
+        world=(1, 150),
+        options=("--staged", "decisions", "--without", "crash-inside"),
     ),
     "override-ends-early": Mutant(
         "vetoes, pauses and maintenances end ten seconds before their time",
@@ -592,6 +608,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["log matching"],
         [("coordinator/replica/raft_io.c",
           "        corrected.install_snapshot.last_term = replica->read_snapshot_term;\n", "")],
+        world=(12, 60),
+        options=("--staged", "laggards"),
     ),
     "pre-vote-term": Mutant(
         "a candidate of an older term isn't told of the newer one (libraft 0.22.1)",
@@ -606,6 +624,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/replica/guards.c",
           "        if (!hold_snapshot(replica, message)) {\n",
           "        if (hold_snapshot != NULL) {\n")],
+        world=(1, 100),
+        options=("--staged", "laggards", "--without", "crash"),
     ),
     "commit-index-falls": Mutant(
         "the commit index is set back (libraft 0.22.1)",
@@ -716,8 +736,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/driver/mongo/mongo_elect.c", '"replSetStepDown", (int32_t)mongo_hold_s(&view.facts));',
           '"replSetStepDown", 60);'),
          ("coordinator/driver/mongo/mongo_elect.c", "member->host, mongo_hold_s(&view->facts));", "member->host, 60);")],
-        world=(118, 150),
-        options=("--set",),
+        world=(3, 150),
+        options=("--set", "--with", "steer-primary", "--without", "majority-lost"),
     ),
     "one-member-config": Mutant(
         "a config that one member has is taken for the replica set's",
@@ -861,18 +881,24 @@ MUTANTS = MOVE_MUTANTS | {
         ["lost storage is refused"],
         [("coordinator/replica/raft_io.c", "    if (last_index < replica->mark.index) {",
           "    if (last_index == 0) {")],
+        world=(2, 40),
+        options=("--staged", "lost-storage", "--without", "node-wiped,put-back"),
     ),
     "copy-let-in": Mutant(
         "a node whose directory was put back from an older copy is let in",
         ["lost storage is refused", "election safety"],
         [("coordinator/replica/rollback.c", "    return 2 * whole > voters;\n",
           "    return 2 * whole > voters + 2 * NODE_MAX;\n")],
+        world=(3, 40),
+        options=("--staged", "lost-storage", "--without", "node-wiped,log-lost"),
     ),
     "marks-forgotten": Mutant(
         "what a node remembers of the others doesn't outlive its process",
         ["lost storage is refused", "election safety"],
         [("coordinator/replica/rollback.c", "        if (peer != NULL) { /* else",
           "        if (peer != NULL && peer->up) { /* else")],
+        world=(3, 40),
+        options=("--staged", "lost-storage", "--without", "node-wiped,log-lost"),
     ),
     "empty-disk": Mutant(
         "an empty disk under an old name is let in by those who have just started, and stays",
@@ -882,11 +908,15 @@ MUTANTS = MOVE_MUTANTS | {
          ("coordinator/replica/machine.c", "    if (command->kind == COMMAND_NODES) {\n", "    if (false) {\n"),
          ("coordinator/replica/machine.c", "        replica_check_own_storage(replica);\n        if (replica->callbacks",
           "        if (replica->callbacks")],
+        world=(14, 40),
+        options=("--staged", "lost-storage", "--without", "log-lost,put-back"),
     ),
     "room-of-others": Mutant(
         "a leader that was elected where a majority has no room for its log ends (libraft 0.22.1)",
         ["ended by a signal"],
         [("coordinator/replica/replica.c", "    raft_set_capacity_threshold(raft, 0);\n", "")],
+        world=(3, 100),
+        options=("--staged", "full-disks"),
     ),
     "primary-anywhere": Mutant(
         "a primary in any region is the promotion that was wanted",
@@ -970,8 +1000,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/driver/kubernetes/want.c", "    if (driver_fence_is_valid(mark)) {\n",
           "    if (want->aim == DRIVER_LOWERED) {\n    } else if (driver_fence_is_valid(mark)) {\n"),
          ("coordinator/driver/kubernetes/want.c", "    if (now != NULL) {\n", "    if (false) {\n")],
-        world=(142, 150),
-        options=("--with", "capacity"),
+        world=(26, 300),
+        options=("--staged", "late-requests", "--with", "warm", "--without", "operator,cluster-dead,cluster-slow,cluster-refuses,copies-late,copies-missing,copies-set-back,request-lost,reply-lost"),
     ),
     "latch-behind-records": Mutant(
         "the latch waits for the records, which can't be changed while Route 53's control plane is dead",

@@ -173,7 +173,16 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(WRITE_INHERITED, "write-inherited")                                                          \
     X(RESTARTS_ALONE, "restarts-alone")                                                            \
     X(OLD_RECORDS, "old-records")                                                                  \
-    X(SNAPSHOTS, "snapshots")
+    X(SNAPSHOTS, "snapshots")                                                                      \
+    X(DECISIONS, "decisions")                                                                      \
+    X(CLOCK_STEPS, "clock-steps")                                                                  \
+    X(HANDOVERS, "handovers")                                                                      \
+    X(LATE_REQUESTS, "late-requests")                                                              \
+    X(LOST_STORAGE, "lost-storage")                                                                \
+    X(FULL_DISKS, "full-disks")                                                                    \
+    X(NEW_MEMBERS, "new-members")                                                                  \
+    X(RIVALS, "rivals")                                                                            \
+    X(LAGGARDS, "laggards")
 
 enum sim_staging {
 #define X(name, text) STAGING_##name,

@@ -22,7 +22,8 @@ const char *sim_staging_text(enum sim_staging staging) {
 bool staging_is_of_set(const struct sim *sim) {
     enum sim_staging staging = sim->options.staging;
     return staging != STAGING_NONE && staging != STAGING_SNAPSHOTS &&
-           staging != STAGING_RESTARTS_ALONE && staging != STAGING_OLD_RECORDS;
+           staging != STAGING_RESTARTS_ALONE && staging != STAGING_OLD_RECORDS &&
+           !staging_is_mix(staging);
 }
 
 static bool loses_majority(const struct sim *sim) {
@@ -125,5 +126,7 @@ void staging_draw(struct sim *sim) {
         draw_snapshots(sim);
     } else if (sim->options.staging == STAGING_RESTARTS_ALONE) {
         draw_restarts(sim);
+    } else if (staging_is_mix(sim->options.staging)) {
+        staging_draw_mix(sim);
     }
 }

@@ -57,7 +57,7 @@ static uint32_t find_allowed(const struct sim_options *options) {
     uint32_t capacity = WITH(CAPACITY) | WITH(COLD) | WITH(WARM);
     uint32_t set = WITH(SET) | WITH(STEER_CONFIG) | WITH(STEADY_WRITES);
     uint32_t sizes = WITH(TWO_SERVICES) | WITH(TWO_ZONES) | WITH(FIVE_NODES);
-    if (options->month || options->story != STORY_NONE) {
+    if (options->month || options->story != STORY_NONE || staging_is_mix(options->staging)) {
         return 0;
     }
     if (options->staging == STAGING_OLD_RECORDS) {
