@@ -157,6 +157,7 @@ void judge_set_step(struct sim *sim, const struct state *state, uint32_t s, uint
     if (step->kind == STEP_READMIT) {
         (void)TEXT_COPY(kept->hosts[0], view->readmit);
         kept->host_count = 1;
+        staging_at_readmission(sim);
     }
     for (uint32_t k = 0; k < view->facts.member_count && step->kind == STEP_FORCE; k++) {
         if ((view->dead >> k & 1) != 0) {

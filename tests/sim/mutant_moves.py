@@ -146,10 +146,10 @@ QUESTION = {
     ),
     "sick-gets-users": Mutant(
         "an automatic move goes to a sick region although its origin is no sicker",
-        [SENT, TAKEN, ASKED, "users are served"],
+        [TAKEN],
         [(MOVE, "? HOLD_SICK", "? HOLD_NONE")],
         world=(6, 100),
-        options=("--with", "setbacks,warm,errors,lease,repair"),
+        options=("--with", "setbacks,warm,errors,lease,repair", "--without-standings"),
     ),
     "sick-holds-people": Mutant(
         "a person's move to a sick region waits",
@@ -167,10 +167,10 @@ QUESTION = {
     ),
     "returned-gets-switch": Mutant(
         "an automatic move switches to a region that has just come back",
-        [SENT, ASKED],
+        [SENT],
         [(MOVE, "(kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH)", "kind == STEP_BEFORE_SWITCH")],
         world=(25, 100),
-        options=("--with", "setbacks,before-switch,lease,third-region,two-services"),
+        options=("--with", "setbacks,before-switch,lease,third-region,two-services", "--without-standings"),
     ),
     "returned-gets-runbook": Mutant(
         "an automatic move runs `before_switch` for a region that has just come back",

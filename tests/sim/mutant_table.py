@@ -512,7 +512,7 @@ MUTANTS = MOVE_MUTANTS | {
     ),
     "silence-is-down": Mutant(
         "a region that says nothing votes down",
-        ["verdict (5)", "the question is asked (38)"],
+        ["verdict (5)"],
         [(CORE + "verdict/votes.c", "tally_of(&voters, saying[OPINION_DOWN])",
           "tally_of(&voters, saying[OPINION_DOWN] | saying[OPINION_UNKNOWN])"),
          (CORE + "apply/decide.c", "votes_tally(state, c->from, down)", "votes_tally(state, c->from, down | ~0U)"),
@@ -521,7 +521,8 @@ MUTANTS = MOVE_MUTANTS | {
           "votes_tally(state, region, down_but_tick | ~0U)"),
          (CORE + "apply/decide.c", "return down_since && fresh ? CORE_OK : CORE_EVIDENCE;",
           "return down_since && fresh ? CORE_OK : CORE_OK;")],
-        world=(15, 100),
+        world=(1, 100),
+        options=("--without-standings",),
     ),
     "half-confirm": Mutant(
         "half of `confirm` is enough",
@@ -754,8 +755,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["done is done (14)"],
         [("coordinator/driver/mongo/mongo_scan.c", "            holders.safe += is_of_its_term(member);\n",
           "            (void)is_of_its_term;\n            holders.safe++;\n")],
-        world=(29, 100),
-        options=("--set",),
+        world=(1, 100),
+        options=("--staged", "rivals", "--with", "set,steer-config"),
     ),
     "earlier-write": Mutant(
         "a write that an earlier primary took proves the present one",
@@ -1046,6 +1047,17 @@ MUTANTS = MOVE_MUTANTS | {
         ["no silent outage (30)"],
         [("coordinator/explain/concerns/concerns.c", "NOW,  DOWN, ", "NOW,  NONE, ")],
         world=(5, 100),
+        options=("--wild",),
+    ),
+    "down-pages-once": Mutant(
+        "after a node has resolved the alarm `down`, it never raises that alarm again",
+        ["no silent outage (30)"],
+        [("coordinator/notify/pager.c", "if (alarm_judge(key->alarm) == ALARM_BY_LEADER) {",
+          "if (alarm_judge(key->alarm) == ALARM_BY_LEADER || key->alarm == ALARM_DOWN) {"),
+         ("coordinator/notify/pager.c", "    bool was_begun = page->edition != 0;\n",
+          "    if (key->alarm == ALARM_DOWN && pager->echo_until_ms[ALARM_DOWN] != 0) {\n        return;\n    }\n"
+          "    bool was_begun = page->edition != 0;\n")],
+        world=(7, 150),
         options=("--wild",),
     ),
     "slot-again": Mutant(

@@ -115,6 +115,8 @@ void set_stage_old_side_elects(struct sim_set *set);
 void set_stage_old_side_ends(struct sim_set *set);
 /* What was sent to it, and is late, will never come. */
 void set_restart(struct sim_set *set, const char *host);
+/* From now on, also after the healing, the region's members apply writes this much later. */
+void set_slow_region(struct sim_set *set, uint32_t region, uint64_t delay_ms);
 /* It comes back as a new one. */
 void set_empty(struct sim_set *set, const char *host);
 

@@ -21,6 +21,14 @@ void set_draw_distance(struct sim_set *set) {
     }
 }
 
+void set_slow_region(struct sim_set *set, uint32_t region, uint64_t delay_ms) {
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        if (set->members[i].region == region) {
+            mongo_set_apply_delay(set->core, i, delay_ms);
+        }
+    }
+}
+
 /* --- steady w:1 writes. They cost too much to run all the time, so they run while a node promotes
  */
 

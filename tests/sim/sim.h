@@ -170,6 +170,7 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(LATE_RELEASED, "late-released")                                                              \
     X(FORCED_DIES, "forced-dies")                                                                  \
     X(TERM_SHARED, "term-shared")                                                                  \
+    X(READMITTED_DIES, "readmitted-dies")                                                          \
     X(WRITE_INHERITED, "write-inherited")                                                          \
     X(RESTARTS_ALONE, "restarts-alone")                                                            \
     X(OLD_RECORDS, "old-records")                                                                  \
@@ -182,6 +183,8 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(FULL_DISKS, "full-disks")                                                                    \
     X(NEW_MEMBERS, "new-members")                                                                  \
     X(RIVALS, "rivals")                                                                            \
+    X(SLOW_STANDBY, "slow-standby")                                                                \
+    X(SICK_STANDBY, "sick-standby")                                                                \
     X(LAGGARDS, "laggards")
 
 enum sim_staging {

@@ -2,6 +2,7 @@
  * draws such a mix once in hundreds of seeds, which is too seldom for the mutants that need it.
  * stagings.c has turned all other faults off, and the worlds have no features but those of --with.
  */
+#include "set.h"
 #include "world.h"
 
 #define WISH(name) (UINT32_C(1) << WISH_##name)
@@ -9,6 +10,7 @@
 /* A fault at this rate seldom comes by itself, but faults_at_moment() may use it. */
 #define AT_MOMENTS_MS 3600000
 #define CLOCK_AHEAD_MOST_MS 3000
+#define STANDBY_LAG_MS 300
 
 static const struct mix {
     uint32_t wishes; /* what people may ask for */
@@ -20,11 +22,9 @@ static const struct mix {
     [STAGING_DECISIONS] = {WISH(VETO) | WISH(PAUSE),
                            {{SIM_REGION_DOWN, 15000}, {SIM_CRASH_INSIDE, AT_MOMENTS_MS}}},
     [STAGING_CLOCK_STEPS] = {0, {{SIM_REGION_DOWN, 20000}}},
-    [STAGING_HANDOVERS] = {WISH(FAILOVER) | WISH(SWITCHOVER),
-                           {{SIM_OPERATOR, 1500},
-                            {SIM_TRANSFER, 10000},
-                            {SIM_STALL, 15000},
-                            {SIM_LINK_SLOW, 20000}}},
+    [STAGING_HANDOVERS] =
+        {WISH(FAILOVER) | WISH(SWITCHOVER),
+         {{SIM_OPERATOR, 1500}, {SIM_TRANSFER, 10000}, {SIM_STALL, 15000}, {SIM_LINK_SLOW, 20000}}},
     [STAGING_LATE_REQUESTS] = {WISH(FAILOVER) | WISH(SWITCHOVER) | WISH(RELEASE_STEP) |
                                    WISH(STANDBY),
                                {{SIM_OPERATOR, 2000}}},
@@ -35,9 +35,16 @@ static const struct mix {
                                {SIM_LOG_LOST, 10000},
                                {SIM_PUT_BACK, 4000}}},
     [STAGING_FULL_DISKS] = {0, {{SIM_DISK_FULL, 8000}, {SIM_CRASH, 5000}, {SIM_TRANSFER, 5000}}},
-    [STAGING_NEW_MEMBERS] = {0, {{SIM_NODE_ADDED, 8000}, {SIM_NODE_REMOVED, 12000}}},
+    [STAGING_NEW_MEMBERS] = {WISH(VETO) | WISH(END),
+                             {{SIM_OPERATOR, 400},
+                              {SIM_NODE_ADDED, 12000},
+                              {SIM_NODE_REMOVED, 18000},
+                              {SIM_DISK_SLOW, 5000},
+                              {SIM_CRASH, 3000}}},
     [STAGING_RIVALS] = {WISH(SWITCHOVER),
                         {{SIM_OPERATOR, 2000}, {SIM_SET_STEPPED_UP, AT_MOMENTS_MS}}},
+    [STAGING_SLOW_STANDBY] = {WISH(SWITCHOVER), {{SIM_OPERATOR, 5000}}},
+    [STAGING_SICK_STANDBY] = {0, {{SIM_REGION_DOWN, 30000}}},
     [STAGING_LAGGARDS] = {WISH(VETO) | WISH(END),
                           {{SIM_OPERATOR, 200},
                            {SIM_DISK_SLOW, 5000},
@@ -64,6 +71,14 @@ static void on_clock_step(void *context) {
     }
     if (sim->healed_us == 0) {
         sim_at(sim, sim->now_us + sim->confirm_ms * SIM_MS, on_clock_step, sim);
+    }
+}
+
+/* While a primary elsewhere takes writes, these members are never as new as the other voters. */
+static void on_slow_standby(void *context) {
+    struct sim *sim = context;
+    if (sim->set != NULL) {
+        set_slow_region(sim->set, world_standby_of(0), STANDBY_LAG_MS);
     }
 }
 
@@ -94,10 +109,15 @@ void staging_draw_mix(struct sim *sim) {
         sim->node_count++; /* a spare */
         /* At the first level nodes keep no notes of each other, so each has only its own checks. */
         sim->oldest_level = sim->options.seed % 2 == 0 ? FEATURE_LEVEL_FIRST : FEATURE_LEVEL_NEWEST;
+    } else if (staging == STAGING_SLOW_STANDBY) {
+        sim_at(sim, 0, on_slow_standby, sim);
+    } else if (staging == STAGING_SICK_STANDBY) {
+        sim->setback_course = SETBACKS_SICKEN;
+        sim->lease_ms = 60000; /* longer than the window of `errors` */
     } else if (staging == STAGING_LAGGARDS) {
         sim->snapshot_threshold = 4;
     } else if (staging == STAGING_NEW_MEMBERS) {
         sim->node_count = SIM_NODE_MAX;
-        sim->snapshot_threshold = 2;
+        sim->snapshot_threshold = 20;
     }
 }

@@ -106,6 +106,25 @@ uint64_t staging_away_us(const struct sim_node *node, uint64_t drawn_us) {
     return away_us;
 }
 
+/* --- readmitted-dies: a member dies before the config that readmits it is sent --- */
+
+/* The member stays dead, also after the healing, until the readmission has ended without it. */
+static void keep_readmitted_dead(void *context) {
+    struct sim *sim = context;
+    const struct state *state = world_newest_state(sim);
+    const struct execution *execution = state == NULL ? NULL : &state->services[0].execution;
+    if (execution != NULL && execution->kind == EXECUTION_READMIT && execution_is_open(execution)) {
+        set_restart(sim->set, execution->mongo.readmit); /* it would start after a second */
+        sim_at(sim, sim->now_us + SIM_SECOND / 2, keep_readmitted_dead, sim);
+    }
+}
+
+void staging_at_readmission(struct sim *sim) {
+    if (sim->options.staging == STAGING_READMITTED_DIES && sim->faults_on) {
+        sim_at(sim, sim->now_us, keep_readmitted_dead, sim);
+    }
+}
+
 void staging_draw(struct sim *sim) {
     if (sim->options.staging == STAGING_NONE) {
         return;

@@ -360,6 +360,8 @@ bool staging_is_of_set(const struct sim *sim);
 /* Whether the staging is only a fixed mix of a few frequent faults (staging_mixes.c). */
 bool staging_is_mix(enum sim_staging staging);
 void staging_draw_mix(struct sim *sim);
+/* The first attempt of a readmission has been committed. */
+void staging_at_readmission(struct sim *sim);
 uint32_t staging_snapshot_threshold(const struct sim_node *node);
 /* A change of the members goes into its log. */
 void staging_at_change(struct sim_node *node);
