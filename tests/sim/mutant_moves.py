@@ -148,8 +148,8 @@ QUESTION = {
         "an automatic move goes to a sick region although its origin is no sicker",
         [TAKEN],
         [(MOVE, "? HOLD_SICK", "? HOLD_NONE")],
-        world=(6, 100),
-        options=("--with", "setbacks,warm,errors,lease,repair", "--without-standings"),
+        world=(3, 150),
+        options=("--staged", "long-lease", "--with", "errors,lease", "--without-standings"),
     ),
     "sick-holds-people": Mutant(
         "a person's move to a sick region waits",

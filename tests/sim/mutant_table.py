@@ -282,6 +282,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["a snapshot has the members of its time"],
         [("coordinator/replica/machine.c", "    if (change_index != 0 && change_index <= log_index) {",
           "    if (change_index != 0 && change_index <= log_index && log_index == 0) {")],
+        world=(25, 60),
+        options=("--staged", "new-members"),
     ),
     "snapshot-after-early-change": Mutant(
         "a snapshot has the members of a change that counts ahead of the commit index (libraft 0.22.1)",
@@ -563,6 +565,8 @@ MUTANTS = MOVE_MUTANTS | {
         [(CORE + "apply/apply.c", "    return origin->known_index < state->client_floor ?",
           "    return origin->known_index + 1 < state->client_floor ?")],
         small_limits=True,
+        world=(1, 300),
+        options=("--staged", "laggards", "--without", "crash,disk-slow,link-slow,leader-transfer"),
     ),
     "lease-after-decide": Mutant(
         "the old region is granted a lease while it is left",
@@ -728,8 +732,8 @@ MUTANTS = MOVE_MUTANTS | {
         [("coordinator/driver/mongo/mongo_elect.c", "bool hands_over = has_primary &&",
           "bool hands_over = view->facts.member_count == 0 && has_primary &&"),
          ("coordinator/executor/target.c", "execution->kind == EXECUTION_FAILOVER;", "true;")],
-        world=(22, 150),
-        options=("--set", "--with", "steer-primary,steady-writes"),
+        world=(2, 40),
+        options=("--staged", "slow-standby", "--with", "set,steer-primary,steady-writes"),
     ),
     "long-step-down": Mutant(
         "a handover keeps members out of elections for a minute",
@@ -833,8 +837,8 @@ MUTANTS = MOVE_MUTANTS | {
         ["liveness (16, 22)"],
         [("coordinator/driver/mongo/mongo.c", "    } else if (op->has_states && reading.against[0]",
           "    } else if (reading.against[0]")],
-        world=(324, 150),
-        options=("--set",),
+        world=(1, 100),
+        options=("--staged", "readmitted-dies", "--with", "steer-config"),
     ),
     "readmit-early": Mutant(
         "a member gets its vote back before it has caught up",
@@ -1002,7 +1006,9 @@ MUTANTS = MOVE_MUTANTS | {
           "    if (want->aim == DRIVER_LOWERED) {\n    } else if (driver_fence_is_valid(mark)) {\n"),
          ("coordinator/driver/kubernetes/want.c", "    if (now != NULL) {\n", "    if (false) {\n")],
         world=(26, 300),
-        options=("--staged", "late-requests", "--with", "warm", "--without", "operator,cluster-dead,cluster-slow,cluster-refuses,copies-late,copies-missing,copies-set-back,request-lost,reply-lost"),
+        options=("--staged", "late-requests", "--with", "warm", "--without",
+                 "operator,cluster-dead,cluster-slow,cluster-refuses,copies-late,copies-missing,copies-set-back,"
+                 "request-lost,reply-lost"),
     ),
     "latch-behind-records": Mutant(
         "the latch waits for the records, which can't be changed while Route 53's control plane is dead",

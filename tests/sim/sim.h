@@ -184,7 +184,7 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(NEW_MEMBERS, "new-members")                                                                  \
     X(RIVALS, "rivals")                                                                            \
     X(SLOW_STANDBY, "slow-standby")                                                                \
-    X(SICK_STANDBY, "sick-standby")                                                                \
+    X(LONG_LEASE, "long-lease")                                                                    \
     X(LAGGARDS, "laggards")
 
 enum sim_staging {

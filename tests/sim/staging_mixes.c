@@ -1,5 +1,5 @@
 /* Staged worlds that need no script, only a fixed mix of a few frequent faults. An ordinary world
- * draws such a mix once in hundreds of seeds, which is too seldom for the mutants that need it.
+ * draws such a mix too seldom for the mutants that need it.
  * stagings.c has turned all other faults off, and the worlds have no features but those of --with.
  */
 #include "set.h"
@@ -7,7 +7,7 @@
 
 #define WISH(name) (UINT32_C(1) << WISH_##name)
 #define MIX_FAULT_MAX 5
-/* A fault at this rate seldom comes by itself, but faults_at_moment() may use it. */
+/* A fault at this rate seldom comes by itself, but may still strike at a chosen moment. */
 #define AT_MOMENTS_MS 3600000
 #define CLOCK_AHEAD_MOST_MS 3000
 #define STANDBY_LAG_MS 300
@@ -44,7 +44,7 @@ static const struct mix {
     [STAGING_RIVALS] = {WISH(SWITCHOVER),
                         {{SIM_OPERATOR, 2000}, {SIM_SET_STEPPED_UP, AT_MOMENTS_MS}}},
     [STAGING_SLOW_STANDBY] = {WISH(SWITCHOVER), {{SIM_OPERATOR, 5000}}},
-    [STAGING_SICK_STANDBY] = {0, {{SIM_REGION_DOWN, 30000}}},
+    [STAGING_LONG_LEASE] = {0, {{SIM_REGION_DOWN, 30000}}},
     [STAGING_LAGGARDS] = {WISH(VETO) | WISH(END),
                           {{SIM_OPERATOR, 200},
                            {SIM_DISK_SLOW, 5000},
@@ -111,7 +111,7 @@ void staging_draw_mix(struct sim *sim) {
         sim->oldest_level = sim->options.seed % 2 == 0 ? FEATURE_LEVEL_FIRST : FEATURE_LEVEL_NEWEST;
     } else if (staging == STAGING_SLOW_STANDBY) {
         sim_at(sim, 0, on_slow_standby, sim);
-    } else if (staging == STAGING_SICK_STANDBY) {
+    } else if (staging == STAGING_LONG_LEASE) {
         sim->setback_course = SETBACKS_SICKEN;
         sim->lease_ms = 60000; /* longer than the window of `errors` */
     } else if (staging == STAGING_LAGGARDS) {
