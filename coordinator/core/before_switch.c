@@ -1,10 +1,12 @@
-/* The step `before_switch` of a move is a run of the service's own runbook. The step's INTENT
- * begins the run, and whichever of the two ends first ends the other in the same entry. The run may
- * make the new region writable, so from its beginning the step counts as a promotion (invariant
- * 36).
- */
+/* Connects a move's step `before_switch` with the run of the service's runbook that carries it out.
+ * Apply calls the functions here when steps and runs begin and end.
+ *
+ * The step's INTENT begins the run, and whichever of the two ends first ends the other in the same
+ * entry. The run may make the new region writable, so the step counts as a promotion from its
+ * beginning. See invariant 36 (docs/internals/protocol.md). */
 #include "core/before_switch.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -14,46 +16,50 @@
 
 /* --- the regions that may be writable --- */
 
-static uint32_t bit_of(uint32_t region) {
+static uint32_t region_bit(uint32_t region) {
     return region < REGION_MAX ? UINT32_C(1) << region : 0;
 }
 
-static uint32_t first_of(uint32_t regions) {
+static uint32_t first_region_in(uint32_t regions) {
     return regions == 0 ? NONE_INDEX : (uint32_t)__builtin_ctz(regions);
 }
 
 static uint32_t writable_regions(const struct service *service) {
-    return service->writable != 0 ? service->writable : bit_of(service->active);
+    return service->writable != 0 ? service->writable : region_bit(service->active);
 }
 
+/* Stores the bitmask of writable regions. The usual case, in which only the active region is
+ * writable, is stored as 0. */
 static void set_writable(struct service *service, uint32_t regions, uint32_t active) {
-    service->writable = regions == bit_of(active) ? 0 : regions;
+    service->writable = regions == region_bit(active) ? 0 : regions;
 }
 
 uint32_t before_switch_stray_region(const struct service *service) {
-    return first_of(service->writable & ~bit_of(service->active));
+    return first_region_in(service->writable & ~region_bit(service->active));
 }
 
 uint32_t before_switch_from(const struct service *service, uint32_t to) {
-    uint32_t others = service->writable & ~bit_of(to);
-    return (others & bit_of(service->active)) != 0 ? service->active : first_of(others);
+    uint32_t others = service->writable & ~region_bit(to);
+    return (others & region_bit(service->active)) != 0 ? service->active : first_region_in(others);
 }
 
-/* The service, if the run is of its runbook `before_switch`, whoever started the run. */
-static uint32_t service_of(const struct state *state, const struct run *run) {
+/* Returns the index of the run's service if the run is of that service's runbook `before_switch`,
+ * whether a move or a person started it. Returns NONE_INDEX for other runs, and below level 4. */
+static uint32_t before_switch_service_of(const struct state *state, const struct run *run) {
     uint32_t service = state_find_service(state, run->service);
-    bool is_its = state->feature_level >= 4 && service != NONE_INDEX &&
-                  text_equal(run->runbook, state->spec.services[service].before_switch);
-    return is_its ? service : NONE_INDEX;
+    bool is_before_switch = state->feature_level >= 4 && service != NONE_INDEX &&
+                            text_equal(run->runbook, state->spec.services[service].before_switch);
+    return is_before_switch ? service : NONE_INDEX;
 }
 
-/* A run that is done has made the old region read-only. A move's run that has only begun may leave
- * either region writable, and so may a person's run during which the service has moved. */
-static void note_regions(struct state *state, uint32_t service, const struct run *run) {
+/* Updates the writable regions when a run begins or is done. A run that is done has made the old
+ * region read-only. Either region may be writable after a move's run that has only begun, and after
+ * a person's run during which the service has moved. */
+static void update_writable_regions(struct state *state, uint32_t service, const struct run *run) {
     struct service *s = &state->services[service];
-    uint32_t from = bit_of(spec_find_region(&state->spec, run->from));
-    uint32_t to = bit_of(spec_find_region(&state->spec, run->to));
-    if (run->phase == RUN_DONE && (run_is_before_switch(run) || to == bit_of(s->active))) {
+    uint32_t from = region_bit(spec_find_region(&state->spec, run->from));
+    uint32_t to = region_bit(spec_find_region(&state->spec, run->to));
+    if (run->phase == RUN_DONE && (run_is_before_switch(run) || to == region_bit(s->active))) {
         set_writable(s, (writable_regions(s) & ~from) | to, s->active);
     } else {
         set_writable(s, writable_regions(s) | from | to, s->active);
@@ -65,16 +71,18 @@ void before_switch_note_switch(struct apply *a, uint32_t service) {
     const struct execution *execution = &s->execution;
     bool has_run =
         execution->has_stages && execution_find_step(execution, STEP_BEFORE_SWITCH) != NULL;
-    /* An adoption is a person's word that the service runs in this region alone. */
-    bool remembers = has_run || (s->writable != 0 && execution_kind_moves(execution->kind));
-    set_writable(s, remembers ? writable_regions(s) | bit_of(execution->to) : 0, execution->to);
+    /* An adoption clears the list, because the person thereby states that the service runs in this
+     * region alone. */
+    bool keeps_list = has_run || (s->writable != 0 && execution_kind_moves(execution->kind));
+    set_writable(s, keeps_list ? writable_regions(s) | region_bit(execution->to) : 0,
+                 execution->to);
 }
 
 /* --- a program that was stopped --- */
 
 void before_switch_note_start(struct apply *a, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
-    uint32_t service = service_of(a->state, run);
+    uint32_t service = before_switch_service_of(a->state, run);
     if (service != NONE_INDEX && step->what.kind == RUN_PROGRAM) {
         a->state->services[service].program = (struct started_program){.run = run->number,
                                                                        .start_index = a->index,
@@ -84,7 +92,8 @@ void before_switch_note_start(struct apply *a, const struct run *run) {
     }
 }
 
-static bool is_current(const struct started_program *program, const struct run *run) {
+/* Whether the program belongs to the step that the run is carrying out now. */
+static bool program_is_current(const struct started_program *program, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     return run_is_open(run) && step->phase == RUN_STEP_STARTED &&
            step->start_index == program->start_index;
@@ -92,32 +101,34 @@ static bool is_current(const struct started_program *program, const struct run *
 
 void before_switch_note_report(struct apply *a, const struct run *run) {
     struct service *s = &a->state->services[state_find_service(a->state, run->service)];
-    if (s->program.run == run->number && is_current(&s->program, run)) {
+    if (s->program.run == run->number && program_is_current(&s->program, run)) {
         memset(&s->program, 0, sizeof s->program);
     }
 }
 
 const struct started_program *before_switch_stopped_program(const struct state *state,
                                                             uint32_t service) {
+    assert(service < SERVICE_MAX);
     const struct started_program *program = &state->services[service].program;
     const struct run *run = state_find_run(state, program->run);
-    return program->run != 0 && (run == NULL || !is_current(program, run)) ? program : NULL;
+    return program->run != 0 && (run == NULL || !program_is_current(program, run)) ? program : NULL;
 }
 
 bool before_switch_awaits_program(const struct state *state, const struct run *run,
                                   const struct report *report) {
-    uint32_t service = service_of(state, run);
+    uint32_t service = before_switch_service_of(state, run);
     const struct started_program *program =
         service == NONE_INDEX ? NULL : before_switch_stopped_program(state, service);
     uint32_t node = program == NULL ? NONE_INDEX : state_find_node(state, program->node_id);
     if (node == NONE_INDEX || state->nodes[node].expired) {
         return false;
     }
+    /* A report from before the program's start can't show that the program has ended. */
     bool may_run = report == NULL || report->applied_index < program->start_index;
     for (uint32_t i = 0; !may_run && i < report->program_count; i++) {
-        const struct report_program *told = &report->programs[i];
-        may_run = told->run == program->run && told->step == program->step &&
-                  told->retry == program->retry && told->phase == RUN_STEP_STARTED;
+        const struct report_program *reported = &report->programs[i];
+        may_run = reported->run == program->run && reported->step == program->step &&
+                  reported->retry == program->retry && reported->phase == RUN_STEP_STARTED;
     }
     return may_run;
 }
@@ -147,7 +158,8 @@ void before_switch_follow_pauses(struct apply *a) {
         if (is_paused && run->paused_wall_ms == 0) {
             run->paused_wall_ms = now_ms;
         } else if (!is_paused && run->paused_wall_ms != 0) {
-            /* The entries may be those of leaders whose clocks differ. */
+            /* The pause is over, so move the start of the timeout forward by its length. The times
+             * may come from leaders whose clocks differ, so neither subtraction may go below 0. */
             uint64_t used_ms = run->paused_wall_ms > run->timed_wall_ms
                                    ? run->paused_wall_ms - run->timed_wall_ms
                                    : 0;
@@ -160,7 +172,7 @@ void before_switch_follow_pauses(struct apply *a) {
 
 /* --- the step and its run --- */
 
-/* NULL: the step isn't under way. */
+/* Returns the execution's step `before_switch` if it is under way, or else NULL. */
 static struct step *find_open_step(struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         struct step *step = &execution->steps[i];
@@ -175,14 +187,16 @@ void before_switch_begin(struct apply *a, uint32_t service, struct step *step) {
     struct state *state = a->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct execution *execution = &state->services[service].execution;
-    /* No spec changes the name during a move, and every spec has the runbook that it names. */
+    /* The runbook exists: its name can't change during a move, and a spec that names a missing
+     * runbook is refused. */
     uint32_t runbook = spec_find_runbook(spec, spec->before_switch);
+    assert(runbook < spec->runbook_count);
     struct run *earlier = run_find_open(state, spec->name, spec->before_switch);
     if (earlier != NULL) {
         run_cut_short(a, earlier, WORDS_MOVE_RUNS_IT, RUN_STOPPED);
     }
-    uint32_t place = run_find_place_for_move(state, &spec->runbooks[runbook]);
-    struct run *run = run_begin(a, service, runbook, place, WORDS_BEFORE_SWITCH);
+    uint32_t run_index = run_find_place_for_move(state, &spec->runbooks[runbook]);
+    struct run *run = run_begin(a, service, runbook, run_index, WORDS_BEFORE_SWITCH);
     uint32_t from = before_switch_from(&state->services[service], execution->to);
     memset(run->from, 0, sizeof run->from);
     (void)TEXT_COPY(run->from, region_name(state, from != NONE_INDEX ? from : execution->from));
@@ -192,9 +206,9 @@ void before_switch_begin(struct apply *a, uint32_t service, struct step *step) {
     run->of_undo = execution->turn == TURN_UNDO;
     run->timeout_ms = spec->runbooks[runbook].timeout_ms;
     run->timed_wall_ms = a->command->wall_ms;
-    step->attempts = 1; /* nobody may say any more that nothing was sent */
+    step->attempts = 1; /* from now on the step can't end as "nothing was sent" */
     if (state->feature_level >= 4) {
-        note_regions(state, service, run);
+        update_writable_regions(state, service, run);
     }
 }
 
@@ -208,8 +222,8 @@ void before_switch_note_step(struct apply *a, uint32_t service) {
 void before_switch_note_run(struct apply *a, const struct run *run) {
     uint32_t service = state_find_service(a->state, run->service);
     bool is_done = run->phase == RUN_DONE;
-    if (is_done && service_of(a->state, run) != NONE_INDEX) {
-        note_regions(a->state, service, run);
+    if (is_done && before_switch_service_of(a->state, run) != NONE_INDEX) {
+        update_writable_regions(a->state, service, run);
     }
     struct step *step =
         run_is_before_switch(run) ? find_open_step(&a->state->services[service].execution) : NULL;

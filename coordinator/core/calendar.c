@@ -1,27 +1,29 @@
-/* The slots of a schedule: core/schedule.h. Days count from 1970-01-01, and minutes from its
- * beginning. Both are signed, since a time zone may be behind UTC. */
+/* Computes the slots of a schedule (core/schedule.h) with a calendar and time zone rules of our
+ * own, because libc's results may differ between nodes. Days and minutes are counted from the start
+ * of 1970-01-01. Both are signed, since a time zone may be behind UTC. */
 #include "core/schedule.h"
 
 #define MINUTE_MS 60000
 #define DAY_MINUTES 1440
-#define DAYS_MAX 380 /* from one slot to the next: 53 weeks, and a zone's offset */
+#define DAYS_MAX 380 /* the most days between two slots: 53 weeks plus a zone's offset */
 
 struct date {
     int64_t year;
     uint32_t month, day; /* both from 1 */
 };
 
-/* Source of both conversions: H. Hinnant, "chrono-Compatible Low-Level Date Algorithms". Years
- * begin on 1 March there, and an era has 400 of them. */
+/* This function and the next follow H. Hinnant, "chrono-Compatible Low-Level Date Algorithms". In
+ * that paper a year begins on 1 March, and an era has 400 years. */
 static struct date date_of(int64_t day) {
     int64_t era = (day + 719468) / 146097;
-    int64_t of_era = (day + 719468) % 146097;
-    int64_t year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-    int64_t of_year = of_era - (365 * year + year / 4 - year / 100);
-    int64_t month = (5 * of_year + 2) / 153;
+    int64_t day_of_era = (day + 719468) % 146097;
+    int64_t year =
+        (day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / 146096) / 365;
+    int64_t day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
+    int64_t month = (5 * day_of_year + 2) / 153;
     return (struct date){.year = era * 400 + year + month / 10,
                          .month = (uint32_t)((month + 2) % 12 + 1),
-                         .day = (uint32_t)(of_year - (153 * month + 2) / 5 + 1)};
+                         .day = (uint32_t)(day_of_year - (153 * month + 2) / 5 + 1)};
 }
 
 /* Month 13 is the next year's January. */
@@ -37,7 +39,8 @@ static uint32_t weekday_of(int64_t day) {
     return (uint32_t)((day % 7 + 11) % 7);
 }
 
-/* The second Tuesday of that month, say. */
+/* Returns the day of, for example, the second Tuesday of a month. If the month has no fifth such
+ * weekday, week 5 means the fourth. */
 static int64_t find_weekday(int64_t year, uint32_t month, uint32_t week, uint32_t weekday) {
     int64_t first = first_day_of(year, month);
     int64_t day = first + (weekday + 7 - weekday_of(first)) % 7 + 7 * ((int64_t)week - 1);
@@ -50,14 +53,15 @@ static int64_t signed_minutes(uint32_t minutes) {
     return (int64_t)minutes - ZONE_MINUTES_ZERO;
 }
 
-/* In UTC. offset: of the clocks before the change. */
+/* Returns the minute in UTC at which the clocks change in that year. `offset` is the zone's offset
+ * before the change. */
 static int64_t minute_of_change(const struct spec_clock_change *change, int64_t year,
                                 uint32_t offset) {
     return find_weekday(year, change->month, change->week, change->weekday) * DAY_MINUTES +
            signed_minutes(change->minute) - signed_minutes(offset);
 }
 
-/* By how many minutes the clocks of a zone with summer time are ahead of UTC at that minute. */
+/* Returns by how many minutes a zone with summer time is ahead of UTC at the given UTC minute. */
 static int64_t offset_at(const struct spec_time_zone *zone, int64_t minute) {
     int64_t year = date_of(minute / DAY_MINUTES).year;
     int64_t begins = minute_of_change(&zone->to_summer, year, zone->standard_minutes);
@@ -67,8 +71,9 @@ static int64_t offset_at(const struct spec_time_zone *zone, int64_t minute) {
     return signed_minutes(is_summer ? zone->summer_minutes : zone->standard_minutes);
 }
 
-/* A local time that comes twice means the first. A local time that the clocks skip is read by the
- * clocks before the change: 02:30 becomes 03:30. */
+/* Converts a local minute to UTC. A local time that occurs twice means its first occurrence. A
+ * local time that the clocks skip is taken with the offset before the change, so 02:30 becomes
+ * 03:30. */
 static int64_t to_utc(const struct spec_time_zone *zone, int64_t local) {
     int64_t standard = signed_minutes(zone->standard_minutes);
     int64_t summer = signed_minutes(zone->summer_minutes);
@@ -82,7 +87,9 @@ static int64_t to_utc(const struct spec_time_zone *zone, int64_t local) {
 
 /* --- slots --- */
 
-static bool day_fits(const struct spec_schedule *schedule, int64_t day) {
+/* Whether the schedule has a slot on this local day. In a month that is too short for the
+ * schedule's `day`, the last day is used. */
+static bool day_has_slot(const struct spec_schedule *schedule, int64_t day) {
     if (schedule->kind != SCHEDULE_MONTHLY) {
         return schedule->kind == SCHEDULE_DAILY || weekday_of(day) == schedule->weekday;
     }
@@ -97,10 +104,11 @@ static bool day_fits(const struct spec_schedule *schedule, int64_t day) {
            (date.day < schedule->day && day + 1 == first_day_of(date.year, date.month + 1));
 }
 
-/* 0: that local day has no slot. */
+/* Returns the slot on this local day, or 0 if the day has none. */
 static uint64_t slot_of_day_ms(const struct spec_schedule *schedule, int64_t day) {
-    int64_t minute =
-        day_fits(schedule, day) ? to_utc(&schedule->zone, day * DAY_MINUTES + schedule->minute) : 0;
+    int64_t minute = day_has_slot(schedule, day)
+                         ? to_utc(&schedule->zone, day * DAY_MINUTES + schedule->minute)
+                         : 0;
     return minute > 0 ? (uint64_t)minute * MINUTE_MS : 0;
 }
 
@@ -111,7 +119,7 @@ uint64_t schedule_last_ms(const struct spec_schedule *schedule, uint64_t time_ms
     if (schedule->kind == SCHEDULE_EVERY) {
         return time_ms - time_ms % schedule->every_ms;
     }
-    int64_t tomorrow = (int64_t)(time_ms / DAY_MS) + 1; /* it may have begun in the zone */
+    int64_t tomorrow = (int64_t)(time_ms / DAY_MS) + 1; /* may already have begun in the zone */
     for (int64_t day = tomorrow; day > tomorrow - DAYS_MAX; day--) {
         uint64_t slot_ms = slot_of_day_ms(schedule, day);
         if (slot_ms != 0 && slot_ms <= time_ms) {
@@ -135,14 +143,14 @@ uint64_t schedule_next_ms(const struct spec_schedule *schedule, uint64_t time_ms
     return TIME_MAX_MS;
 }
 
-/* --- what a spec may say --- */
+/* --- validation --- */
 
 static bool change_is_right(const struct spec_clock_change *change) {
     return change->month - 1 < 12 && change->week - 1 < LAST_WEEK && change->weekday < 7 &&
            change->minute <= ZONE_MINUTES_MAX;
 }
 
-/* Less than a day from UTC. */
+/* Whether the offset is less than a day from UTC. */
 static bool offset_is_right(uint32_t minutes) {
     return minutes - (ZONE_MINUTES_ZERO - DAY_MINUTES + 1) < 2 * DAY_MINUTES - 1;
 }
@@ -157,10 +165,10 @@ bool time_zone_is_right(const struct spec_time_zone *zone) {
 }
 
 bool schedule_is_right(const struct spec_schedule *schedule) {
-    uint32_t ways = (uint32_t)(schedule->week != 0) + (schedule->day != 0); /* to name a day */
+    uint32_t day_rules = (uint32_t)(schedule->week != 0) + (schedule->day != 0); /* to name a day */
     bool is_monthly = schedule->kind == SCHEDULE_MONTHLY;
     return (unsigned)schedule->kind < SCHEDULE_KIND_COUNT && schedule->minute < DAY_MINUTES &&
-           schedule->weekday < 7 && ways == is_monthly && schedule->week <= LAST_WEEK &&
+           schedule->weekday < 7 && day_rules == is_monthly && schedule->week <= LAST_WEEK &&
            schedule->day <= 31 && schedule->months <= (is_monthly ? ALL_MONTHS : 0) &&
            (schedule->every_ms >= MINUTE_MS) == (schedule->kind == SCHEDULE_EVERY) &&
            schedule->every_ms <= TIME_MAX_MS && time_zone_is_right(&schedule->zone);

@@ -1,6 +1,8 @@
-/* How much of a service runs where: docs/topics/capacity.md. */
+/* Implements core/capacity.h and core/restart_strategy.h, and applies the entry PEAK. See
+ * docs/topics/capacity.md for the behaviour that users see. */
 #include "core/capacity.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -11,6 +13,8 @@
 #include "old_moves.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
+    assert(service < SERVICE_MAX);
+    assert(capacity < CAPACITY_MAX);
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
     uint32_t usual =
         spec->replicas != 0 ? spec->replicas : state->services[service].peaks[capacity];
@@ -22,7 +26,7 @@ uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted) 
     return (uint32_t)((part + 99) / 100);
 }
 
-static bool goes_down_to_zero(const struct spec_service *spec) {
+static bool scales_down_to_zero(const struct spec_service *spec) {
     bool any = false;
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
         any = any || (spec->capacity[i].has_standby && spec->capacity[i].standby == 0);
@@ -30,8 +34,8 @@ static bool goes_down_to_zero(const struct spec_service *spec) {
     return any;
 }
 
-/* The region has critical checks, and all of them are for the active region only. */
-static bool is_skipped(const struct spec_service *spec, uint32_t region) {
+/* Whether the region has critical checks, and all of them have `standby: skip`. */
+static bool checks_skip_region(const struct spec_service *spec, uint32_t region) {
     uint32_t checks = 0;
     uint32_t skipping = 0;
     for (uint32_t i = 0; i < spec->check_count; i++) {
@@ -48,8 +52,8 @@ bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t regi
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
     return state->feature_level >= 3 && s->adopted && region != s->active && !spec->mongo.used &&
-           goes_down_to_zero(spec) && spec_may_serve(&state->spec, service, region) &&
-           is_skipped(spec, region);
+           scales_down_to_zero(spec) && spec_may_serve(&state->spec, service, region) &&
+           checks_skip_region(spec, region);
 }
 
 uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
@@ -108,14 +112,14 @@ uint32_t capacity_of_step(const struct spec_service *spec, const struct step *st
 
 uint32_t capacity_still_raised(const struct service *service, uint32_t region) {
     const struct execution *execution = &service->execution;
-    uint32_t places = 0;
+    uint32_t capacity_bits = 0;
     for (uint32_t i = 0; i < execution->step_count && execution->to == region; i++) {
         const struct step *step = &execution->steps[i];
         if (step->kind == STEP_SCALE && !step_is_ended(step->phase)) {
-            places |= UINT32_C(1) << (step->zone - PLACE_OF_CAPACITY);
+            capacity_bits |= UINT32_C(1) << (step->zone - PLACE_OF_CAPACITY);
         }
     }
-    return places;
+    return capacity_bits;
 }
 
 bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
@@ -143,10 +147,10 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
     const struct execution *execution = &s->execution;
     struct raise raise = s->raise;
     if (execution->to != s->active) {
-        return raise; /* the execution hasn't switched, or lowers a standby */
+        return raise; /* the execution hasn't switched, or it scales down a standby */
     }
     if (raise.epoch == execution->epoch) {
-        return raise; /* capacity_forget_old_raises has taken the execution in */
+        return raise; /* capacity_forget_old_raises has already included this execution */
     }
     if (execution->from != execution->to || s->released) {
         raise = (struct raise){.epoch = 0};
@@ -157,7 +161,7 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
         if (capacity != NONE_INDEX) {
             raise.epoch = execution->epoch;
             raise.wall_ms = execution->start_wall_ms;
-            /* A person who releases the step does without its copies. */
+            /* A person who releases the step has chosen to go without its replicas. */
             raise.asked[capacity] = step->phase == STEP_RELEASED ? 0 : step->number;
             raise.unmet[capacity] = step->phase == STEP_DONE ? 0 : raise.asked[capacity];
         }
@@ -194,8 +198,8 @@ enum core_error apply_peak(struct apply *a) {
     return CORE_OK;
 }
 
-/* A restart that ends all copies at once is an outage, and a failover may follow. Whoever runs a
- * single copy has chosen that outage already. */
+/* A restart that stops all replicas at once is an outage, and may cause a failover. It is allowed
+ * for a single replica, because the operator of such a service has already accepted that outage. */
 const char *restart_refusal(const struct restart_strategy *strategy, uint32_t copies,
                             enum run_outage outage) {
     if (strategy->obstacle != NULL) {

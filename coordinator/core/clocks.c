@@ -1,5 +1,8 @@
+/* Finds the time on which a majority of the nodes' wall clocks agree, and how far each clock is
+ * from that time. See core/clocks.h. */
 #include "core/clocks.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -8,9 +11,10 @@ static uint64_t apart_ms(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms - b_ms : b_ms - a_ms;
 }
 
-/* What each clock shows now; 0: not heard. A report's clock has gone on since. */
-static void read_now(const struct state *state, const struct policy_input *input,
-                     uint64_t now_ms[NODE_MAX]) {
+/* Estimates what each node's clock shows now, by adding a report's age to the time in the report. A
+ * node that hasn't reported gets 0. */
+static void estimate_clocks(const struct state *state, const struct policy_input *input,
+                            uint64_t now_ms[NODE_MAX]) {
     for (uint32_t n = 0; n < state->node_count; n++) {
         now_ms[n] = 0;
         if (state->nodes[n].id == input->self_id) {
@@ -21,15 +25,18 @@ static void read_now(const struct state *state, const struct policy_input *input
     }
 }
 
-/* What lies around one clock: how many are close, and how far a majority of all reaches. */
-struct surroundings {
+/* How well the other clocks agree with one clock. */
+struct clock_agreement {
+    /* clocks within CLOCK_SPREAD_MAX_MS, including this clock */
     uint32_t near;
+    /* the distance within which a majority of all clocks lie */
     uint64_t spread_ms;
 };
 
-static struct surroundings look_around(const uint64_t now_ms[NODE_MAX], uint32_t count,
-                                       uint32_t around) {
-    struct surroundings found = {0, UINT64_MAX};
+static struct clock_agreement measure_agreement(const uint64_t now_ms[NODE_MAX], uint32_t count,
+                                                uint32_t around) {
+    assert(around < count && count <= NODE_MAX);
+    struct clock_agreement found = {0, UINT64_MAX};
     uint64_t sorted[NODE_MAX];
     for (uint32_t n = 0; n < count; n++) {
         uint64_t off_ms = now_ms[n] == 0 ? UINT64_MAX : apart_ms(now_ms[n], now_ms[around]);
@@ -44,33 +51,34 @@ static struct surroundings look_around(const uint64_t now_ms[NODE_MAX], uint32_t
     return found;
 }
 
-/* The clock with the most others close to it; NONE_INDEX: none is heard. */
-static uint32_t find_middle(const uint64_t now_ms[NODE_MAX], uint32_t count,
-                            struct surroundings *ret) {
-    uint32_t middle = NONE_INDEX;
-    *ret = (struct surroundings){0, UINT64_MAX};
+/* Returns the node whose clock has the most other clocks close to it, or NONE_INDEX if no node is
+ * heard. In a tie, the smaller spread wins. */
+static uint32_t find_reference_clock(const uint64_t now_ms[NODE_MAX], uint32_t count,
+                                     struct clock_agreement *ret) {
+    uint32_t reference = NONE_INDEX;
+    *ret = (struct clock_agreement){0, UINT64_MAX};
     for (uint32_t n = 0; n < count; n++) {
         if (now_ms[n] != 0) {
-            struct surroundings found = look_around(now_ms, count, n);
+            struct clock_agreement found = measure_agreement(now_ms, count, n);
             if (found.near > ret->near ||
                 (found.near == ret->near && found.spread_ms < ret->spread_ms)) {
                 *ret = found;
-                middle = n;
+                reference = n;
             }
         }
     }
-    return middle;
+    return reference;
 }
 
 void clocks_read(const struct state *state, const struct policy_input *input, struct clocks *ret) {
     uint64_t now_ms[NODE_MAX];
-    struct surroundings around;
+    struct clock_agreement around;
     memset(ret, 0, sizeof *ret);
-    read_now(state, input, now_ms);
-    uint32_t middle = find_middle(now_ms, state->node_count, &around);
+    estimate_clocks(state, input, now_ms);
+    uint32_t reference = find_reference_clock(now_ms, state->node_count, &around);
     ret->spread_ms = around.spread_ms;
     ret->agree = around.spread_ms <= CLOCK_SPREAD_MAX_MS;
-    ret->wall_ms = ret->agree ? now_ms[middle] : input->wall_ms;
+    ret->wall_ms = ret->agree ? now_ms[reference] : input->wall_ms;
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (now_ms[n] != 0) {
             ret->nodes[n] = (struct clock_reading){.heard = true,

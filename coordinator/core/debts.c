@@ -1,3 +1,5 @@
+/* Lists a service's committed debts together with those that its open operation will leave. See
+ * core/debts.h. */
 #include "core/debts.h"
 
 bool step_leaves_debt(const struct execution *execution, const struct step *step) {
@@ -7,11 +9,12 @@ bool step_leaves_debt(const struct execution *execution, const struct step *step
            step->attempts > 0;
 }
 
-/* NULL: the open operation leaves fewer debts. */
-static const struct step *find_coming_debt(const struct execution *execution, uint32_t place) {
+/* Returns the step behind the debt with this index among the debts that the open operation will
+ * leave, or NULL if it leaves fewer debts. */
+static const struct step *find_future_debt(const struct execution *execution, uint32_t index) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        if (step_leaves_debt(execution, step) && !step_is_latch(step) && place-- == 0) {
+        if (step_leaves_debt(execution, step) && !step_is_latch(step) && index-- == 0) {
             return step;
         }
     }
@@ -21,7 +24,7 @@ static const struct step *find_coming_debt(const struct execution *execution, ui
 uint32_t debts_count(const struct service *service) {
     uint32_t count = service->debt_count;
     while (count < DEBT_MAX &&
-           find_coming_debt(&service->execution, count - service->debt_count) != NULL) {
+           find_future_debt(&service->execution, count - service->debt_count) != NULL) {
         count++;
     }
     return count;
@@ -29,7 +32,7 @@ uint32_t debts_count(const struct service *service) {
 
 enum debt_place debts_place(const struct service *service, uint32_t debt) {
     if (debt >= service->debt_count) {
-        const struct step *step = find_coming_debt(&service->execution, debt - service->debt_count);
+        const struct step *step = find_future_debt(&service->execution, debt - service->debt_count);
         return step != NULL && step->zone == PLACE_OF_SET ? DEBT_AT_SET : DEBT_AT_ZONE;
     }
     return service->debts[debt].of_set     ? DEBT_AT_SET

@@ -1,4 +1,9 @@
+/* The state machines of steps and executions as tables, and simple questions about both
+ * (core/execution.h). Apply changes a phase only as these tables allow. The sentences in the rows
+ * also appear in docs/internals/state-machines.md, which is generated from them. */
 #include "core/execution.h"
+
+#include <assert.h>
 
 #include "base/text.h"
 
@@ -60,8 +65,8 @@ static const struct step_guard unmarked = {"unmark, no fence", nothing_to_delete
 #define ANY UINT32_MAX
 #define NOT(classes) (~(uint32_t)(classes))
 
-/* A request once sent may land at any later time, so a step that has been
- * attempted leaves only by a proof read at the target, or by an operator's release (a debt). */
+/* A request that was sent may take effect at any later time. So a step that has been attempted ends
+ * only after a read of its target, or when an operator releases it, which may leave a debt. */
 const struct step_transition step_transitions[] = {
     {STEP_WAITING, ON_INTENT, STEP_INTENDED, NOT(CLASS_BURN | CLASS_ENTRY | CLASS_WAIT), NULL,
      "the log records what the step will change"},
@@ -200,7 +205,7 @@ const struct step *execution_find_step(const struct execution *execution, enum s
 
 bool step_satisfies(const struct step *step) {
     bool failed = step->phase == STEP_REFUSED || step->phase == STEP_UNKNOWN;
-    /* Released is an operator's word that the plan may go on without it. */
+    /* By releasing a step, an operator allows the plan to go on without it. */
     return step->phase == STEP_ACCEPTED || step->phase == STEP_DONE ||
            step->phase == STEP_RELEASED || (failed && step->continue_on_failure);
 }
@@ -234,6 +239,7 @@ bool execution_is_moving(const struct execution *execution) {
 }
 
 bool step_can_start(const struct execution *execution, uint32_t step) {
+    assert(step < STEP_MAX);
     for (uint32_t i = 0; i < step; i++) {
         bool needed = (execution->steps[step].needs >> i & 1) != 0;
         if (needed && !step_satisfies(&execution->steps[i])) {

@@ -1,13 +1,18 @@
-/* Effect ids and fences as text: "service/incarnation.epoch/index", "group/eid" and, once burnt,
- * "void(group/eid)". What is written at a target must be readable for years: change nothing here
- * without a new form beside the old one. */
+/* Writes and parses eids (effect ids) and fences. An eid is "service/incarnation.epoch/index", a
+ * fence is "group/eid", and a burnt fence is "void(group/eid)".
+ *
+ * A fence may stay at its target for years, and must remain readable. Never change these formats;
+ * add a new format beside the old one instead. */
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "core/execution.h"
 
-/* Appends text to a fixed array, cutting at its end; returns where the NUL went. */
+/* Appends text to a buffer that ends at `end`, truncating if necessary. Returns the position of the
+ * terminating NUL. */
 static char *append(char *at, const char *end, const char *text) {
+    assert(at < end);
     while (*text != '\0' && at + 1 < end) {
         *at++ = *text++;
     }
@@ -54,7 +59,8 @@ void fence_format_void(char fence[FENCE_SIZE], const char *cluster, const char *
     (void)append(at, end, ")");
 }
 
-/* A whole decimal number as append_u64 writes it; NULL when there is none, or it is too large. */
+/* Parses a decimal number as append_u64 writes it, and returns the position after the number.
+ * Returns NULL if there is no number, if it has a leading zero, or if it is too large. */
 static const char *read_u64(const char *at, uint64_t *ret_value) {
     uint64_t value = 0;
     const char *first = at;
@@ -70,6 +76,8 @@ static const char *read_u64(const char *at, uint64_t *ret_value) {
     return canonical ? at : NULL;
 }
 
+/* This function and the next pass a NULL position on, so that a series of calls needs only one test
+ * for an error. */
 static const char *read_char(const char *at, char wanted) {
     return at != NULL && *at == wanted ? at + 1 : NULL;
 }

@@ -1,6 +1,10 @@
+/* Decides from committed state which region may hold a service's lease. See core/lease.h. */
 #include "core/lease.h"
 
-/* A move that leaves a living region lets it keep its lease until the cut-over begins. */
+#include <assert.h>
+
+/* Whether the origin still gets its lease although a move is open. A move out of a living region
+ * lets that region keep the lease until the cut-over begins. */
 static bool keeps_lease(const struct execution *execution) {
     const struct step *lease = execution_find_step(execution, STEP_LEASE);
     bool leaves_living = execution->kind == EXECUTION_SWITCHOVER || execution->of_errors;
@@ -13,6 +17,7 @@ uint64_t lease_epoch(const struct service *service) {
 }
 
 uint32_t lease_region(const struct state *state, uint32_t service) {
+    assert(service < SERVICE_MAX);
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     bool leaves = execution_is_open(execution) && execution->to != s->active &&

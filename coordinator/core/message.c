@@ -1,12 +1,16 @@
+/* Works out which message is due for a receiver, and applies the entry TOLD, which records that a
+ * message was delivered. See core/message.h. */
 #include "core/message.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
 #include "base/text.h"
 
-/* A switchover that only raised copies may have come to nothing. */
-static bool has_left(const struct execution *execution) {
+/* Whether a step other than scaling has sent a request or is done. A switchover that has only
+ * scaled up may still come to nothing, so receivers don't hear of it yet. */
+static bool has_gone_beyond_scaling(const struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (step_kinds[step->kind].stage != STAGE_CAPACITY &&
@@ -21,11 +25,11 @@ bool message_has_move(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     return execution->phase != EXECUTION_NONE && execution->begun_index != 0 &&
            (execution->kind == EXECUTION_FAILOVER ||
-            (execution->kind == EXECUTION_SWITCHOVER && has_left(execution)));
+            (execution->kind == EXECUTION_SWITCHOVER && has_gone_beyond_scaling(execution)));
 }
 
-static uint32_t find_told(const struct told *told, uint32_t count, const char *receiver,
-                          uint64_t epoch) {
+static uint32_t last_told_number(const struct told *told, uint32_t count, const char *receiver,
+                                 uint64_t epoch) {
     for (uint32_t i = 0; i < count; i++) {
         if (text_equal(told[i].receiver, receiver)) {
             return told[i].epoch == epoch ? told[i].number : MESSAGE_NONE;
@@ -36,13 +40,15 @@ static uint32_t find_told(const struct told *told, uint32_t count, const char *r
 
 uint32_t message_told(const struct state *state, uint32_t service, const char *receiver) {
     const struct service *s = &state->services[service];
-    return find_told(s->told, s->told_count, receiver, s->execution.epoch);
+    return last_told_number(s->told, s->told_count, receiver, s->execution.epoch);
 }
 
 static uint64_t span_ms(uint64_t from_ms, uint64_t to_ms) {
     return to_ms > from_ms ? to_ms - from_ms : 0;
 }
 
+/* Returns the number of the `progress` message that is due after message `told`, or
+ * MESSAGE_NONE. */
 static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
                              const struct message_times *times) {
     uint64_t open_ms = span_ms(start_wall_ms, times->wall_ms);
@@ -50,7 +56,8 @@ static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
     return number > told && number < MESSAGE_LAST ? (uint32_t)number : MESSAGE_NONE;
 }
 
-/* For users, a move that has stopped on its way still lasts. */
+/* Returns how long the move has lasted. A move that stopped halfway counts as still going on,
+ * because users are still affected. */
 static uint64_t lasted_ms(const struct execution *execution, uint64_t wall_ms) {
     bool lasts = execution->phase != EXECUTION_ENDED || execution->result == RESULT_STOPPED ||
                  execution->result == RESULT_HALF_MOVED;
@@ -65,9 +72,9 @@ uint32_t message_due(const struct state *state, uint32_t service, const char *re
     }
     uint32_t told = message_told(state, service, receiver);
     if (told == MESSAGE_NONE) {
-        bool has_place = state->services[service].told_count < RECEIVER_MAX;
+        bool has_room = state->services[service].told_count < RECEIVER_MAX;
         bool is_news = execution->begun_index > state->spec_index ||
-                       (execution_is_open(execution) && has_place);
+                       (execution_is_open(execution) && has_room);
         return is_news && lasted_ms(execution, times->wall_ms) >= times->delay_ms ? MESSAGE_FIRST
                                                                                   : MESSAGE_NONE;
     }
@@ -125,12 +132,13 @@ struct run_incident message_incident_of(const struct run *run) {
 }
 
 uint32_t message_told_of_run(const struct run *run, const char *receiver) {
-    return find_told(run->told, run->told_count, receiver, message_incident_of(run).id);
+    return last_told_number(run->told, run->told_count, receiver, message_incident_of(run).id);
 }
 
-/* After receivers were renamed, a newcomer would take another's place, and both would be told of
- * the beginning again and again. */
-static bool run_has_place(const struct run *run, uint64_t incident) {
+/* Whether the run can record one more receiver for this incident. The table can be full after
+ * receivers were renamed. A new receiver would then overwrite another's record, and the two would
+ * get the first message again and again. */
+static bool run_has_room_for_receiver(const struct run *run, uint64_t incident) {
     uint32_t taken = 0;
     for (uint32_t i = 0; i < run->told_count; i++) {
         taken += run->told[i].epoch == incident;
@@ -153,14 +161,16 @@ uint32_t message_due_of_run(const struct run *run, const char *receiver,
         return progress_due(told, incident.start_wall_ms, times);
     }
     bool has_lasted = span_ms(incident.start_wall_ms, times->wall_ms) >= times->delay_ms;
-    return has_lasted && run_has_place(run, incident.id) ? MESSAGE_FIRST : MESSAGE_NONE;
+    return has_lasted && run_has_room_for_receiver(run, incident.id) ? MESSAGE_FIRST : MESSAGE_NONE;
 }
 
 /* --- TOLD --- */
 
-/* The receiver's own place; else a free one; else that of the oldest epoch. */
-static struct told *find_slot(struct told told[RECEIVER_MAX], uint32_t *count,
-                              const char *receiver) {
+/* Returns the record to write for a receiver: its existing record, or else an unused record, or
+ * else the record with the oldest epoch. */
+static struct told *find_told_record(struct told told[RECEIVER_MAX], uint32_t *count,
+                                     const char *receiver) {
+    assert(*count <= RECEIVER_MAX);
     struct told *oldest = &told[0];
     for (uint32_t i = 0; i < *count; i++) {
         if (text_equal(told[i].receiver, receiver)) {
@@ -183,7 +193,7 @@ static enum core_error apply_told_of_run(struct state *state, const struct comma
         c->told.number <= message_told_of_run(run, c->told.receiver)) {
         return CORE_CHANGED;
     }
-    *find_slot(run->told, &run->told_count, c->told.receiver) = c->told;
+    *find_told_record(run->told, &run->told_count, c->told.receiver) = c->told;
     return CORE_OK;
 }
 
@@ -208,6 +218,6 @@ enum core_error apply_told(struct apply *a) {
         c->told.number <= message_told(state, service, c->told.receiver)) {
         return CORE_CHANGED;
     }
-    *find_slot(s->told, &s->told_count, c->told.receiver) = c->told;
+    *find_told_record(s->told, &s->told_count, c->told.receiver) = c->told;
     return CORE_OK;
 }

@@ -1,5 +1,9 @@
+/* Implements the rules of core/move.h: how far a move has come, whether its next step may go ahead,
+ * how Noctua gets out of a move to a dead destination, and when a move gives way to a failover.
+ * Moves that were opened below feature level 4 follow old_moves.c instead. */
 #include "core/move.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -67,20 +71,22 @@ uint32_t move_origin(const struct service *service, uint32_t to) {
     if (to != service->active) {
         return service->active;
     }
-    /* The last operation's other region. A repair has none: then the runbook's memory tells. */
+    /* The origin is the other region of the last operation. A repair has no other region, and then
+     * the origin is the region in which `before_switch` may have left a store writable. */
     uint32_t from = last->from != to ? last->from : last->to;
     uint32_t stray = before_switch_stray_region(service);
     return from == to && stray != NONE_INDEX ? stray : from;
 }
 
 /* Whether the service would be left between two regions if the move just ended. */
-static bool leaves_traces(const struct service *service) {
+static bool would_be_half_moved(const struct service *service) {
     return service->half_moved || service->execution.to == service->active ||
            move_has_promoted(&service->execution);
 }
 
-/* A switchover's plan makes every step wait for `capacity`. A failover because of errors waits in
- * the same way, but only while its origin is alive. */
+/* Whether a failover because of errors is still waiting for its capacity. A switchover's plan makes
+ * every step wait for `capacity`. A failover because of errors waits in the same way, but only
+ * while its origin isn't dead, so move_hold_of has to enforce that wait. */
 static bool errors_failover_prepares(const struct execution *execution) {
     const struct step *capacity = execution_find_step(execution, STEP_CAPACITY);
     return execution->of_errors && capacity != NULL && !step_is_ended(capacity->phase) &&
@@ -91,29 +97,34 @@ static bool is_failover_by_person(const struct execution *execution) {
     return execution->kind == EXECUTION_FAILOVER && !execution->automatic;
 }
 
-/* Noctua judges the regions of every open move, unless a person has skipped `target_healthy`. */
-static bool is_judged(const struct execution *execution) {
+/* Whether the standings of the regions can hold this move or end it. That is so for every open move
+ * with stages, unless it is being cancelled or a person has skipped `target_healthy`. */
+static bool follows_standings(const struct execution *execution) {
     return execution->has_stages && execution_is_open(execution) &&
            execution->phase != EXECUTION_CANCELLING &&
            (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;
 }
 
-/* --- the question --- */
+/* --- whether a step may go ahead --- */
 
-/* Also if the redirection waits for a person: after a switch, `cooldown` would hold the users. */
+/* Whether the move could be redirected to a third region, now or as soon as a person approves it or
+ * ends a veto or pause. Waiting for that person is better than a switch to the dead standby,
+ * because `cooldown` would then keep the users there. */
 static bool may_be_redirected(const struct state *state, uint32_t service) {
-    const uint32_t of_people = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
+    const uint32_t gates_of_people =
+        GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
     uint32_t region = move_turn_target(state, service);
     if (region == NONE_INDEX) {
         return false;
     }
     enum gate gate = move_turn_gate(state, service, region);
-    return gate == GATE_COUNT || (GATE_BIT(gate) & of_people) != 0;
+    return gate == GATE_COUNT || (GATE_BIT(gate) & gates_of_people) != 0;
 }
 
-/* Nobody is taken to a region that is down, unless the region where they are is dead. Then the
- * steps before `switch` go on: the destination's check may fail only because the destination has no
- * primary yet, or because `before_switch` has to start it. */
+/* Whether a step may go ahead although the destination is down. Users are sent to such a region
+ * only if their present region is dead. When the origin is dead, the steps before `switch` go on
+ * too, because the destination's check may fail only for lack of a primary, or because
+ * `before_switch` has yet to start the application. */
 static bool may_go_to_down_region(const struct state *state, uint32_t service, enum step_kind kind,
                                   enum standing origin) {
     const struct execution *execution = &state->services[service].execution;
@@ -127,7 +138,8 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
         return origin == STANDING_DEAD || (is_failover_by_person(execution) &&
                                            standing_is_starting(state, service, execution->to));
     }
-    /* A cold standby that has had its time may pass its checks only once it is active. */
+    /* A cold standby that hasn't answered within its time may be unable to pass its checks until it
+     * is active. So a failover switches to it if there is no other way. */
     return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
            capacity_is_cold(state, service, execution->to) &&
            standing_of(state, service, execution->to) == STANDING_DEAD &&
@@ -135,12 +147,13 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
 }
 
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind) {
+    assert(service < SERVICE_MAX);
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     if (!execution->has_stages) {
         return old_move_hold_of(state, service, kind);
     }
-    if (!is_judged(execution) || move_stage_of(kind) == MOVE_PREPARES) {
+    if (!follows_standings(execution) || move_stage_of(kind) == MOVE_PREPARES) {
         return HOLD_NONE;
     }
     enum standing origin = standing_of(state, service, execution->from);
@@ -150,8 +163,8 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
     switch (standing_of(state, service, execution->to)) {
     case STANDING_WELL:
         return HOLD_NONE;
-    case STANDING_SICK: /* after a promotion, the origin can't serve any more */
-        return execution->automatic && standing_is_alive(origin) && !leaves_traces(s) &&
+    case STANDING_SICK: /* go on after a promotion, since the origin can't serve */
+        return execution->automatic && standing_is_alive(origin) && !would_be_half_moved(s) &&
                        !errors_region_is_better(state, service, execution->to)
                    ? HOLD_SICK
                    : HOLD_NONE;
@@ -166,21 +179,23 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
-    return is_judged(execution) && !standing_is_alive(standing_of(state, service, execution->to)) &&
+    return follows_standings(execution) &&
+           !standing_is_alive(standing_of(state, service, execution->to)) &&
            standing_of(state, service, region) != STANDING_DEAD;
 }
 
 /* --- when the destination is dead --- */
 
-/* A person who orders a failover may know of a danger that no check sees, and so may one who moves
- * a half-moved service. A forced config has left the origin's members out. A move to the active
- * region has no way back. */
+/* Noctua never gives up a person's failover, or a person's move of a half-moved service, because
+ * the person may know of a danger that no check sees. Nor can it give up a move with a forced
+ * config, which has left the origin's members out, or a move to the active region, which has no
+ * region to return to. */
 bool move_may_be_given_up(const struct service *service) {
     const struct execution *execution = &service->execution;
-    bool is_noctuas = execution->automatic
-                          ? execution->phase == EXECUTION_RUNNING
-                          : execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;
-    return is_judged(execution) && is_noctuas &&
+    bool is_up_to_noctua = execution->automatic
+                               ? execution->phase == EXECUTION_RUNNING
+                               : execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;
+    return follows_standings(execution) && is_up_to_noctua &&
            execution_find_step(execution, STEP_FORCE) == NULL && execution->to != service->active;
 }
 
@@ -192,7 +207,8 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
     }
     enum standing origin = standing_of(state, service, execution->from);
     if (standing_of(state, service, execution->to) != STANDING_DEAD) {
-        /* An automatic move doesn't keep an origin that could serve waiting without its lease. */
+        /* The destination isn't dead. Still, an automatic move whose switch is held is given up if
+         * the origin could serve, so that the origin doesn't wait without its lease. */
         enum move_hold hold = move_hold_of(state, service, STEP_SWITCH);
         if (!execution->automatic || hold == HOLD_NONE || hold == HOLD_PREPARING ||
             !standing_is_settled(origin) || move_has_promoted(execution)) {
@@ -200,10 +216,11 @@ enum move_way_out move_way_out_of(const struct state *state, uint32_t service) {
         }
     }
     if (standing_is_settled(origin)) {
-        return leaves_traces(s) ? WAY_UNDO : WAY_END;
+        return would_be_half_moved(s) ? WAY_UNDO : WAY_END;
     }
     if (!execution->automatic) {
-        return leaves_traces(s) ? WAY_NONE : WAY_END; /* a failover may follow the switchover */
+        return would_be_half_moved(s) ? WAY_NONE
+                                      : WAY_END; /* a failover may follow the switchover */
     }
     return origin == STANDING_DEAD ? WAY_REDIRECT : WAY_NONE;
 }
@@ -238,9 +255,10 @@ uint32_t move_list_turns(const struct state *state, uint32_t service,
         }
         bool is_well = votes_say_alive(state, service, region) &&
                        standing_of(state, service, region) == STANDING_WELL;
-        uint32_t place = is_well ? well_count++ : count;
-        memmove(&regions[place + 1], &regions[place], (count++ - place) * sizeof regions[0]);
-        regions[place] = region;
+        uint32_t position = is_well ? well_count++ : count;
+        memmove(&regions[position + 1], &regions[position],
+                (count++ - position) * sizeof regions[0]);
+        regions[position] = region;
     }
     return count;
 }
@@ -289,10 +307,11 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
 
 /* --- the next failover --- */
 
-/* A move leads to the active region if it has switched, or if it puts a half-moved service right.
- * When that region is down, the move can't help anybody. An automatic failover has a suspicion to
- * prove that. */
-static bool gives_way(const struct service *service, bool automatic) {
+/* Whether the open move gives way to a failover out of the active region. A move's destination is
+ * the active region if the move has switched, or if it mends a half-moved service. When that region
+ * is down, finishing the move helps nobody. For an automatic failover, the suspicion proves that
+ * the region is down; for a person's failover, the region must have been voted down. */
+static bool gives_way_to_failover(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
     if (!execution->has_stages || execution->to != service->active ||
@@ -300,7 +319,7 @@ static bool gives_way(const struct service *service, bool automatic) {
         return false;
     }
     if (automatic) {
-        return execution->phase == EXECUTION_RUNNING && is_judged(execution) &&
+        return execution->phase == EXECUTION_RUNNING && follows_standings(execution) &&
                !is_failover_by_person(execution);
     }
     return execution->phase != EXECUTION_CANCELLING &&
@@ -308,12 +327,13 @@ static bool gives_way(const struct service *service, bool automatic) {
 }
 
 bool move_holds_failover(const struct service *service, bool automatic) {
-    return execution_is_moving(&service->execution) && !gives_way(service, automatic);
+    return execution_is_moving(&service->execution) && !gives_way_to_failover(service, automatic);
 }
 
 bool move_needs_person(const struct service *service) {
-    /* A failover that took a move's place may lapse, and is then decided again. */
+    /* A failover that replaced another move may lapse. It is then decided again without a
+     * person. */
     bool has_lapsed =
         service->execution.turn == TURN_TAKEOVER && service->execution.result == RESULT_LAPSED;
-    return service->half_moved && !gives_way(service, true) && !has_lapsed;
+    return service->half_moved && !gives_way_to_failover(service, true) && !has_lapsed;
 }

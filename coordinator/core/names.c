@@ -1,4 +1,6 @@
-/* The words of every enum, from the tables in the headers or beside them. */
+/* Converts core's enums to the words that logs, the API and `noctuactl` show, and answers simple
+ * questions about gates. The words come from the tables in the headers, or from arrays here that
+ * must keep the order of their enum. A value that is out of range becomes "?". */
 #include "core/command.h"
 #include "core/execution.h"
 #include "core/gate.h"
@@ -7,11 +9,11 @@
 #include "base/text.h"
 #include "plan_rules.h"
 
-static const char *word(const char *const *words, unsigned count, unsigned value) {
+static const char *word_at(const char *const *words, unsigned count, unsigned value) {
     return value < count && words[value] != NULL ? words[value] : "?";
 }
 
-#define WORD(words, value) word(words, ARRAY_LENGTH(words), (unsigned)(value))
+#define WORD(words, value) word_at(words, ARRAY_LENGTH(words), (unsigned)(value))
 
 const char *event_kind_text(enum event_kind kind) {
     static const char *const words[] = {

@@ -1,3 +1,5 @@
+/* The rules for moves that were opened below feature level 4. They must never change, so that
+ * stored entries apply as they always did. See old_moves.h. */
 #include "old_moves.h"
 
 #include "core/errors.h"
@@ -23,7 +25,7 @@ enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enu
         return HOLD_NONE;
     }
     if (is_down && capacity != NULL && capacity->phase == STEP_DONE) {
-        return HOLD_DOWN; /* a cold standby that has had its time */
+        return HOLD_DOWN; /* the wait for a cold standby is over, and it is still down */
     }
     bool is_no_better = errors_are_seen(state, service, execution->to) &&
                         !errors_region_is_better(state, service, execution->to);
@@ -45,7 +47,9 @@ bool old_move_keeps_users(const struct state *state, uint32_t service) {
     return !s->execution.has_stages && votes_say_alive(state, service, s->active);
 }
 
-/* Requests of an automatic repair name the region that a failover leaves. */
+/* Whether all debts at zones were left by the last automatic repair. Such requests point the
+ * records to the region that a failover is leaving, so they do no harm before the failover's own
+ * change. */
 static bool has_only_debts_of_repair(const struct service *service) {
     bool has = service->repairs.epoch != 0;
     for (uint32_t i = 0; i < service->debt_count; i++) {
@@ -80,8 +84,8 @@ void old_move_count(struct apply *a, uint32_t service) {
         return;
     }
     if (execution->automatic || a->state->feature_level < 2) {
-        /* Between two TICKs committed time stands, perhaps since days: the next TICK dates the end
-         * of a person's move. */
+        /* Committed time stands still between two TICKs, perhaps for days. So if no TICK has come
+         * during a person's move, the next TICK dates the end of that move. */
         bool timed = a->state->tick_index > execution->decide_index || execution->automatic;
         s->last_move_end_ms = timed ? time_or_one(a->state) : MOVE_END_UNTIMED_MS;
     }

@@ -1,5 +1,9 @@
+/* Derives the leader's outstanding work from the committed state, and interprets what the executor
+ * has read at a target. See core/pending.h, and "Exactly once at a target" in
+ * docs/internals/protocol.md. */
 #include "core/pending.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -18,22 +22,24 @@ bool attempt_is_held(const struct state *state, uint32_t service, const struct s
            move_hold_of(state, service, step->kind) != HOLD_NONE;
 }
 
+/* Returns what the leader must do next for step `i`, or EFFECT_KIND_COUNT if there is nothing to do
+ * now. */
 static enum effect_kind effect_of(const struct state *state, const struct service *service,
                                   uint32_t i) {
     const struct step *step = &service->execution.steps[i];
-    uint32_t place = (uint32_t)(service - state->services);
+    uint32_t service_index = (uint32_t)(service - state->services);
     switch (step->phase) {
     case STEP_WAITING:
         if (new_steps_are_held(state, service) || !step_can_start(&service->execution, i) ||
-            move_hold_of(state, place, step->kind) != HOLD_NONE) {
+            move_hold_of(state, service_index, step->kind) != HOLD_NONE) {
             return EFFECT_KIND_COUNT;
         }
         return step_is(step->kind, CLASS_ENTRY) ? EFFECT_SWITCH : EFFECT_INTEND;
     case STEP_INTENDED:
         if (step->kind == STEP_BEFORE_SWITCH) {
-            return EFFECT_KIND_COUNT; /* its run goes on as every run does */
+            return EFFECT_KIND_COUNT; /* the step's run is carried out like any other run */
         }
-        if (attempt_is_held(state, place, step)) {
+        if (attempt_is_held(state, service_index, step)) {
             return EFFECT_KIND_COUNT;
         }
         if (step_is(step->kind, CLASS_WAIT)) {
@@ -72,6 +78,7 @@ void state_pending(const struct state *state,
 }
 
 void step_eid(const struct state *state, uint32_t service, uint32_t step, char eid[EID_SIZE]) {
+    assert(service < SERVICE_MAX && step < STEP_MAX);
     const struct service *s = &state->services[service];
     const struct step *at = &s->execution.steps[step];
     if (step_is(at->kind, CLASS_BURN)) {
@@ -81,7 +88,7 @@ void step_eid(const struct state *state, uint32_t service, uint32_t step, char e
     }
 }
 
-/* NULL: settled meanwhile. */
+/* Returns the debt with this eid, or NULL if it has been settled meanwhile. */
 static const struct debt *find_debt(const struct service *service, const char *eid) {
     for (uint32_t i = 0; i < service->debt_count; i++) {
         if (text_equal(service->debts[i].eid, eid)) {
@@ -92,6 +99,7 @@ static const struct debt *find_debt(const struct service *service, const char *e
 }
 
 const struct spec_zone *step_zone(const struct state *state, uint32_t service, uint32_t step) {
+    assert(service < SERVICE_MAX && step < STEP_MAX);
     const struct service *s = &state->services[service];
     const struct step *at = &s->execution.steps[step];
     if (!step_is(at->kind, CLASS_BURN)) {
@@ -106,6 +114,7 @@ const struct spec_zone *step_zone(const struct state *state, uint32_t service, u
 }
 
 enum target_kind step_target_kind(const struct state *state, uint32_t service, uint32_t step) {
+    assert(service < SERVICE_MAX && step < STEP_MAX);
     const struct service *s = &state->services[service];
     const struct step *at = &s->execution.steps[step];
     if (!step_is(at->kind, CLASS_BURN)) {
@@ -167,9 +176,10 @@ const struct run *state_find_before_switch(const struct state *state, uint32_t s
     return NULL;
 }
 
-/* The wanted fence is there. It must also be durable: a change that the target accepted can still
- * be lost until it is in sync. */
-static enum step_action by_sync(enum target_sync sync, enum step_action proved, const char **why) {
+/* Called when the wanted fence was read. Returns `proved` only if the fence is also durable,
+ * because a change that the target has accepted can still be lost until it is in sync. */
+static enum step_action action_by_sync(enum target_sync sync, enum step_action proved,
+                                       const char **why) {
     switch (sync) {
     case TARGET_INSYNC:
         *why = "the fence is there, and in sync since before it was read";
@@ -183,9 +193,10 @@ static enum step_action by_sync(enum target_sync sync, enum step_action proved, 
     }
 }
 
-/* A forced config is sent once: what follows is seeing it, or a person. */
-static enum step_action after_force(const struct execution *execution,
-                                    const struct target_reading *reading, const char **why) {
+/* Called when a forced config wasn't seen. The config is never sent twice, so the leader can only
+ * wait for it to appear, and then leave the step to a person. */
+static enum step_action action_after_force(const struct execution *execution,
+                                           const struct target_reading *reading, const char **why) {
     if (execution->phase == EXECUTION_CANCELLING) {
         *why = "cancelled: the forced config was sent, and may still land";
         return ACTION_UNKNOWN;
@@ -194,8 +205,9 @@ static enum step_action after_force(const struct execution *execution,
     return reading->late ? ACTION_UNKNOWN : ACTION_WAIT;
 }
 
-/* A fence that a later epoch wrote: the chain at a target only rises, so nothing of `eid` can match
- * any more (its request names a fence from before it). */
+/* Whether the fence was written by a later epoch of the same service than `eid`. Fences at a target
+ * only rise, and a request of `eid` expects an older fence, so no such request can succeed any
+ * more. */
 static bool is_overtaken(const struct state *state, const char *fence, const char *eid) {
     struct fence there;
     struct fence own;
@@ -264,6 +276,7 @@ enum step_action step_after_look(const struct state *state, uint32_t service, ui
 
 enum step_action step_after_read(const struct state *state, uint32_t service, uint32_t step,
                                  const struct target_reading *reading, const char **why) {
+    assert(service < SERVICE_MAX && step < STEP_MAX);
     const struct execution *execution = &state->services[service].execution;
     const struct step *at = &execution->steps[step];
     char eid[EID_SIZE];
@@ -279,7 +292,8 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     bool once = step_is(at->kind, CLASS_ONCE);
     const char *fence = reading->fence_present ? reading->fence : "";
     if (deletes && !reading->fence_present) {
-        /* Nothing more is claimed, so it needs no proof of being durable. */
+        /* A release makes no further claim on the target, so the deletion need not be proved
+         * durable. */
         *why = "the fence is gone, as wanted";
         return ACTION_DONE;
     }
@@ -293,15 +307,16 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         return ACTION_UNKNOWN;
     }
     if (landed) {
-        return by_sync(reading->sync, ACTION_DONE, why);
+        return action_by_sync(reading->sync, ACTION_DONE, why);
     }
     if (once) {
-        return after_force(execution, reading, why);
+        return action_after_force(execution, reading, why);
     }
     bool of_marks = execution_kind_marks(execution->kind);
     bool obscured = reading->fence_present && step_is_obscured(state, service, step, fence);
     if (burns && (!reading->fence_present || obscured) && of_marks) {
-        /* Else nothing could ever pay it, and no plan of the service get past it. */
+        /* Without this case the debt could never be settled, and it would block every plan of the
+         * service. */
         *why =
             "no fence is there that a late request could match, and what follows is about fences "
             "alone";
@@ -314,7 +329,7 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     if (is_overtaken(state, fence, eid)) {
         if (burns) {
             /* A burn here would put an old epoch's fence over a newer one. */
-            return by_sync(reading->sync, ACTION_DONE, why);
+            return action_by_sync(reading->sync, ACTION_DONE, why);
         }
         *why = "a fence of a later epoch is there, which this group doesn't know";
         return ACTION_UNKNOWN;
@@ -327,13 +342,14 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         *why = "somebody has put another fence there: nobody can know any more what had landed";
         return ACTION_UNKNOWN;
     }
-    /* An adoption changes the fence alone, as unmarking does: the records may be edited beside it.
-     */
+    /* Steps that adopt or unmark change only the fence, so they don't mind if somebody has edited
+     * the records meanwhile. */
     bool fence_alone = !step_kinds[at->kind].has_states;
     bool as_before =
         text_equal(fence, at->fence_before) && (reading->state_as_before || fence_alone);
     if (!closing && !cancelled && reading->late && reading->against != NULL) {
-        /* Only a person can help, and a failover mustn't wait for him. */
+        /* Only a person can remove the obstacle. Close the step, so that a failover doesn't have to
+         * wait for that person. */
         *why = reading->against;
         return ACTION_CLOSE;
     }
@@ -351,7 +367,7 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         return ACTION_CLOSE;
     }
     if (text_equal(fence, burnt)) {
-        return by_sync(reading->sync, burns ? ACTION_DONE : ACTION_REFUSED, why);
+        return action_by_sync(reading->sync, burns ? ACTION_DONE : ACTION_REFUSED, why);
     }
     *why = "burn the fence: no older request can match it any more";
     return ACTION_BURN;

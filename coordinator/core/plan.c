@@ -1,3 +1,10 @@
+/* Makes the plan of an execution, and checks a proposed plan. A plan is a list of steps, each with
+ * a bitmask of the earlier steps that it needs.
+ *
+ * The leader calls policy_plan, in the first half of this file. Apply doesn't trust the result, and
+ * checks it on every node with plan_is_sound, in the second half. A change to either half usually
+ * needs a change to the other. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -9,8 +16,10 @@
 #include "old_moves.h"
 #include "plan_rules.h"
 
-/* Named by its kind and what is added to that: "dns", "dns-2", "adopt-set". */
+/* Appends a step and returns its index. The step's name is its kind's word plus the suffix, such as
+ * "dns", "dns-2" or "adopt-set". */
 static uint32_t add_step(struct plan *plan, enum step_kind kind, const char *suffix) {
+    assert(plan->count < STEP_MAX);
     uint32_t i = plan->count++;
     const char *word = step_kinds[kind].word;
     memset(&plan->steps[i], 0, sizeof plan->steps[i]);
@@ -22,6 +31,7 @@ static uint32_t add_step(struct plan *plan, enum step_kind kind, const char *suf
     return i;
 }
 
+/* Appends the step for the zone or debt with this index: "dns" for index 0, "dns-2" for index 1. */
 static uint32_t add_numbered(struct plan *plan, enum step_kind kind, uint32_t number) {
     char suffix[] = {'-', (char)('1' + number), '\0'};
     return add_step(plan, kind, number == 0 ? "" : suffix);
@@ -31,15 +41,16 @@ _Static_assert(ZONE_MAX < 9 && DEBT_MAX < 9, "one digit is enough for a step's n
 _Static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 5 + CAPACITY_MAX + 1 <= STEP_MAX,
                "every derived plan fits");
 
-static uint64_t bit_of(uint32_t step) {
+static uint64_t step_bit(uint32_t step) {
     return UINT64_C(1) << step;
 }
 
-/* "scale-app", "lower-app", for the capacities among the bits of `places`. */
-static void add_copies(const struct spec_service *spec, enum step_kind kind, uint32_t places,
-                       struct plan *plan) {
+/* Appends a step such as "scale-app" or "lower-app" for each capacity in the bitmask. */
+static void add_scaling_steps(const struct spec_service *spec, enum step_kind kind,
+                              uint32_t capacity_bits, struct plan *plan) {
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
-        if ((places >> i & 1) == 0 || (kind == STEP_LOWER && !spec->capacity[i].has_standby)) {
+        if ((capacity_bits >> i & 1) == 0 ||
+            (kind == STEP_LOWER && !spec->capacity[i].has_standby)) {
             continue;
         }
         char suffix[NAME_SIZE] = "-";
@@ -50,68 +61,73 @@ static void add_copies(const struct spec_service *spec, enum step_kind kind, uin
     }
 }
 
-/* Capacity is raised first, and beside all else. Returns what the switch waits for. */
+/* Appends the steps that scale. They start first, and run in parallel with all other steps. Returns
+ * the bit of the step `capacity`, which the switch must wait for, or 0 if there is no such step. */
 static uint64_t add_capacity(const struct spec_service *spec, enum execution_kind kind,
                              struct plan *plan) {
     if (kind == EXECUTION_STANDBY) {
-        add_copies(spec, STEP_LOWER, UINT32_MAX, plan);
+        add_scaling_steps(spec, STEP_LOWER, UINT32_MAX, plan);
     }
     if (spec->capacity_count == 0 || !execution_kind_moves(kind)) {
         return 0;
     }
-    add_copies(spec, STEP_SCALE, UINT32_MAX, plan);
-    return bit_of(add_step(plan, STEP_CAPACITY, ""));
+    add_scaling_steps(spec, STEP_SCALE, UINT32_MAX, plan);
+    return step_bit(add_step(plan, STEP_CAPACITY, ""));
 }
 
-/* The last move gives way to this execution, and its raise must not end with it. */
+/* If the last move gives way to this execution while it is still scaling up, appends its unfinished
+ * `scale` steps, so that the scaling doesn't end with the move. */
 static void continue_raise(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to, struct plan *plan) {
     if (plan->count > 0 && capacity_may_continue(state, service, kind, to)) {
-        add_copies(&state->spec.services[service], STEP_SCALE,
-                   capacity_still_raised(&state->services[service], to), plan);
+        add_scaling_steps(&state->spec.services[service], STEP_SCALE,
+                          capacity_still_raised(&state->services[service], to), plan);
     }
 }
 
-/* Returns its bit, or none without a latch. Only what prepares it waits for it: the bucket may not
- * be there yet, or be gone with its region. */
+/* Appends the step at the latch and returns its bit, or returns 0 if the service has no latch. Only
+ * `dns prepare` depends on the success of this step, because the bucket may not exist yet, or may
+ * be gone with its region. */
 static uint64_t add_latch(const struct spec_service *spec, enum step_kind kind, uint64_t needs,
-                          enum execution_kind of, struct plan *plan) {
+                          enum execution_kind operation, struct plan *plan) {
     if (!spec_has_latch(spec)) {
         return 0;
     }
     uint32_t step = add_step(plan, kind, "-latch");
     plan->steps[step].zone = PLACE_OF_LATCH;
     plan->steps[step].needs = needs;
-    plan->steps[step].continue_on_failure = of != EXECUTION_PREPARE;
-    return bit_of(step);
+    plan->steps[step].continue_on_failure = operation != EXECUTION_PREPARE;
+    return step_bit(step);
 }
 
-/* Fences beside every zone, the replica set and the latch, or out again; of what prepares the
- * latch, in its object alone. Returns the bits of those that must be there first. */
-static uint64_t add_marks(const struct spec_service *spec, enum execution_kind of, uint64_t before,
-                          struct plan *plan) {
-    enum step_kind kind = of == EXECUTION_RELEASE ? STEP_UNMARK : STEP_ADOPT;
+/* Appends the steps that write the fences at every zone, the replica set and the latch, or that
+ * remove them in a release. `dns prepare` writes only the latch's fence. Returns the bits of the
+ * steps that later steps must wait for. */
+static uint64_t add_fence_steps(const struct spec_service *spec, enum execution_kind operation,
+                                uint64_t before, struct plan *plan) {
+    enum step_kind kind = operation == EXECUTION_RELEASE ? STEP_UNMARK : STEP_ADOPT;
     uint64_t marks = 0;
-    if (of == EXECUTION_PREPARE) {
-        return add_latch(spec, kind, before, of, plan);
+    if (operation == EXECUTION_PREPARE) {
+        return add_latch(spec, kind, before, operation, plan);
     }
     for (uint32_t i = 0; i < spec->zone_count; i++) {
         uint32_t step = add_numbered(plan, kind, i);
         plan->steps[step].zone = i;
         plan->steps[step].needs = before;
-        marks |= bit_of(step);
+        marks |= step_bit(step);
     }
     if (spec_writes_config(&spec->mongo)) {
         uint32_t step = add_step(plan, kind, "-set");
         plan->steps[step].zone = PLACE_OF_SET;
         plan->steps[step].needs = before;
-        marks |= bit_of(step);
+        marks |= step_bit(step);
     }
-    (void)add_latch(spec, kind, before, of, plan);
+    (void)add_latch(spec, kind, before, operation, plan);
     return marks;
 }
 
-/* The records of each zone, and the latch beside them: neither waits for the other. */
+/* Appends the steps that send users to the new region: one for each zone, and one for the latch.
+ * They don't wait for each other. */
 static void add_traffic(const struct spec_service *spec, enum execution_kind kind, uint64_t needs,
                         struct plan *plan) {
     for (uint32_t i = 0; i < spec->zone_count; i++) {
@@ -124,16 +140,17 @@ static void add_traffic(const struct spec_service *spec, enum execution_kind kin
     }
 }
 
-/* A debt at the latch holds up nothing else: its region may be the one that has died, and whatever
- * the latch is to say makes the old request void. */
+/* Makes the steps at the latch wait for the debts at the latch. No other step waits for those
+ * debts, because the latch's region may be the one that has died, and because the next write to the
+ * latch makes the old request void. */
 static void latch_waits_for(struct plan *plan, uint64_t debts) {
     for (uint32_t i = 0; i < plan->count; i++) {
         plan->steps[i].needs |= plan->steps[i].zone == PLACE_OF_LATCH ? debts : 0;
     }
 }
 
-/* A failover doesn't wait for debts at zones, since Route 53's API may have died with the region.
- * Only its records wait for those debts. */
+/* Whether the execution goes on without waiting for debts at zones. A failover does, since Route
+ * 53's API may have died with the region. Only its changes of records wait for those debts. */
 static bool passes_zone_debts(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
     return kind == EXECUTION_FAILOVER &&
@@ -146,28 +163,29 @@ static void zones_wait_for(struct plan *plan, uint64_t debts) {
     }
 }
 
-/* Bits of the steps that settle debts, by who waits for them. */
-struct settling {
+/* Bitmasks of the steps that settle debts, grouped by which steps must wait for them: all later
+ * steps, only those at the latch, or only those at zones. */
+struct settle_steps {
     uint64_t all, latch, zones;
 };
 
-static struct settling add_debts(const struct service *service, bool prepares, bool passes_zones,
-                                 uint64_t needs, struct plan *plan) {
-    struct settling settling = {0};
+static struct settle_steps add_debts(const struct service *service, bool prepares,
+                                     bool passes_zones, uint64_t needs, struct plan *plan) {
+    struct settle_steps settle_steps = {0};
     for (uint32_t i = 0; i < debts_count(service); i++) {
         uint32_t step = add_numbered(plan, STEP_SETTLE, i);
         plan->steps[step].debt = i;
         plan->steps[step].needs = needs;
         if (debts_place(service, i) == DEBT_AT_LATCH && !prepares) {
             plan->steps[step].continue_on_failure = true;
-            settling.latch |= bit_of(step);
+            settle_steps.latch |= step_bit(step);
         } else if (passes_zones && debts_place(service, i) == DEBT_AT_ZONE) {
-            settling.zones |= bit_of(step);
+            settle_steps.zones |= step_bit(step);
         } else {
-            settling.all |= bit_of(step);
+            settle_steps.all |= step_bit(step);
         }
     }
-    return settling;
+    return settle_steps;
 }
 
 static uint32_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t needs) {
@@ -177,14 +195,15 @@ static uint32_t add_on_set(struct plan *plan, enum step_kind kind, uint64_t need
     return step;
 }
 
+/* Which steps a move takes at the replica set, and in which order. */
 enum promotion {
     PROMOTION_NONE,   /* no replica set, or nothing is moved */
     PROMOTION_THERE,  /* the primary is in the region already: prefer, write */
     PROMOTION_LAST,   /* prefer, promote, write */
-    PROMOTION_FIRST,  /* promote, write; prefer beside it */
+    PROMOTION_FIRST,  /* promote; then write and prefer in parallel */
     PROMOTION_FORCED, /* force, promote, write */
-    PROMOTION_ELECT,  /* the config is somebody else's: promote, write */
-    PROMOTION_WAIT,   /* likewise, and nobody is to be promoted: write */
+    PROMOTION_ELECT,  /* Noctua may not write the config: promote, write */
+    PROMOTION_WAIT,   /* Noctua may not write the config, and promotes no member: write */
     PROMOTION_CANNOT
 };
 
@@ -198,10 +217,12 @@ static bool promotes(enum promotion promotion) {
            promotion != PROMOTION_WAIT;
 }
 
-/* With all members well the config comes first: whatever becomes of the rest then, the set itself
- * moves its primary to the members of the highest priority. A reconfiguration needs a primary,
- * though, and a member that hangs holds it up for up to a minute (3.6: 5 to 31 s; 4.4: 32 to 64 s):
- * then it comes second, and traffic doesn't wait for it. */
+/* Chooses the order of the steps at the replica set.
+ *
+ * If all members answer, the config is changed first. Whatever becomes of the other steps, the set
+ * then moves its primary to the members with the highest priority by itself. But a reconfiguration
+ * needs a primary, and a member that hangs delays it for up to a minute (5 to 31 s on 3.6, 32 to 64
+ * s on 4.4). In those cases the promotion comes first, and traffic doesn't wait for the config. */
 static enum promotion promotion_of(const struct spec_service *spec, enum execution_kind kind,
                                    uint32_t to, const struct mongo_view *view) {
     struct mongo_verdict verdict;
@@ -241,36 +262,38 @@ static bool may_readmit(const struct state *state, uint32_t service,
            mongo_readmit_refusal(state, service, view) == NULL;
 }
 
-/* Armed anywhere but at home, or between two regions, the latch would move traffic away from where
- * the service is. */
+/* Whether the latch may be armed. If the service is away from home or half-moved, an armed latch
+ * would move traffic away from where the service runs. */
 static bool may_prepare(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
     return spec_has_latch(spec) && s->active == spec->home && !s->half_moved;
 }
 
-/* Returns what the switch waits for. */
+/* Appends the steps at the replica set. Returns the bits of the steps that the switch must wait
+ * for. */
 static uint64_t add_promotion(enum promotion promotion, uint64_t before, struct plan *plan) {
     uint64_t prefer = 0;
     if (promotion == PROMOTION_FORCED) {
-        before |= bit_of(add_on_set(plan, STEP_FORCE, before));
+        before |= step_bit(add_on_set(plan, STEP_FORCE, before));
     } else if (prefers(promotion) && promotion != PROMOTION_FIRST) {
-        prefer = bit_of(add_on_set(plan, STEP_PREFER, before));
+        prefer = step_bit(add_on_set(plan, STEP_PREFER, before));
     }
     if (promotion == PROMOTION_LAST) {
         before |= prefer;
     }
     if (promotes(promotion)) {
-        before |= bit_of(add_on_set(plan, STEP_PROMOTE, before));
+        before |= step_bit(add_on_set(plan, STEP_PROMOTE, before));
     }
-    uint64_t write = bit_of(add_on_set(plan, STEP_WRITE, before));
+    uint64_t write = step_bit(add_on_set(plan, STEP_WRITE, before));
     if (promotion == PROMOTION_FIRST) {
         (void)add_on_set(plan, STEP_PREFER, before);
     }
     return before | write;
 }
 
-/* A move to the active region needs the runbook only to undo what it did for another region. */
+/* Whether the plan needs the step `before_switch`. A move to the active region needs it only to
+ * undo what may have been done for another region. */
 static bool has_before_switch(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
     const struct service *s = &state->services[service];
@@ -278,12 +301,13 @@ static bool has_before_switch(const struct state *state, uint32_t service, enum 
            (to != s->active || s->promoted_away || s->writable != 0);
 }
 
-/* After a failure, a failover goes on: users are no better off in the old region. */
+/* A failover goes on even if the runbook fails, because users are no better off in the old
+ * region. */
 static uint64_t add_before_switch(enum execution_kind kind, uint64_t needs, struct plan *plan) {
     uint32_t step = add_step(plan, STEP_BEFORE_SWITCH, "");
     plan->steps[step].needs = needs;
     plan->steps[step].continue_on_failure = kind == EXECUTION_FAILOVER;
-    return bit_of(step);
+    return step_bit(step);
 }
 
 enum core_error policy_plan(const struct state *state, uint32_t service, enum execution_kind kind,
@@ -311,15 +335,16 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     if (kind == EXECUTION_STANDBY) {
         return ret->count > 0 ? CORE_OK : CORE_PLAN;
     }
-    /* Steps that everything behind them needs. A switchover begins when the new region is ready. */
+    /* `before` collects the steps that all later steps need. In a switchover, nothing else begins
+     * until the new region's capacity is ready. */
     uint64_t before = kind == EXECUTION_SWITCHOVER ? capacity : 0;
     uint64_t lease = 0;
     if (lease_must_run_out(state, service, to)) {
         uint32_t step = add_step(ret, STEP_LEASE, "");
         ret->steps[step].needs = before;
-        lease = bit_of(step);
+        lease = step_bit(step);
     }
-    struct settling debts = {0};
+    struct settle_steps debts = {0};
     if ((skipped_gates & GATE_BIT(GATE_DEBTS)) == 0) {
         debts = add_debts(&state->services[service], prepares,
                           passes_zone_debts(state, service, kind, to), before, ret);
@@ -327,7 +352,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     before |= debts.all;
     bool of_marks = execution_kind_marks(kind);
     if (of_marks || prepares) {
-        before |= add_marks(spec, kind, before, ret);
+        before |= add_fence_steps(spec, kind, before, ret);
     }
     if (promotion != PROMOTION_NONE) {
         before = add_promotion(promotion, before | lease, ret);
@@ -343,7 +368,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     if (execution_kinds[kind].switches) {
         uint32_t change = add_step(ret, STEP_SWITCH, "");
         ret->steps[change].needs = before | lease | capacity;
-        before |= bit_of(change);
+        before |= step_bit(change);
     }
     if (!of_marks) {
         add_traffic(spec, kind, before & ~lease, ret);
@@ -354,35 +379,37 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     return ret->count > 0 ? CORE_OK : CORE_PLAN;
 }
 
-/* By kind of step. */
+/* What plan_is_sound has found in a plan. The arrays are indexed by the kind of step. */
 struct plan_facts {
-    uint64_t steps[STEP_KIND_COUNT];  /* bits of steps */
-    uint32_t places[STEP_KIND_COUNT]; /* what they work on: bits of its targets' places, or debts */
-    uint64_t of_latch, zone_debts;    /* bits of steps */
+    uint64_t steps[STEP_KIND_COUNT];   /* bitmask of the steps of each kind */
+    uint32_t targets[STEP_KIND_COUNT]; /* bitmask of the targets or debts that they work on */
+    uint64_t of_latch, zone_debts; /* the steps at the latch, and those that settle zone debts */
 };
 
-/* False: of another place than its kind's, or the second one there. */
-static bool read_step(const struct plan *plan, uint32_t i, const struct spec_service *spec,
-                      const struct service *service, struct plan_facts *facts) {
+/* Adds step `i` to the facts. Returns false if the step's target doesn't suit its kind, or if an
+ * earlier step of the same kind has the same target. */
+static bool add_step_to_facts(const struct plan *plan, uint32_t i, const struct spec_service *spec,
+                              const struct service *service, struct plan_facts *facts) {
     enum step_kind kind = plan->steps[i].kind;
-    uint32_t place = plan->steps[i].zone;
-    bool of_zone = place < spec->zone_count;
-    bool of_set = place == PLACE_OF_SET && spec->mongo.used;
-    bool of_latch = place == PLACE_OF_LATCH && spec_has_latch(spec);
+    uint32_t target = plan->steps[i].zone;
+    bool of_zone = target < spec->zone_count;
+    bool of_set = target == PLACE_OF_SET && spec->mongo.used;
+    bool of_latch = target == PLACE_OF_LATCH && spec_has_latch(spec);
     bool right = false;
     if ((unsigned)kind >= STEP_KIND_COUNT) {
         return false;
     }
     switch (step_kinds[kind].target) {
     case TARGET_NONE:
-        place = 0;
+        target = 0;
         right = true;
         break;
     case TARGET_DEBT:
-        place = plan->steps[i].debt;
-        right = place < debts_count(service);
-        of_latch = right && debts_place(service, place) == DEBT_AT_LATCH;
-        facts->zone_debts |= right && debts_place(service, place) == DEBT_AT_ZONE ? bit_of(i) : 0;
+        target = plan->steps[i].debt;
+        right = target < debts_count(service);
+        of_latch = right && debts_place(service, target) == DEBT_AT_LATCH;
+        facts->zone_debts |=
+            right && debts_place(service, target) == DEBT_AT_ZONE ? step_bit(i) : 0;
         break;
     case TARGET_ZONE:
         right = of_zone || of_latch;
@@ -394,15 +421,15 @@ static bool read_step(const struct plan *plan, uint32_t i, const struct spec_ser
         right = of_zone || of_set || of_latch;
         break;
     case TARGET_COPIES:
-        right = place >= PLACE_OF_CAPACITY && place - PLACE_OF_CAPACITY < spec->capacity_count;
+        right = target >= PLACE_OF_CAPACITY && target - PLACE_OF_CAPACITY < spec->capacity_count;
         break;
     }
-    if (!right || (facts->places[kind] >> place & 1) != 0) {
+    if (!right || (facts->targets[kind] >> target & 1) != 0) {
         return false;
     }
-    facts->places[kind] |= UINT32_C(1) << place;
-    facts->steps[kind] |= bit_of(i);
-    facts->of_latch |= of_latch ? bit_of(i) : 0;
+    facts->targets[kind] |= UINT32_C(1) << target;
+    facts->steps[kind] |= step_bit(i);
+    facts->of_latch |= of_latch ? step_bit(i) : 0;
     return true;
 }
 
@@ -411,14 +438,16 @@ static bool needs_all(uint64_t needs, uint64_t steps) {
     return (needs & steps) == steps;
 }
 
-/* Nothing of a switchover begins before its capacity is ready; a failover only switches behind it.
- */
+/* Whether a step waits for the step `capacity` if it has to. In a switchover, all steps except
+ * scaling must wait. In a failover, only the switch must. */
 static bool waits_for_capacity(const struct plan_facts *facts, enum execution_kind kind,
                                enum step_stage stage, uint64_t needs) {
     bool must = stage == STAGE_SWITCH || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);
     return !must || needs_all(needs, facts->steps[STEP_CAPACITY]);
 }
 
+/* Whether every step waits for the steps that must come before it, and only the permitted steps
+ * have continue_on_failure. See invariant 15 (docs/internals/protocol.md). */
 static bool needs_are_sound(const struct plan *plan, const struct plan_facts *facts,
                             enum execution_kind kind, bool passes_zones) {
     const uint64_t *steps = facts->steps;
@@ -427,8 +456,8 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
     for (uint32_t i = 0; i < plan->count; i++) {
         uint64_t needs = plan->steps[i].needs;
         enum step_stage stage = step_kinds[plan->steps[i].kind].stage;
-        if (needs >= bit_of(i)) {
-            return false; /* only earlier steps: no circle is possible */
+        if (needs >= step_bit(i)) {
+            return false; /* a step may need only earlier steps, which rules out cycles */
         }
         if (!waits_for_capacity(facts, kind, stage, needs)) {
             return false;
@@ -436,11 +465,11 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         if (stage == STAGE_CAPACITY) {
             if (needs != 0 ||
                 plan->steps[i].continue_on_failure != (plan->steps[i].kind == STEP_SCALE)) {
-                return false; /* it holds up nothing but by its own step */
+                return false; /* scaling waits for nothing, and only `scale` may fail */
             }
             continue;
         }
-        uint64_t others = (facts->of_latch & bit_of(i)) != 0 ? 0 : may_fail;
+        uint64_t others = (facts->of_latch & step_bit(i)) != 0 ? 0 : may_fail;
         bool writes_records = plan->steps[i].kind == STEP_DNS && plan->steps[i].zone < ZONE_MAX;
         others |= passes_zones && !writes_records ? facts->zone_debts : 0;
         if (stage != STAGE_FIRST && !needs_all(needs, steps[STEP_SETTLE] & ~others)) {
@@ -449,7 +478,7 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         if (stage == STAGE_SWITCH &&
             !needs_all(needs,
                        marks | steps[STEP_LEASE] | steps[STEP_WRITE] | steps[STEP_BEFORE_SWITCH])) {
-            return false; /* traffic before writes, or while the old region may be written to */
+            return false; /* no switch before writes work and the old lease has ended */
         }
         if (stage == STAGE_DATA && !needs_all(needs, steps[STEP_LEASE])) {
             return false;
@@ -465,27 +494,28 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
             continue;
         }
         if (stage != STAGE_TRAFFIC && plan->steps[i].continue_on_failure &&
-            (may_fail & bit_of(i)) == 0) {
-            return false; /* a lease, a debt, a fence and the switch can't be passed over */
+            (may_fail & step_bit(i)) == 0) {
+            return false; /* steps for leases, debts, fences and the switch must succeed */
         }
         if (stage == STAGE_TRAFFIC && !needs_all(needs, steps[STEP_SWITCH] | marks)) {
-            return false; /* DNS can't hold the switch up, nor be armed before the latch's fence */
+            return false; /* records change only after the switch and the latch's fence */
         }
     }
     return true;
 }
 
-/* The needs of the one step that has this bit. */
+/* Returns the `needs` of the step whose bit is given, or 0 if there is no such step. */
 static uint64_t needs_of(const struct plan *plan, uint64_t bit) {
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (bit_of(i) == bit) {
+        if (step_bit(i) == bit) {
             return plan->steps[i].needs;
         }
     }
     return 0;
 }
 
-/* Promotes where the facts ask for it, in their order, and writes afterwards. */
+/* Whether the plan has exactly the steps at the replica set that this kind of promotion calls for,
+ * in the right order. */
 static bool promotion_is_sound(const struct plan *plan, const struct plan_facts *facts,
                                enum promotion promotion) {
     const uint64_t *steps = facts->steps;
@@ -508,17 +538,19 @@ static bool promotion_is_sound(const struct plan *plan, const struct plan_facts 
     }
 }
 
-/* Places of its capacities; of those that may stand by. */
-static uint32_t capacities(const struct spec_service *spec, bool standby) {
-    uint32_t places = 0;
+/* Returns a bitmask, by target number, of the service's capacities. With `standby`, only the
+ * capacities that have a `standby` setting are included. */
+static uint32_t capacity_target_bits(const struct spec_service *spec, bool standby) {
+    uint32_t targets = 0;
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
         bool counts = !standby || spec->capacity[i].has_standby;
-        places |= counts ? UINT32_C(1) << (PLACE_OF_CAPACITY + i) : 0;
+        targets |= counts ? UINT32_C(1) << (PLACE_OF_CAPACITY + i) : 0;
     }
-    return places;
+    return targets;
 }
 
-/* Each zone, the replica set and the latch exactly where its kind of execution writes to them. */
+/* Whether the plan writes to exactly those zones, and to the replica set and the latch, that this
+ * kind of execution must write to. */
 static bool fences_are_sound(const struct spec_service *spec, const struct plan_facts *facts,
                              enum execution_kind kind) {
     uint32_t zones = (UINT32_C(1) << spec->zone_count) - 1;
@@ -528,12 +560,13 @@ static bool fences_are_sound(const struct spec_service *spec, const struct plan_
     uint32_t dns = execution_kinds[kind].records ? zones | latch : 0;
     uint32_t adopt = kind == EXECUTION_ADOPT ? marks : 0;
     if (kind == EXECUTION_PREPARE) {
-        /* The latch's object, and the records only when it has been proved to work. */
+        /* `dns prepare` always writes the latch's object. It changes the records only when the
+         * latch has been proved to work, so a plan has all zones or none. */
         dns = facts->steps[STEP_DNS] != 0 ? zones : 0;
         adopt = latch;
     }
-    return facts->places[STEP_DNS] == dns && facts->places[STEP_ADOPT] == adopt &&
-           facts->places[STEP_UNMARK] == (kind == EXECUTION_RELEASE ? marks : 0);
+    return facts->targets[STEP_DNS] == dns && facts->targets[STEP_ADOPT] == adopt &&
+           facts->targets[STEP_UNMARK] == (kind == EXECUTION_RELEASE ? marks : 0);
 }
 
 bool plan_is_sound(const struct state *state, uint32_t service, enum execution_kind kind,
@@ -553,7 +586,7 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
     memset(&facts, 0, sizeof facts);
     for (uint32_t i = 0; i < plan->count; i++) {
         if (!text_is_name(plan->steps[i].name, NAME_SIZE - 1) ||
-            !read_step(plan, i, spec, &state->services[service], &facts)) {
+            !add_step_to_facts(plan, i, spec, &state->services[service], &facts)) {
             return false;
         }
         for (uint32_t j = 0; j < i; j++) {
@@ -567,15 +600,15 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
     bool stands_by = kind == EXECUTION_STANDBY;
     bool waived = (skipped_gates & GATE_BIT(GATE_DEBTS)) != 0;
     return (facts.steps[STEP_SWITCH] != 0) == execution_kinds[kind].switches &&
-           (facts.places[STEP_SCALE] == (moves ? capacities(spec, false) : 0) ||
+           (facts.targets[STEP_SCALE] == (moves ? capacity_target_bits(spec, false) : 0) ||
             capacity_may_continue(state, service, kind, to)) &&
            (facts.steps[STEP_CAPACITY] != 0) == (moves && spec->capacity_count > 0) &&
-           facts.places[STEP_LOWER] == (stands_by ? capacities(spec, true) : 0) &&
+           facts.targets[STEP_LOWER] == (stands_by ? capacity_target_bits(spec, true) : 0) &&
            (facts.steps[STEP_READMIT] != 0) == readmits &&
            (facts.steps[STEP_BEFORE_SWITCH] != 0) == has_before_switch(state, service, kind, to) &&
            (facts.steps[STEP_LEASE] != 0) ==
                (!stands_by && lease_must_run_out(state, service, to)) &&
-           (waived || facts.places[STEP_SETTLE] == (stands_by ? 0 : all_debts)) &&
+           (waived || facts.targets[STEP_SETTLE] == (stands_by ? 0 : all_debts)) &&
            fences_are_sound(spec, &facts, kind) && promotion_is_sound(plan, &facts, promotion) &&
            needs_are_sound(plan, &facts, kind, passes_zone_debts(state, service, kind, to));
 }

@@ -1,15 +1,17 @@
+/* Copies and clears a node's report (struct report in core/policy.h). The struct is large and
+ * mostly empty, so these functions touch only the entries of the services that are in use. */
 #include <stddef.h>
 #include <string.h>
 
 #include "core/policy.h"
 
-static uint32_t at_most_all(uint32_t service_count) {
+static uint32_t clamp_service_count(uint32_t service_count) {
     return service_count < SERVICE_MAX ? service_count : SERVICE_MAX;
 }
 
 void report_copy(struct report *to, const struct report *from) {
-    uint32_t count = at_most_all(to->service_count > from->service_count ? to->service_count
-                                                                         : from->service_count);
+    uint32_t count = clamp_service_count(
+        to->service_count > from->service_count ? to->service_count : from->service_count);
     memcpy(to, from, offsetof(struct report, windows));
     memcpy(to->windows, from->windows, count * sizeof to->windows[0]);
     memcpy(to->opinions, from->opinions, count * sizeof to->opinions[0]);
@@ -17,7 +19,7 @@ void report_copy(struct report *to, const struct report *from) {
 }
 
 void report_clear(struct report *report) {
-    uint32_t count = at_most_all(report->service_count);
+    uint32_t count = clamp_service_count(report->service_count);
     memset(report, 0, offsetof(struct report, windows));
     memset(report->windows, 0, count * sizeof report->windows[0]);
     memset(report->opinions, 0, count * sizeof report->opinions[0]);

@@ -1,16 +1,18 @@
-/* What a person puts into a run: the values of its inputs, and approvals. */
+/* Fills a run with its runbook's steps and the values of its inputs, and substitutes those values
+ * into the text of a step. Also decides who may approve a step. See core/run.h. */
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "core/run.h"
 
 struct writer {
-    char *text; /* of RUN_TEXT_SIZE */
+    char *text; /* a buffer of RUN_TEXT_SIZE bytes */
     size_t used;
     bool is_cut;
 };
 
-static void put(struct writer *writer, char character) {
+static void append_char(struct writer *writer, char character) {
     if (writer->used + 1 < RUN_TEXT_SIZE) {
         writer->text[writer->used++] = character;
     } else {
@@ -18,26 +20,27 @@ static void put(struct writer *writer, char character) {
     }
 }
 
-/* So that shell_words_split gives the value back. quote: the open one, or NUL. */
-static void put_escaped(struct writer *writer, const char *value, char quote) {
+/* Appends the value, escaped so that shell_words_split yields the value again. `quote` is the quote
+ * character that is open at this point, or NUL. */
+static void append_escaped(struct writer *writer, const char *value, char quote) {
     const char *special = quote == '\0' ? " \t\r\n\"'\\" : quote == '"' ? "\"\\" : "'";
     for (const char *at = value; *at != '\0'; at++) {
         bool is_special = strchr(special, *at) != NULL;
-        bool leaves_quotes = is_special && quote == '\''; /* no escape works between them */
+        bool leaves_quotes = is_special && quote == '\''; /* no escapes within single quotes */
         if (leaves_quotes) {
-            put(writer, quote);
+            append_char(writer, quote);
         }
         if (is_special) {
-            put(writer, '\\');
+            append_char(writer, '\\');
         }
-        put(writer, *at);
+        append_char(writer, *at);
         if (leaves_quotes) {
-            put(writer, quote);
+            append_char(writer, quote);
         }
     }
 }
 
-/* The input that the text names at its beginning, as $NAME; else NULL. */
+/* Returns the input whose $NAME is at the beginning of the text, or NULL. */
 static const struct run_input *input_at(const struct run *run, const char *text) {
     size_t length = strspn(text + 1, RUN_INPUT_LETTERS);
     for (uint32_t i = 0; *text == '$' && i < run->input_count; i++) {
@@ -50,24 +53,25 @@ static const struct run_input *input_at(const struct run *run, const char *text)
 }
 
 bool run_step_text(const struct run *run, uint32_t step, char text[RUN_TEXT_SIZE]) {
+    assert(step < RUN_STEP_MAX);
     const struct spec_run_step *what = &run->steps[step].what;
     struct writer writer = {.text = text};
     char quote = '\0';
     for (const char *at = what->text; *at != '\0'; at++) {
         const struct run_input *input = input_at(run, at);
         if (input != NULL && what->kind == RUN_PROGRAM) {
-            put_escaped(&writer, input->value, quote);
+            append_escaped(&writer, input->value, quote);
         } else if (input != NULL) {
             for (const char *from = input->value; *from != '\0'; from++) {
-                put(&writer, *from);
+                append_char(&writer, *from);
             }
         } else {
-            put(&writer, *at);
+            append_char(&writer, *at);
         }
         if (input != NULL) {
             at += strlen(input->name);
         } else if (*at == '\\' && what->kind == RUN_PROGRAM && quote != '\'' && at[1] != '\0') {
-            put(&writer, *++at); /* escaped: neither a quote nor an input */
+            append_char(&writer, *++at); /* an escaped character starts no quote and no input */
         } else if (*at == quote) {
             quote = '\0';
         } else if (quote == '\0' && (*at == '"' || *at == '\'')) {
@@ -80,30 +84,30 @@ bool run_step_text(const struct run *run, uint32_t step, char text[RUN_TEXT_SIZE
 
 bool run_fill(struct run *run, const struct spec_runbook *runbook, const struct run_input *given,
               uint32_t given_count) {
-    bool is_whole = true;
+    bool is_valid = true;
     run->input_count = runbook->input_count;
     for (uint32_t i = 0; i < runbook->input_count; i++) {
         memcpy(run->inputs[i].name, runbook->inputs[i].name, NAME_SIZE);
         memcpy(run->inputs[i].value, runbook->inputs[i].standard, RUN_INPUT_SIZE);
     }
     for (uint32_t i = 0; i < given_count; i++) {
-        uint32_t place = spec_find_input(runbook, given[i].name);
-        if (place == NONE_INDEX) {
-            is_whole = false;
+        uint32_t input_index = spec_find_input(runbook, given[i].name);
+        if (input_index == NONE_INDEX) {
+            is_valid = false;
         } else {
-            run->inputs[place] = given[i];
+            run->inputs[input_index] = given[i];
         }
     }
     for (uint32_t i = 0; i < run->input_count; i++) {
-        is_whole = is_whole && run->inputs[i].value[0] != '\0';
+        is_valid = is_valid && run->inputs[i].value[0] != '\0';
     }
     run->step_count = runbook->step_count;
     for (uint32_t i = 0; i < run->step_count; i++) {
         char text[RUN_TEXT_SIZE];
         run->steps[i].what = runbook->steps[i];
-        is_whole = run_step_text(run, i, text) && is_whole;
+        is_valid = run_step_text(run, i, text) && is_valid;
     }
-    return is_whole;
+    return is_valid;
 }
 
 bool run_needs_another(const struct run *run, const struct run_step *step, const char *actor) {

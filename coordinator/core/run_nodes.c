@@ -1,12 +1,17 @@
+/* Decides on which node a step of a runbook runs its program. See core/run_nodes.h. */
 #include "core/run_nodes.h"
+
+#include <assert.h>
 
 #include "base/text.h"
 #include "words.h"
 
 bool run_may_use_node(const struct state *state, const struct run *run, uint32_t step,
                       uint32_t node) {
+    assert(step < RUN_STEP_MAX);
     const char *on = run->steps[step].what.on;
-    /* A switchover's old region is well, so a step may ask for it by `on`. */
+    /* A move's `before_switch` avoids the old region. In a switchover that region is healthy, so a
+     * step may still ask for it with `on`. */
     if (run_is_before_switch(run) && (run->of_failover || on[0] == '\0') &&
         text_equal(state->nodes[node].region, run->from)) {
         return false;
@@ -18,7 +23,8 @@ bool run_may_use_node(const struct state *state, const struct run *run, uint32_t
     return named != NONE_INDEX ? named == node : text_equal(state->nodes[node].region, on);
 }
 
-/* Reports speak of the current spec, and a run keeps the steps of an older one. */
+/* A report describes the current spec, while the run may have the steps of an older spec. So the
+ * report counts only if the step's text is the same in both. */
 bool run_program_is_lacking(const struct state *state, const struct report *report,
                             const struct run *run, uint32_t step) {
     if (report == NULL || report->spec_index != state->spec_index) {
@@ -32,6 +38,8 @@ bool run_program_is_lacking(const struct state *state, const struct report *repo
            (report->lacking_programs[service * RUNBOOK_MAX + runbook] >> step & 1) != 0;
 }
 
+/* Returns the leader's id for a step that isn't placed, or else the node of the run's previous
+ * program, or 0 if there was none. */
 static uint64_t preferred_node_id(const struct state *state, const struct run *run) {
     if (!run_step_is_placed(run, run->step)) {
         return state->leader_id;
@@ -48,9 +56,9 @@ uint32_t run_choose_node(const struct state *state, const struct run *run,
                          const struct report *const reports[NODE_MAX]) {
     enum { MAY = 1, IS_IN_NEW_REGION = 1, IS_PREFERRED = 2, HAS_PROGRAM = 4 };
     uint64_t preferred_id = preferred_node_id(state, run);
-    /* Without `on`, a leader that lacks the program fails the step: a silent change to another
-     * node's disk would be worse. */
-    bool is_free = run_step_is_placed(run, run->step);
+    /* A step that isn't placed stays on the leader, and fails there if the leader lacks the
+     * program. Silently moving to another node, with other files on its disk, would be worse. */
+    bool is_placed = run_step_is_placed(run, run->step);
     uint32_t best = NONE_INDEX;
     uint32_t best_rank = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -60,7 +68,7 @@ uint32_t run_choose_node(const struct state *state, const struct run *run,
             continue;
         }
         bool is_preferred = node->id == preferred_id;
-        bool has_program = (is_preferred && !is_free) ||
+        bool has_program = (is_preferred && !is_placed) ||
                            !run_program_is_lacking(state, reports[n], run, run->step);
         uint32_t rank = MAY + (is_preferred ? IS_PREFERRED : 0) + (has_program ? HAS_PROGRAM : 0);
         rank +=
@@ -74,14 +82,15 @@ uint32_t run_choose_node(const struct state *state, const struct run *run,
 }
 
 const struct node *run_step_node(const struct state *state, const struct run_step *step) {
-    uint32_t place = state_find_node(state, step->node_id);
-    return step->what.kind != RUN_PROGRAM || place == NONE_INDEX ? NULL : &state->nodes[place];
+    uint32_t node_index = state_find_node(state, step->node_id);
+    return step->what.kind != RUN_PROGRAM || node_index == NONE_INDEX ? NULL
+                                                                      : &state->nodes[node_index];
 }
 
 const struct node *run_silent_node(const struct state *state, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     const struct node *node = run_step_node(state, step);
-    bool is_untold = step->phase == RUN_STEP_STARTED || step->phase == RUN_STEP_UNKNOWN ||
-                     text_equal(step->detail, WORDS_ABORTED);
-    return node != NULL && node->expired && is_untold ? node : NULL;
+    bool end_is_unreported = step->phase == RUN_STEP_STARTED || step->phase == RUN_STEP_UNKNOWN ||
+                             text_equal(step->detail, WORDS_ABORTED);
+    return node != NULL && node->expired && end_is_unreported ? node : NULL;
 }

@@ -1,27 +1,31 @@
-/* The place of a new run in the state's table. */
+/* Chooses the entry of state->runs that a new run will use. The table has a fixed size, so a new
+ * run may have to replace an ended run or, if there is none, an open run. Each rank_ function says
+ * which runs are replaced first: a higher rank goes first, and rank 0 is never replaced. */
 #include "apply/apply.h"
 #include "base/text.h"
 
-static bool is_same(const struct run *a, const struct run *b) {
+static bool is_same_runbook(const struct run *a, const struct run *b) {
     return text_equal(a->service, b->service) && text_equal(a->runbook, b->runbook);
 }
 
 /* Whether a later run of the same runbook is kept. */
 static bool is_outdated(const struct state *state, const struct run *run) {
     for (uint32_t i = 0; i < state->run_count; i++) {
-        if (state->runs[i].number > run->number && is_same(&state->runs[i], run)) {
+        if (state->runs[i].number > run->number && is_same_runbook(&state->runs[i], run)) {
             return true;
         }
     }
     return false;
 }
 
-/* Which ended run goes first: the last run of each runbook stays for as long as others can go. */
+/* Ranks the ended runs. The last run of each runbook is kept for as long as other runs can be
+ * replaced. */
 static uint32_t rank_ended(const struct state *state, const struct run *run) {
     return run_is_open(run) ? 0 : 1 + (uint32_t)is_outdated(state, run);
 }
 
-/* Which waiting run goes first: one that has done nothing yet, then one of a schedule. */
+/* Ranks the runs that wait for a person. A run that has done nothing yet is replaced first, and
+ * then a run that no person started. */
 static uint32_t rank_waiting(const struct state *state, const struct run *run) {
     (void)state;
     bool has_done_nothing = run->step == 0 && run->phase == RUN_OPEN;
@@ -30,9 +34,10 @@ static uint32_t rank_waiting(const struct state *state, const struct run *run) {
                : 0;
 }
 
-/* The oldest run of the highest rank; NONE_INDEX: all have rank 0. */
-static uint32_t find_first(const struct state *state,
-                           uint32_t (*rank_of)(const struct state *, const struct run *)) {
+/* Returns the index of the oldest run with the highest rank, or NONE_INDEX if all runs have rank
+ * 0. */
+static uint32_t find_run_to_replace(const struct state *state,
+                                    uint32_t (*rank_of)(const struct state *, const struct run *)) {
     uint32_t found = NONE_INDEX;
     uint32_t found_rank = 0;
     for (uint32_t i = 0; i < state->run_count; i++) {
@@ -50,7 +55,8 @@ static uint32_t find_first(const struct state *state,
 uint32_t run_find_place(const struct state *state, const struct spec_runbook *runbook,
                         bool by_schedule) {
     if (state->feature_level < 3) {
-        return state->run_count < RUN_KEPT_MAX ? state->run_count : find_first(state, rank_ended);
+        return state->run_count < RUN_KEPT_MAX ? state->run_count
+                                               : find_run_to_replace(state, rank_ended);
     }
     uint32_t ended = 0;
     uint32_t working = 0;
@@ -60,16 +66,17 @@ uint32_t run_find_place(const struct state *state, const struct spec_runbook *ru
         working += run_is_open(run) && !run_waits_for_person(run);
     }
     if (by_schedule && working >= RUN_KEPT_MAX) {
-        return NONE_INDEX; /* the other places are for people */
+        return NONE_INDEX; /* the remaining entries are reserved for people */
     }
     if (state->run_count < RUN_MAX && ended < RUN_KEPT_MAX) {
         return state->run_count;
     }
     bool may_displace = !by_schedule || runbook->counts_as == COUNTS_AS_BACKUP;
-    return find_first(state, ended == 0 && may_displace ? rank_waiting : rank_ended);
+    return find_run_to_replace(state, ended == 0 && may_displace ? rank_waiting : rank_ended);
 }
 
-/* Which run at work goes first: one that no person has started. */
+/* Ranks the working runs, for a move that finds no other entry. A run that no person started is
+ * replaced first, and another move's `before_switch` is never replaced. */
 static uint32_t rank_working(const struct state *state, const struct run *run) {
     (void)state;
     return run_is_before_switch(run) ? 0 : 1 + (uint32_t)run->scheduled;
@@ -78,6 +85,6 @@ static uint32_t rank_working(const struct state *state, const struct run *run) {
 _Static_assert(RUN_MAX >= SERVICE_MAX, "all services can move at once");
 
 uint32_t run_find_place_for_move(const struct state *state, const struct spec_runbook *runbook) {
-    uint32_t place = run_find_place(state, runbook, false);
-    return place != NONE_INDEX ? place : find_first(state, rank_working);
+    uint32_t run_index = run_find_place(state, runbook, false);
+    return run_index != NONE_INDEX ? run_index : find_run_to_replace(state, rank_working);
 }

@@ -1,21 +1,28 @@
-/* What runs.c shares with the files that begin runs without a person. */
+/* Functions of runs.c that are shared with run_slots.c and before_switch.c, which begin runs
+ * without a person. */
 #ifndef CORE_RUN_RULES_H
 #define CORE_RUN_RULES_H
 
 #include "apply/apply.h"
 
-/* Finds the runbook of that spec; a run that holds moves says until when. */
+/* Sets *ret to the index of the named runbook. Refuses a command that was made for another revision
+ * of the spec. hold_until_ms must lie in the future if the runbook holds moves, and be 0
+ * otherwise. */
 enum core_error run_find_runbook(const struct apply *a, uint32_t service, const char *name,
                                  uint64_t spec_index, uint64_t hold_until_ms, uint32_t *ret);
-/* NULL: the runbook has no open run. */
+/* Returns the runbook's open run, or NULL if it has none. */
 struct run *run_find_open(const struct state *state, const char *service, const char *runbook);
 
-/* The caller has checked everything. An open run at that place ends. starter: one of core's words;
- * NULL: the person of the entry RUN. One entry begins one run at most: its index is the number. */
-struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t place,
+/* Begins a run in state->runs[run_index], and stops any open run that was there. The caller must
+ * have checked that the run may begin. `starter` is the actor to record, from words.h, or NULL for
+ * the person who sent the entry RUN. The entry's log index becomes the run's number, so one entry
+ * may begin only one run. */
+struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t run_index,
                       const char *starter);
+/* Sets a veto that holds the service's moves until until_ms, or until the run ends. */
 void run_hold_moves(struct apply *a, const struct run *run, uint64_t until_ms);
-/* Ends the current step for a reason outside it. The run takes that phase: it asks, or ends. */
+/* Ends the run's current step for a reason outside the step, and puts the run into `phase`. That is
+ * RUN_ASKS, or one of the phases of an ended run. */
 void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_phase phase);
 
 #endif

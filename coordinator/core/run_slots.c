@@ -1,5 +1,6 @@
-/* SLOT: a time of a runbook's schedule has come, or a move that the runbook follows has switched.
- * Each begins one run, or is recorded as missed (invariant 29). */
+/* Applies the entry SLOT, which says that a time of a runbook's schedule has come, or that a move
+ * which the runbook follows has switched. Each of these begins one run, or is recorded as missed.
+ * See invariant 29 (docs/internals/protocol.md). */
 #include <string.h>
 
 #include "base/text.h"
@@ -7,7 +8,7 @@
 #include "run_rules.h"
 #include "words.h"
 
-#define MISSED_MAX 1000 /* times that one event counts */
+#define MISSED_MAX 1000 /* the most missed slots that one event counts */
 
 static void note_missed(struct apply *a, uint32_t service, uint32_t runbook, uint32_t count,
                         uint64_t last_ms, const char *why) {
@@ -22,6 +23,8 @@ static void note_missed(struct apply *a, uint32_t service, uint32_t runbook, uin
     }
 }
 
+/* Refuses a SLOT that isn't a slot of the schedule, that was already handled, or whose run may not
+ * begin now. */
 static enum core_error check_slot(const struct apply *a, uint32_t service, uint32_t runbook) {
     const struct command_slot *c = &a->command->slot;
     const struct spec_runbook *spec = &a->state->spec.services[service].runbooks[runbook];
@@ -41,7 +44,8 @@ static enum core_error check_slot(const struct apply *a, uint32_t service, uint3
     return c->choice == SLOT_BEGUN ? run_refusal(a->state, service, runbook, true) : CORE_OK;
 }
 
-/* Times that went by without a run, up to this one. */
+/* Records the slots that have passed without a run since the last SLOT entry, including this slot
+ * if it is skipped. */
 static void count_missed(struct apply *a, uint32_t service, uint32_t runbook) {
     const struct command_slot *c = &a->command->slot;
     const struct spec_runbook *spec = &a->state->spec.services[service].runbooks[runbook];
@@ -57,12 +61,14 @@ static void count_missed(struct apply *a, uint32_t service, uint32_t runbook) {
     }
 }
 
-static void take_time(struct apply *a, uint32_t service, uint32_t runbook) {
+static void record_schedule_slot(struct apply *a, uint32_t service, uint32_t runbook) {
     const struct command_slot *c = &a->command->slot;
     struct runbook_record *record = &a->state->services[service].records[runbook];
     if (c->choice == SLOT_NOTED) {
         record->since_ms = c->slot_ms;
-        /* A yearly runbook's last slot is long ago, though no clock was wrong. */
+        /* A last success that lies in the future was dated by a wrong clock, and is reset. From
+         * level 3 on it is compared with the leader's time and not with the slot, because a yearly
+         * runbook's last slot can be long ago although no clock was wrong. */
         uint64_t now_ms = a->state->feature_level >= 3 ? a->command->wall_ms : c->slot_ms;
         if (record->good_wall_ms > now_ms + DAY_MS) {
             record->good_wall_ms = c->slot_ms;
@@ -76,7 +82,7 @@ static void take_time(struct apply *a, uint32_t service, uint32_t runbook) {
     }
 }
 
-static void take_move(struct apply *a, uint32_t service, uint32_t runbook) {
+static void record_after_slot(struct apply *a, uint32_t service, uint32_t runbook) {
     const struct command_slot *c = &a->command->slot;
     a->state->services[service].records[runbook].moved_wall_ms = 0;
     if (c->choice == SLOT_SKIPPED) {
@@ -102,12 +108,12 @@ enum core_error apply_slot(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
-    (c->after_move ? take_move : take_time)(a, service, runbook);
+    (c->after_move ? record_after_slot : record_schedule_slot)(a, service, runbook);
     if (c->choice == SLOT_BEGUN) {
-        uint32_t place =
+        uint32_t run_index =
             run_find_place(a->state, &a->state->spec.services[service].runbooks[runbook], true);
         struct run *run =
-            run_begin(a, service, runbook, place, c->after_move ? WORDS_AFTER : WORDS_SCHEDULE);
+            run_begin(a, service, runbook, run_index, c->after_move ? WORDS_AFTER : WORDS_SCHEDULE);
         if (c->hold_until_ms != 0) {
             run_hold_moves(a, run, c->hold_until_ms);
         }

@@ -1,5 +1,8 @@
-/* Runs of runbooks: core/run.h. The leader starts steps and tells how they ended; people start
- * runs, approve, and decide about what has failed. */
+/* Applies the entries RUN, RUN_CHOICE and RUN_STEP, which change the runs of runbooks (core/run.h).
+ * People start runs, approve steps, and decide what happens after a failure. The leader starts each
+ * step and commits how it ended. The last part of the file updates open runs when the service moves
+ * or the spec changes. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -13,7 +16,7 @@ static struct run *find_run(struct state *state, uint64_t number) {
     return (struct run *)(uintptr_t)state_find_run(state, number);
 }
 
-static struct event *add_event(struct apply *a, enum event_kind kind, const struct run *run) {
+static struct event *add_run_event(struct apply *a, enum event_kind kind, const struct run *run) {
     struct event *event = event_add(a, kind);
     memcpy(event->service, run->service, sizeof event->service);
     memcpy(event->subject, run->runbook, sizeof event->subject);
@@ -21,8 +24,9 @@ static struct event *add_event(struct apply *a, enum event_kind kind, const stru
     return event;
 }
 
-/* The spec may have dropped the runbook since. */
-static void record_end(struct apply *a, const struct run *run) {
+/* Counts the run's result in its runbook's history, unless the spec has dropped the runbook
+ * meanwhile. */
+static void record_run_result(struct apply *a, const struct run *run) {
     uint32_t service = state_find_service(a->state, run->service);
     uint32_t runbook = spec_find_runbook(&a->state->spec.services[service], run->runbook);
     if (runbook == NONE_INDEX) {
@@ -37,22 +41,23 @@ static void record_end(struct apply *a, const struct run *run) {
     }
 }
 
-static void end_run_saying(struct apply *a, struct run *run, enum run_phase phase,
-                           const char *words) {
+static void end_run_with_detail(struct apply *a, struct run *run, enum run_phase phase,
+                                const char *words) {
     run->phase = phase;
     run->asked_wall_ms = 0;
     run->ended_wall_ms = a->command->wall_ms;
-    record_end(a, run);
+    record_run_result(a, run);
     override_drop(a, run->number);
-    (void)TEXT_COPY(add_event(a, EVENT_RUN_ENDED, run)->detail, words);
+    (void)TEXT_COPY(add_run_event(a, EVENT_RUN_ENDED, run)->detail, words);
     before_switch_note_run(a, run);
 }
 
 static void end_run(struct apply *a, struct run *run, enum run_phase phase) {
-    end_run_saying(a, run, phase, run_phase_text(phase));
+    end_run_with_detail(a, run, phase, run_phase_text(phase));
 }
 
-/* Why a step has failed stays, whatever people make of it. */
+/* Ends a step. An earlier detail is kept, so the reason for a failure is still shown after a person
+ * skips the step. */
 static void end_step(struct apply *a, struct run_step *step, enum run_step_phase phase,
                      const char *detail) {
     step->phase = phase;
@@ -62,12 +67,13 @@ static void end_step(struct apply *a, struct run_step *step, enum run_step_phase
     }
 }
 
-static void ask(struct apply *a, struct run *run, const char *detail) {
+static void ask_person(struct apply *a, struct run *run, const char *detail) {
     run->asked_wall_ms = a->command->wall_ms;
-    (void)text_copy(add_event(a, EVENT_RUN_ASKS, run)->detail, REASON_SIZE, detail);
+    (void)text_copy(add_run_event(a, EVENT_RUN_ASKS, run)->detail, REASON_SIZE, detail);
 }
 
-static void go_on(struct apply *a, struct run *run) {
+/* Goes on to the next step, or ends the run after its last step. */
+static void advance_run(struct apply *a, struct run *run) {
     run->phase = RUN_OPEN;
     run->asked_wall_ms = 0;
     run->ready_wall_ms = a->command->wall_ms;
@@ -81,24 +87,27 @@ static void go_on(struct apply *a, struct run *run) {
 void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_phase phase) {
     struct run_step *step = &run->steps[run->step];
     bool runs = step->what.kind == RUN_PROGRAM && step->phase == RUN_STEP_STARTED;
-    /* Its node may be cut off, and the program go on there. */
+    /* A running program ends as unknown, because its node may be cut off and still run it. */
     if (run->phase == RUN_OPEN) {
         end_step(a, step, runs ? RUN_STEP_UNKNOWN : RUN_STEP_FAILED, why);
     }
     if (phase == RUN_ASKS) {
         run->phase = RUN_ASKS;
-        ask(a, run, why);
+        ask_person(a, run, why);
     } else {
         end_run(a, run, phase);
     }
 }
 
-/* Nobody waits for a run of a schedule, and the next one must begin. A failover waits for nobody
- * either, but a switchover and an undo do. */
+/* Whether this is a run of `before_switch` whose move waits for a person when the run fails. A
+ * switchover and an undo wait, but a failover never does. */
 static bool move_waits_for_person(const struct run *run) {
     return run_is_before_switch(run) && (!run->of_failover || run->of_undo);
 }
 
+/* Returns what the run does after its step has ended as FAILED or UNKNOWN. An unknown end needs a
+ * person, whatever `on_failure` says. The exception is a run that began by itself, because nobody
+ * is watching it and the next run must be able to begin. */
 static enum run_failure after_failure(const struct run *run, enum run_step_phase phase) {
     enum run_failure wanted = run->steps[run->step].what.on_failure;
     if (move_waits_for_person(run)) {
@@ -107,24 +116,25 @@ static enum run_failure after_failure(const struct run *run, enum run_step_phase
     return phase == RUN_STEP_UNKNOWN && !run->scheduled ? FAILURE_ASK : wanted;
 }
 
-static void fail(struct apply *a, struct run *run, enum run_step_phase phase, const char *detail) {
+static void fail_step(struct apply *a, struct run *run, enum run_step_phase phase,
+                      const char *detail) {
     struct run_step *step = &run->steps[run->step];
     end_step(a, step, phase, detail);
     switch (after_failure(run, phase)) {
     case FAILURE_CONTINUE:
-        go_on(a, run);
+        advance_run(a, run);
         break;
     case FAILURE_STOP:
         end_run(a, run, RUN_STOPPED);
         break;
     default:
         run->phase = RUN_ASKS;
-        ask(a, run, step->detail);
+        ask_person(a, run, step->detail);
         break;
     }
 }
 
-/* --- starting one --- */
+/* --- starting a run --- */
 
 struct run *run_find_open(const struct state *state, const char *service, const char *runbook) {
     for (uint32_t i = 0; i < state->run_count; i++) {
@@ -137,7 +147,8 @@ struct run *run_find_open(const struct state *state, const char *service, const 
     return NULL;
 }
 
-/* Pauses and maintenance hold back what begins by itself, but never a backup. */
+/* Returns why a run may not begin by itself now, or CORE_OK. Pauses and maintenance hold such runs
+ * back, except for backups. */
 static enum core_error schedule_refusal(const struct state *state, uint32_t service,
                                         const struct spec_runbook *runbook) {
     const struct service *s = &state->services[service];
@@ -145,7 +156,7 @@ static enum core_error schedule_refusal(const struct state *state, uint32_t serv
     for (uint32_t i = 0; i < runbook->step_count; i++) {
         moves = moves || run_step_moves(runbook->steps[i].kind);
     }
-    /* What holds moves mustn't begin when one may be needed. */
+    /* A run that holds moves must not begin during a suspicion, when a move may be needed. */
     if (state_holds_runs(state, service, moves) ||
         (s->suspect.open && runbook->moves == MOVES_HOLD)) {
         return CORE_IN_PROGRESS;
@@ -185,17 +196,18 @@ void run_hold_moves(struct apply *a, const struct run *run, uint64_t until_ms) {
     (void)TEXT_COPY(held->reason, WORDS_HOLDS);
 }
 
-struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t place,
+struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t run_index,
                       const char *starter) {
+    assert(run_index <= a->state->run_count && run_index < RUN_MAX);
     struct state *state = a->state;
     struct service *s = &state->services[service];
     const struct spec_runbook *wanted = &state->spec.services[service].runbooks[runbook];
-    struct run *run = &state->runs[place];
-    if (place < state->run_count && run_is_open(run)) {
-        end_run_saying(a, run, RUN_STOPPED,
-                       run_waits_for_person(run) ? WORDS_DISPLACED : WORDS_MOVE_NEEDS_PLACE);
+    struct run *run = &state->runs[run_index];
+    if (run_index < state->run_count && run_is_open(run)) {
+        end_run_with_detail(a, run, RUN_STOPPED,
+                            run_waits_for_person(run) ? WORDS_DISPLACED : WORDS_MOVE_NEEDS_PLACE);
     }
-    state->run_count += place == state->run_count;
+    state->run_count += run_index == state->run_count;
     memset(run, 0, sizeof *run);
     run->number = a->index;
     run->phase = RUN_OPEN;
@@ -210,12 +222,13 @@ struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint3
     if (spec_runbook_is_of_moves(wanted)) {
         (void)TEXT_COPY(run->to, region_name(state, s->active));
         uint32_t stray = before_switch_from(s, s->active);
-        bool cures = stray != NONE_INDEX &&
-                     text_equal(wanted->name, state->spec.services[service].before_switch);
-        (void)TEXT_COPY(run->from, cures ? region_name(state, stray) : s->left);
+        bool mends_stray_region =
+            stray != NONE_INDEX &&
+            text_equal(wanted->name, state->spec.services[service].before_switch);
+        (void)TEXT_COPY(run->from, mends_stray_region ? region_name(state, stray) : s->left);
     }
     s->records[runbook].missed_ms = 0;
-    (void)TEXT_COPY(add_event(a, EVENT_RUN, run)->actor, run->actor);
+    (void)TEXT_COPY(add_run_event(a, EVENT_RUN, run)->actor, run->actor);
     return run;
 }
 
@@ -269,16 +282,16 @@ enum core_error apply_run(struct apply *a) {
 
 /* --- people's choices --- */
 
-static enum core_error approve(struct apply *a, struct run *run, struct run_step *step) {
+static enum core_error approve_step(struct apply *a, struct run *run, struct run_step *step) {
     if (step->what.kind != RUN_APPROVE || step->phase != RUN_STEP_STARTED) {
         return CORE_PHASE;
     }
     end_step(a, step, RUN_STEP_DONE, a->command->origin.actor);
-    go_on(a, run);
+    advance_run(a, run);
     return CORE_OK;
 }
 
-static void retry(const struct apply *a, struct run *run, struct run_step *step) {
+static void retry_step(const struct apply *a, struct run *run, struct run_step *step) {
     struct run_step again = {.what = step->what, .retries = step->retries + 1};
     *step = again;
     run->ready_wall_ms = a->command->wall_ms;
@@ -286,9 +299,9 @@ static void retry(const struct apply *a, struct run *run, struct run_step *step)
     run->asked_wall_ms = 0;
 }
 
-/* Retry and skip are for a failed step, or for a program whose silent node the person declares
- * dead. */
-static bool may_pass_over(const struct apply *a, const struct run *run) {
+/* Whether a person may retry or skip the current step. That is allowed when the run asks, and for a
+ * program whose silent node the person declares dead. */
+static bool may_retry_or_skip(const struct apply *a, const struct run *run) {
     const struct node *silent = run_silent_node(a->state, run);
     return run->phase == RUN_ASKS || (a->state->feature_level >= 3 && silent != NULL &&
                                       silent->id == a->command->run_choice.dead_node_id);
@@ -311,7 +324,7 @@ enum core_error apply_run_choice(struct apply *a) {
     if (c->step != run->step) {
         return CORE_CHANGED;
     }
-    if ((c->choice == CHOICE_RETRY || c->choice == CHOICE_SKIP) && !may_pass_over(a, run)) {
+    if ((c->choice == CHOICE_RETRY || c->choice == CHOICE_SKIP) && !may_retry_or_skip(a, run)) {
         return CORE_PHASE;
     }
     if (c->choice != CHOICE_ABORT && !service_is_managed(&a->state->services[service])) {
@@ -324,18 +337,18 @@ enum core_error apply_run_choice(struct apply *a) {
     }
     if (run_is_before_switch(run) && run->phase == RUN_ASKS &&
         (c->choice == CHOICE_RETRY || c->choice == CHOICE_SKIP)) {
-        run->timed_wall_ms = a->command->wall_ms; /* its timeout counts anew */
+        run->timed_wall_ms = a->command->wall_ms; /* the run's timeout starts again */
     }
     switch (c->choice) {
     case CHOICE_APPROVE:
-        return approve(a, run, step);
+        return approve_step(a, run, step);
     case CHOICE_RETRY:
-        retry(a, run, step);
+        retry_step(a, run, step);
         return CORE_OK;
     case CHOICE_SKIP:
         end_step(a, step, RUN_STEP_SKIPPED,
                  run->phase == RUN_ASKS ? a->command->origin.actor : WORDS_DECLARED_DEAD);
-        go_on(a, run);
+        advance_run(a, run);
         return CORE_OK;
     case CHOICE_ABORT:
         if (step->phase == RUN_STEP_STARTED) {
@@ -348,9 +361,10 @@ enum core_error apply_run_choice(struct apply *a) {
     }
 }
 
-/* --- by the leader --- */
+/* --- the leader's entries --- */
 
-/* The step is the move that the leader has planned: its own gates decide. */
+/* Opens the move that the leader has planned for a step `failover` or `switchover`. The move is
+ * checked like an operator's move, on behalf of the run's actor. */
 static enum core_error start_move(struct apply *a, const struct run *run, struct run_step *step) {
     const struct command_move *c = &a->command->run_step.move;
     struct command_origin by = {.role = ROLE_OPERATOR};
@@ -373,14 +387,15 @@ static bool is_about_program(const struct apply *a, const struct run_step *step)
            a->command->run_step.node_id == step->node_id;
 }
 
-/* A program that never began gets a new start on its node (invariant 26). After a change of the
- * nodes, that name may stand for another data directory, which knows nothing of the program. */
+/* Whether a program that never began may get a new start on its node. See invariant 26
+ * (docs/internals/protocol.md). It may not if the group's nodes have changed since the first start,
+ * because the node may now have another data directory, which has no record of the program. */
 static bool may_start_again(const struct apply *a, const struct run_step *step) {
     return is_about_program(a, step) && !step->has_begun &&
            a->command->run_step.boot >= step->boot && a->state->nodes_index < step->start_index;
 }
 
-static enum core_error note_beginning(const struct apply *a, struct run_step *step) {
+static enum core_error note_program_began(const struct apply *a, struct run_step *step) {
     if (!is_about_program(a, step)) {
         return CORE_PHASE;
     }
@@ -388,6 +403,8 @@ static enum core_error note_beginning(const struct apply *a, struct run_step *st
     return CORE_OK;
 }
 
+/* Asks the question of a step `approve`. A long question is truncated, and cleaned in case that has
+ * cut a UTF-8 character in two. */
 static void ask_question(struct apply *a, struct run *run) {
     char question[RUN_TEXT_SIZE];
     (void)run_step_text(run, run->step, question);
@@ -395,10 +412,10 @@ static void ask_question(struct apply *a, struct run *run) {
         question[REASON_SIZE - 1] = '\0';
         (void)text_clean(question);
     }
-    ask(a, run, question);
+    ask_person(a, run, question);
 }
 
-static enum core_error start(struct apply *a, struct run *run, struct run_step *step) {
+static enum core_error start_step(struct apply *a, struct run *run, struct run_step *step) {
     uint32_t s = state_find_service(a->state, run->service);
     const struct service *service = &a->state->services[s];
     bool names_node = a->state->feature_level >= 3 && step->what.kind == RUN_PROGRAM;
@@ -437,9 +454,11 @@ static enum core_error start(struct apply *a, struct run *run, struct run_step *
     return CORE_OK;
 }
 
-/* How a move ended, apply knows itself; a leader says only that none is needed, or may begin. A
- * step that was never started may be too late: then nobody knows whether it is still wanted. A
- * program with `on`, or before a switch, may find no node. */
+/* Whether the leader may end the current step in the phase `as`. Apply itself ends a step whose
+ * move has started, so the leader may end a moving step only before that, if no move is needed or
+ * none may begin. The leader may end other waiting steps in two cases: as UNKNOWN if the step is so
+ * late that nobody knows whether it is still wanted, and as FAILED if a placed program finds no
+ * node. */
 static bool leader_may_end(const struct run *run, const struct run_step *step,
                            enum run_step_phase as) {
     bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN ||
@@ -462,14 +481,14 @@ enum core_error apply_run_step(struct apply *a) {
     bool may_end = leader_may_end(run, step, c->phase);
     switch (c->phase) {
     case RUN_STEP_STARTED:
-        return c->has_begun ? note_beginning(a, step) : start(a, run, step);
+        return c->has_begun ? note_program_began(a, step) : start_step(a, run, step);
     case RUN_STEP_DONE:
         if (!may_end && !(run->phase == RUN_OPEN && run_move_is_latched(a->state, run))) {
             return CORE_PHASE;
         }
         before_switch_note_report(a, run);
         end_step(a, step, RUN_STEP_DONE, c->detail);
-        go_on(a, run);
+        advance_run(a, run);
         return CORE_OK;
     case RUN_STEP_FAILED:
     case RUN_STEP_UNKNOWN:
@@ -479,7 +498,7 @@ enum core_error apply_run_step(struct apply *a) {
         if (c->phase == RUN_STEP_FAILED) {
             before_switch_note_report(a, run);
         }
-        fail(a, run, c->phase, c->detail);
+        fail_step(a, run, c->phase, c->detail);
         return CORE_OK;
     case RUN_STEP_LAPSED:
         if (run_is_before_switch(run) && run->phase == RUN_OPEN) {
@@ -500,7 +519,7 @@ enum core_error apply_run_step(struct apply *a) {
 
 /* --- when something else changes --- */
 
-/* The run's own move of the service, which is its current step. */
+/* Whether the service's execution is the move that the run's current step has started. */
 static bool is_own_move(const struct state *state, const struct run *run, uint32_t service) {
     const struct run_step *step = &run->steps[run->step];
     return run_step_moves(step->what.kind) && step->phase == RUN_STEP_STARTED &&
@@ -529,26 +548,27 @@ void runs_note_end(struct apply *a, uint32_t service) {
         }
         if (result == RESULT_DONE || result == RESULT_RELEASED) {
             end_step(a, &run->steps[run->step], RUN_STEP_DONE, execution_result_text(result));
-            go_on(a, run);
+            advance_run(a, run);
         } else {
-            fail(a, run, RUN_STEP_FAILED, execution_result_text(result));
+            fail_step(a, run, RUN_STEP_FAILED, execution_result_text(result));
         }
     }
 }
 
-/* What the run's next steps work on is what it was when a person started it. */
+/* Whether the new spec `to` leaves unchanged what the run's remaining steps work on: the service,
+ * the capacities, and the regions to which the run moves the service. */
 static bool keeps_targets(const struct spec *from, const struct spec *to, const struct run *run) {
-    uint32_t old_place = spec_find_service(from, run->service);
-    uint32_t new_place = spec_find_service(to, run->service);
-    if (new_place == NONE_INDEX) {
+    uint32_t old_index = spec_find_service(from, run->service);
+    uint32_t new_index = spec_find_service(to, run->service);
+    if (new_index == NONE_INDEX) {
         return false;
     }
-    const struct spec_service *old = &from->services[old_place];
-    const struct spec_service *new = &to->services[new_place];
+    const struct spec_service *old = &from->services[old_index];
+    const struct spec_service *new = &to->services[new_index];
     for (uint32_t i = run->step; i < run->step_count; i++) {
         const struct spec_run_step *step = &run->steps[i].what;
         if (run_step_moves(step->kind) &&
-            !spec_may_serve(to, new_place, spec_find_region(to, step->text))) {
+            !spec_may_serve(to, new_index, spec_find_region(to, step->text))) {
             return false;
         }
         if (step->kind != RUN_SCALE && step->kind != RUN_RESTART) {

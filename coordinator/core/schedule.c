@@ -1,3 +1,5 @@
+/* Tells the leader which SLOT entry to propose, and tells `status` when the next run is due. The
+ * slots themselves are computed in calendar.c. See core/schedule.h. */
 #include "core/schedule.h"
 
 #include <string.h>
@@ -6,9 +8,9 @@
 #include "base/text.h"
 #include "core/clocks.h"
 
-/* The slot that began the last run begins no second one, however the clocks get there again. Any
- * other slot may come twice after the clocks went back: else the schedule would stand still until
- * they have caught up. */
+/* The slot that began the last run never begins a second run, even if the clocks reach it again.
+ * Any other slot may come twice after the clocks have gone back. Otherwise the schedule would stand
+ * still until the clocks had caught up. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms) {
     if (state->feature_level < 3) {
@@ -44,9 +46,9 @@ bool schedule_lacks_backup(const struct spec_runbook *runbook, const struct runb
     return time_ms > good_ms + (after_next_ms - slot_ms) + SLOT_LATE_MS;
 }
 
-/* What to do about a slot that nobody has dealt with; SLOT_CHOICE_COUNT: wait. */
-static enum slot_choice choose(const struct state *state, uint32_t service, uint32_t runbook,
-                               uint64_t late_ms) {
+/* Returns whether to begin or skip a slot that is late_ms old, or SLOT_CHOICE_COUNT to wait. */
+static enum slot_choice choose_slot_action(const struct state *state, uint32_t service,
+                                           uint32_t runbook, uint64_t late_ms) {
     bool is_backup = state->spec.services[service].runbooks[runbook].counts_as == COUNTS_AS_BACKUP;
     if ((late_ms <= SLOT_LATE_MS || is_backup) &&
         run_refusal(state, service, runbook, true) == CORE_OK) {
@@ -55,7 +57,8 @@ static enum slot_choice choose(const struct state *state, uint32_t service, uint
     return late_ms > SLOT_LATE_MS && !is_backup ? SLOT_SKIPPED : SLOT_CHOICE_COUNT;
 }
 
-/* Both fill in the time and the choice; false: nothing is due. */
+/* This function and the next fill in the time and the choice of *slot. They return false if nothing
+ * is due. */
 static bool slot_is_due(const struct state *state, uint32_t service, uint32_t runbook,
                         uint64_t wall_ms, struct command_slot *slot) {
     const struct runbook_record *record = &state->services[service].records[runbook];
@@ -66,7 +69,8 @@ static bool slot_is_due(const struct state *state, uint32_t service, uint32_t ru
         return false;
     }
     slot->slot_ms = slot_ms;
-    slot->choice = counts ? choose(state, service, runbook, wall_ms - slot_ms) : SLOT_NOTED;
+    slot->choice =
+        counts ? choose_slot_action(state, service, runbook, wall_ms - slot_ms) : SLOT_NOTED;
     return slot->choice != SLOT_CHOICE_COUNT;
 }
 
@@ -74,14 +78,14 @@ static bool after_is_due(const struct state *state, uint32_t service, uint32_t r
                          uint64_t wall_ms, struct command_slot *slot) {
     const struct service *s = &state->services[service];
     uint64_t moved_ms = s->records[runbook].moved_wall_ms;
-    /* The clock that dated the switch may have been ahead: that makes no run late. */
+    /* The clock that dated the switch may have been ahead. The run then doesn't count as late. */
     uint64_t passed_ms = wall_ms > moved_ms ? wall_ms - moved_ms : 0;
     bool has_waited = passed_ms >= AFTER_WAITS_MS || moved_ms >= wall_ms + AFTER_WAITS_MS;
     if (moved_ms == 0 || (execution_is_moving(&s->execution) && !has_waited)) {
         return false;
     }
     slot->slot_ms = moved_ms;
-    slot->choice = choose(state, service, runbook, passed_ms);
+    slot->choice = choose_slot_action(state, service, runbook, passed_ms);
     slot->after_move = slot->choice != SLOT_CHOICE_COUNT;
     return slot->after_move;
 }
@@ -103,7 +107,8 @@ bool schedule_due(const struct state *state, const struct policy_input *input,
             (void)TEXT_COPY(slot.service, spec->name);
             (void)TEXT_COPY(slot.runbook, spec->runbooks[i].name);
             slot.spec_index = state->spec_index;
-            /* Committed time may be ahead of every clock: apply wants an end behind it. */
+            /* Apply requires the hold to end after the committed time, which may be ahead of every
+             * clock. */
             slot.hold_until_ms = run_hold_end_ms(
                 &spec->runbooks[i],
                 clocks.latest_ms > state->time_ms ? clocks.latest_ms : state->time_ms);

@@ -1,6 +1,7 @@
 /* Lookups in a spec, and simple questions about its services (core/spec.h). */
 #include "core/spec.h"
 
+#include <assert.h>
 #include <stddef.h>
 
 #include "base/text.h"
@@ -53,18 +54,18 @@ bool spec_may_serve(const struct spec *spec, uint32_t service, uint32_t region) 
     return found;
 }
 
-enum target_kind spec_target_kind(const struct spec_service *service, uint32_t place) {
-    if (place < service->zone_count) {
+enum target_kind spec_target_kind(const struct spec_service *service, uint32_t target) {
+    if (target < service->zone_count) {
         return KIND_ROUTE53;
     }
-    if (place == PLACE_OF_SET) {
+    if (target == PLACE_OF_SET) {
         return service->mongo.used ? KIND_MONGO : TARGET_KIND_COUNT;
     }
-    if (place == PLACE_OF_LATCH) {
+    if (target == PLACE_OF_LATCH) {
         return spec_has_latch(service) ? KIND_LATCH : TARGET_KIND_COUNT;
     }
-    return place >= PLACE_OF_CAPACITY && place - PLACE_OF_CAPACITY < service->capacity_count
-               ? service->capacity[place - PLACE_OF_CAPACITY].kind
+    return target >= PLACE_OF_CAPACITY && target - PLACE_OF_CAPACITY < service->capacity_count
+               ? service->capacity[target - PLACE_OF_CAPACITY].kind
                : TARGET_KIND_COUNT;
 }
 
@@ -94,7 +95,7 @@ uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name) {
 }
 
 uint64_t spec_longest_ttl_ms(const struct spec_service *service) {
-    const uint64_t alias_ms = 60000; /* of a load balancer's own record */
+    const uint64_t alias_ms = 60000; /* an alias has the TTL of the load balancer's own record */
     uint64_t longest_ms = 0;
     for (uint32_t i = 0; i < service->record_count; i++) {
         const struct spec_record *record = &service->records[i];
@@ -105,6 +106,7 @@ uint64_t spec_longest_ttl_ms(const struct spec_service *service) {
 }
 
 uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32_t zone) {
+    assert(service < SERVICE_MAX);
     const struct spec_service *s = &spec->services[service];
     uint32_t count = 0;
     for (uint32_t i = 0; i < s->record_count; i++) {

@@ -220,7 +220,7 @@ static const char *runbook_of_moves_rule(const struct spec_service *service,
 /* A run that holds moves must end, and can't move the service itself. */
 static const char *runbook_rule(const struct spec *spec, const struct spec_service *service,
                                 const struct spec_runbook *runbook) {
-    uint32_t place = (uint32_t)(service - spec->services);
+    uint32_t service_index = (uint32_t)(service - spec->services);
     if (!schedule_is_right(&runbook->schedule)) {
         return "a runbook's schedule is none";
     }
@@ -240,7 +240,7 @@ static const char *runbook_rule(const struct spec *spec, const struct spec_servi
         const struct spec_run_step *step = &runbook->steps[i];
         if (run_step_moves(step->kind) &&
             (runbook->moves == MOVES_HOLD ||
-             !spec_may_serve(spec, place, spec_find_region(spec, step->text)))) {
+             !spec_may_serve(spec, service_index, spec_find_region(spec, step->text)))) {
             return "a runbook's step can't move its service there";
         }
     }

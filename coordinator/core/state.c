@@ -1,3 +1,5 @@
+/* Lookups in the committed state (core/state.h), and the check of its invariants that each node
+ * runs after every entry. Apart from state_init, nothing here changes the state. */
 #include "core/state.h"
 
 #include <string.h>
@@ -6,7 +8,7 @@
 #include "core/command.h"
 
 void state_init(struct state *state) {
-    /* The caller allocated it zeroed; touching all of it here would make it resident. */
+    /* The caller has allocated zeroed memory. Clearing it here would make all of it resident. */
     state->feature_level = FEATURE_LEVEL_FIRST;
 }
 

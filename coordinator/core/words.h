@@ -1,7 +1,7 @@
-/* What apply itself writes into the state for people to read. Nodes of all versions in a group must
- * write the same, since they compare their states: no sentence here is ever reworded. A better one
- * is a new row that is written from a new feature level on. The words of override kinds and of
- * executions' results (names.c) are written as well. */
+/* The sentences that apply writes into the state for people to read. Nodes compare their states, so
+ * all versions in a group must write the same text. Never reword a sentence here. To improve one,
+ * add a new sentence that is used from a new feature level on. The same holds for the words of
+ * override kinds and of execution results in names.c, which are written into the state too. */
 #ifndef CORE_WORDS_H
 #define CORE_WORDS_H
 

@@ -161,7 +161,7 @@ QUESTION = {
     "sick-holds-rescue": Mutant(
         "a move to a sick region waits although its origin is down",
         IDLE + ["users are served"],
-        [(MOVE, " && standing_is_alive(origin) && !leaves_traces(s)", " && !leaves_traces(s)")],
+        [(MOVE, " && standing_is_alive(origin) && !would_be_half_moved(s)", " && !would_be_half_moved(s)")],
         world=(1, 60),
         options=("--story", "sick-standby"),
     ),
@@ -361,7 +361,7 @@ DEAD_DESTINATION = {
     "never-gives-way": Mutant(
         "a move whose records wait for a dead region holds up the next failover",
         IDLE,
-        [(MOVE, "return execution->phase == EXECUTION_RUNNING && is_judged", "return false && is_judged")],
+        [(MOVE, "return execution->phase == EXECUTION_RUNNING && follows_standings", "return false && follows_standings")],
         world=(9, 100),
         options=("--with", "setbacks,latch"),
     ),
@@ -486,8 +486,8 @@ TURNS = {
     "switchover-redirected": Mutant(
         "a switchover is redirected",
         [TURNED],
-        [(MOVE, "    if (!execution->automatic) {\n        return leaves_traces",
-          "    if (!execution->automatic && !leaves_traces(s)) {\n        return leaves_traces")],
+        [(MOVE, "    if (!execution->automatic) {\n        return would_be_half_moved",
+          "    if (!execution->automatic && !would_be_half_moved(s)) {\n        return would_be_half_moved")],
         world=(5, 100),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
@@ -550,14 +550,14 @@ MEMORY = {
     "writable-forgotten": Mutant(
         "a region is forgotten although the runbook hasn't succeeded",
         [STORE, "before_switch is told the other region (41)"],
-        [(RUNBOOK, "remembers ? writable_regions(s) | bit_of(execution->to) : 0", "0")],
+        [(RUNBOOK, "keeps_list ? writable_regions(s) | region_bit(execution->to) : 0", "0")],
         world=(6, 60),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "writable-for-ever": Mutant(
         "a person's successful run of the runbook makes Noctua forget no region",
         ["the store follows (41)"],
-        [(RUNBOOK, "(run_is_before_switch(run) || to == bit_of(s->active))", "run_is_before_switch(run)")],
+        [(RUNBOOK, "(run_is_before_switch(run) || to == region_bit(s->active))", "run_is_before_switch(run)")],
         world=(4, 60),
         options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),

@@ -977,7 +977,7 @@ MUTANTS = MOVE_MUTANTS | {
         "the latch waits for the records, which can't be changed while Route 53's control plane is dead",
         ["a failure is followed by a move (22)"],
         [(CORE + "plan.c", "add_latch(spec, STEP_DNS, needs, kind, plan);",
-          "add_latch(spec, STEP_DNS, needs | bit_of(plan->count - 1), kind, plan);")],
+          "add_latch(spec, STEP_DNS, needs | step_bit(plan->count - 1), kind, plan);")],
         world=(2, 100),
         options=("--with", "latch"),
     ),

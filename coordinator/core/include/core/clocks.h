@@ -1,5 +1,7 @@
-/* What the nodes' wall clocks say of each other, as the leader hears them. Nobody knows the true
- * time; a majority that agrees is right, and whoever is far from it is wrong. */
+/* Compares the wall clocks of the nodes, as the leader knows them from their reports. No node knows
+ * the true time, so the time on which a majority agrees counts as right, and a clock that is far
+ * from that time counts as wrong. Schedules, the gate `clock` and the choice of the next leader
+ * rely on this. */
 #ifndef CORE_CLOCKS_H
 #define CORE_CLOCKS_H
 
@@ -9,21 +11,25 @@
 #include "core/policy.h"
 
 struct clocks {
-    uint64_t spread_ms; /* within which a majority of them lie; UINT64_MAX: too few are heard */
-    bool agree;         /* a majority lies within CLOCK_SPREAD_MAX_MS */
-    uint64_t wall_ms;   /* the time now, by them; where none agrees, by the leader's own */
-    uint64_t latest_ms; /* the latest of those that aren't wrong */
+    /* The smallest distance from the reference clock within which a majority of the clocks lie;
+     * UINT64_MAX if too few nodes are heard. */
+    uint64_t spread_ms;
+    bool agree;         /* spread_ms is at most CLOCK_SPREAD_MAX_MS */
+    uint64_t wall_ms;   /* the majority's time, or the leader's if no majority agrees */
+    uint64_t latest_ms; /* the latest time on any clock that isn't known to be wrong */
     struct clock_reading {
         bool heard, ahead;
-        uint64_t off_ms; /* from wall_ms */
-    } nodes[NODE_MAX];   /* by place in state->nodes */
+        uint64_t off_ms; /* distance from wall_ms */
+    } nodes[NODE_MAX];   /* indexed like state->nodes */
 };
 
 void clocks_read(const struct state *state, const struct policy_input *input, struct clocks *ret);
 
-/* Whether a majority agrees, and this node's clock (by place) is known to be far from it. */
+/* Whether a majority agrees on the time, and the node's clock is known to be far from that time.
+ * `node` is an index into state->nodes. */
 bool clocks_is_wrong(const struct clocks *clocks, uint32_t node);
-/* Whether it may take leadership over: right by so much that it finds so for itself, too. */
+/* Whether the node's clock is good enough for a leader. The clock must be within half of the
+ * allowed spread, so that the node will also find its clock right when it leads. */
 bool clocks_is_right(const struct clocks *clocks, uint32_t node);
 
 #endif

@@ -1,5 +1,8 @@
-/* The entries of the log. A command is validated twice: by the decoder (lengths, enums, UTF-8,
- * limits), and by state_apply against committed facts, on every node alike. */
+/* The commands that the Raft log carries, and state_apply, which applies them to the state.
+ *
+ * A command is validated twice. The decoder checks lengths, enums, UTF-8 and limits. Then
+ * state_apply checks the command against the committed state, with the same result on every node.
+ * The kinds of commands are listed in core/commands.def. */
 #ifndef CORE_COMMAND_H
 #define CORE_COMMAND_H
 
@@ -18,12 +21,12 @@ enum command_kind {
 struct command_nodes {
     char cluster[NAME_SIZE];
     uint64_t incarnation;
-    uint64_t nodes_index; /* of the NODES that it was made from; 0: the first one */
+    uint64_t nodes_index; /* log index of the NODES entry that this one changes; 0 for the first */
     struct configured_node {
         uint64_t id;
         char name[NAME_SIZE];
-        char region[NAME_SIZE]; /* "": not known yet */
-        uint8_t storage[16];    /* zero: not known yet */
+        char region[NAME_SIZE]; /* "" if not known yet */
+        uint8_t storage[16];    /* UUID of the data directory; all zero if not known yet */
     } nodes[NODE_MAX];
     uint32_t count;
 };
@@ -32,10 +35,10 @@ struct command_opinion {
     uint64_t node_id, boot, sequence;
     uint32_t service, region;
     enum opinion_value value;
-    uint64_t spec_index; /* the spec whose places these are */
+    uint64_t spec_index; /* the revision of the spec to which `service` and `region` refer */
     enum opinion_errors errors;
     bool is_better;
-    uint32_t failing_ms; /* of DOWN: how long the probes have failed, for the ledger */
+    uint32_t failing_ms; /* for DOWN, how long the probes have failed; used by the ledger */
 };
 
 struct command_expire {
@@ -43,40 +46,42 @@ struct command_expire {
 };
 
 struct command_tick {
-    uint64_t clock_ms[NODE_MAX]; /* by place in NODES; 0: not heard lately */
+    uint64_t clock_ms[NODE_MAX]; /* indexed like state->nodes; 0 if not heard lately */
     uint32_t count;
 };
 
 struct command_peak {
     uint32_t service, capacity;
     uint32_t copies;
-    uint64_t spec_index; /* the spec whose places these are */
+    uint64_t spec_index; /* the revision of the spec to which the indexes refer */
 };
 
 struct command_roster {
     uint32_t service;
-    uint64_t spec_index; /* the spec whose place that is; refused under another */
+    uint64_t spec_index; /* the revision to which `service` refers; refused under any other */
     struct roster roster;
 };
 
-/* A receiver has a message about the service's move, or it was given up. */
+/* Records that a message about the service's move was delivered to a receiver, or that its delivery
+ * was given up. */
 struct command_told {
     char service[NAME_SIZE];
     struct told told;
-    uint64_t run; /* the message is about this run instead; 0: about the move */
+    uint64_t run; /* the run that the message is about, or 0 if it is about the move */
 };
 
 struct command_note {
     uint32_t service;
     uint64_t suspect_index;
     enum suspect_note note;
-    uint32_t to;            /* region, or NONE_INDEX */
-    uint32_t failing_gates; /* bits */
+    uint32_t to;            /* the destination region, or NONE_INDEX */
+    uint32_t failing_gates; /* bitmask of GATE_BIT */
     struct gate_reading gates[GATE_COUNT];
     struct mongo_view mongo; /* all zero without a replica set */
 };
 
-/* A plan as proposed: only what says what to do; phases start at WAITING. */
+/* A plan as the leader proposes it. It only says what to do; every step starts in the phase
+ * WAITING. The members mean the same as in struct step. */
 struct plan {
     struct {
         char name[NAME_SIZE];
@@ -98,50 +103,55 @@ struct command_decide {
     struct plan plan;
 };
 
-/* The leader has read records that point to a region which is voted down (core/repair.h). */
+/* Starts an automatic repair: the leader has read DNS records that point to a region which is voted
+ * down (core/repair.h). */
 struct command_repair {
     uint64_t spec_index, epoch, tick_index;
     uint32_t service, region;
-    uint32_t zones; /* bits of places: where it read them */
+    uint32_t zones; /* bitmask of the service's zones that hold such records */
 };
 
 struct command_step { /* INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH, LAPSE */
     uint32_t service;
     uint64_t epoch;
     uint32_t step;
-    uint32_t attempt;        /* ATTEMPT, ACCEPTED */
-    uint64_t begin_age_ms;   /* INTENT, SWITCH: since DECIDE's TICK, leader's own stopwatch */
-    enum step_phase outcome; /* OUTCOME: DONE, REFUSED, UNKNOWN */
-    char fence[FENCE_SIZE];  /* INTENT: as read, "" none; OUTCOME: as read, the proof */
+    uint32_t attempt;      /* ATTEMPT, ACCEPTED */
+    uint64_t begin_age_ms; /* INTENT, SWITCH: time since DECIDE's TICK, by the leader's stopwatch */
+    enum step_phase outcome;        /* OUTCOME: DONE, REFUSED, UNKNOWN */
+    char fence[FENCE_SIZE];         /* INTENT, OUTCOME: the fence as read; "" if none */
     char change_id[CHANGE_ID_SIZE]; /* ACCEPTED */
     char detail[REASON_SIZE];
     struct blob before, after; /* INTENT */
     uint32_t left_out_count;
     struct left_out left_out[MONGO_MEMBER_MAX]; /* INTENT of force */
-    uint64_t forced_version; /* likewise: of the config, as it will be asked for */
+    uint64_t forced_version; /* INTENT of force: the config version that will be requested */
 };
 
 struct command_move {
     char service[NAME_SIZE];
     char to[NAME_SIZE];
-    enum execution_kind kind;   /* FAILOVER, SWITCHOVER, REPAIR; of ADOPT: ADOPT, RELEASE */
-    uint64_t spec_index, epoch; /* what the plan was made for: a plan made for another is refused */
+    /* MOVE: FAILOVER, SWITCHOVER, REPAIR and others; ADOPT: the kinds that need an admin
+     * (core/executions.def). */
+    enum execution_kind kind;
+    /* The revision of the spec and the epoch for which the plan was made. Apply refuses the command
+     * if either is out of date. */
+    uint64_t spec_index, epoch;
     uint32_t skipped_gates;
     struct gate_reading gates[GATE_COUNT];
-    struct mongo_view mongo; /* all zero without a replica set, and of what moves nothing */
+    struct mongo_view mongo; /* all zero without a replica set, or if nothing is moved */
     struct plan plan;
 };
 
 struct command_override {
     enum override_kind kind;
-    char service[NAME_SIZE]; /* "": all */
+    char service[NAME_SIZE]; /* "" for all services */
     char region[NAME_SIZE];
-    uint64_t until_ms; /* 0: until taken back (OVERRIDE_END: unused) */
+    uint64_t until_ms; /* 0 for no time limit; unused in OVERRIDE_END */
 };
 
 struct command_choice { /* APPROVE, REJECT, CANCEL, RELEASE */
     char service[NAME_SIZE];
-    uint64_t epoch;       /* APPROVE: the one it would get; CANCEL, RELEASE: the open one */
+    uint64_t epoch;       /* APPROVE: the move's future epoch; CANCEL, RELEASE: the open epoch */
     char to[NAME_SIZE];   /* APPROVE */
     char step[NAME_SIZE]; /* RELEASE */
 };
@@ -149,36 +159,40 @@ struct command_choice { /* APPROVE, REJECT, CANCEL, RELEASE */
 struct command_run {
     char service[NAME_SIZE];
     char runbook[NAME_SIZE];
-    uint64_t spec_index;    /* whose steps the person has seen */
-    uint64_t hold_until_ms; /* no move begins until then, or the run's end; 0: moves go on */
-    struct run_input inputs[RUN_INPUT_MAX]; /* from feature level 3 on; the others get defaults */
+    uint64_t spec_index; /* the revision of the spec whose steps the person has seen */
+    /* No move begins until this time or the end of the run. With 0, the run holds no moves. */
+    uint64_t hold_until_ms;
+    /* From feature level 3 on; omitted inputs get their defaults. */
+    struct run_input inputs[RUN_INPUT_MAX];
     uint32_t input_count;
 };
 
 enum slot_choice {
-    SLOT_NOTED, /* the schedule counts from here: it is new, or the clocks have jumped */
+    SLOT_NOTED, /* start counting from this slot: the schedule is new, or the clocks jumped */
     SLOT_BEGUN,
     SLOT_SKIPPED,
     SLOT_CHOICE_COUNT
 };
 
-/* A time of a runbook's schedule has come. */
+/* A time of a runbook's schedule has come, or a move that the runbook follows has switched. */
 struct command_slot {
     char service[NAME_SIZE];
     char runbook[NAME_SIZE];
     uint64_t spec_index;
     uint64_t slot_ms;
     enum slot_choice choice;
-    bool after_move;        /* `after` is due, and slot_ms is the time of the switch; level 3 */
-    uint64_t hold_until_ms; /* as of a run by a person */
+    /* The runbook's `after` is due, and slot_ms is the time of the switch. From feature level 3
+     * on. */
+    bool after_move;
+    uint64_t hold_until_ms; /* as in struct command_run */
 };
 
 struct command_run_choice {
     uint64_t number;
-    uint32_t step; /* that the person decides about */
+    uint32_t step; /* the step that the person decides about */
     enum run_choice choice;
-    /* RETRY, SKIP of a program under way: its silent node, which the person declares dead. From
-     * feature level 3 on. */
+    /* To RETRY or SKIP a program that may still be running, the person must declare its silent node
+     * dead, and this is that node. From feature level 3 on. */
     uint64_t dead_node_id;
 };
 
@@ -186,37 +200,40 @@ struct command_run_step {
     uint64_t number;
     uint32_t step;
     enum run_step_phase phase; /* STARTED, DONE, FAILED, LAPSED, UNKNOWN */
-    uint64_t node_id, boot;    /* STARTED: who is to start the program, if it is one */
+    uint64_t node_id, boot;    /* STARTED: the process that is to start the step's program */
     char detail[REASON_SIZE];
-    struct command_move move; /* STARTED: of a step that moves the service */
-    /* From feature level 3 on, STARTED may come again for a program: with has_begun, when its node
-     * has reported it; without, when the node has shown that the program never began. */
+    struct command_move move; /* STARTED: the move, if the step moves the service */
+    /* From feature level 3 on, STARTED may be committed again for a program. With has_begun, the
+     * entry records that the node has reported the program. Without it, the node has shown that the
+     * program never began, and the entry starts the program anew. */
     bool has_begun;
 };
 
 struct command_spec {
-    const struct spec *spec; /* owned by the command; freed with it (codec) */
+    const struct spec *spec; /* owned by the command; the codec frees both together */
     const char *text;
     uint32_t text_size;
-    uint64_t expected_index; /* revision it replaces; refused when another came between */
+    uint64_t expected_index; /* the revision to replace; refused if another came in between */
 };
 
-/* Who asked, of commands by people. */
+/* Identifies the person and the client that sent a command. */
 struct command_origin {
     uint8_t client_id[16];
-    uint64_t sequence;    /* > 0, rising */
-    uint64_t known_index; /* an entry the client knew when it first sent this */
+    uint64_t sequence;    /* starts above 0, and rises with each command of the client */
+    uint64_t known_index; /* a log index that the client knew when it first sent this */
     char actor[ACTOR_SIZE];
     enum role role;
-    char owner[NAME_SIZE]; /* operators: only services of this owner; "": all */
+    char owner[NAME_SIZE]; /* limits an operator to this owner's services; "" for all */
     char reason[REASON_SIZE];
 };
 
 struct command {
     enum command_kind kind;
-    uint64_t term;    /* of its proposer; apply refuses one that isn't the last LEADER's */
-    uint64_t wall_ms; /* proposer's clock: shown, never decided by */
-    struct command_origin origin; /* by people; all zero otherwise */
+    /* The term of the leader that proposed the command. Apply refuses the command unless this is
+     * the term of the last LEADER entry. */
+    uint64_t term;
+    uint64_t wall_ms; /* the proposer's clock, to be shown to people; never used to decide */
+    struct command_origin origin; /* all zero unless a person sent the command */
     union {
         struct command_nodes nodes;
         struct {
@@ -237,7 +254,7 @@ struct command {
         struct command_decide decide;
         struct command_step step;
         struct {
-            uint64_t index; /* where the digests differ */
+            uint64_t index; /* the entry after which the digests of two states differ */
             uint64_t node_id;
         } halt;
         struct command_spec spec;
@@ -253,8 +270,9 @@ struct command {
     };
 };
 
-/* What state_apply says. Names are stable (log, API). Snapshots hold the numbers: add rows at the
- * end only, and the same in enum CoreError of proto/noctua.proto. */
+/* The results of state_apply. The names appear in logs and in the API, so they never change.
+ * Snapshots hold the numbers, so add rows only at the end, here and in enum CoreError of
+ * proto/noctua.proto. */
 #define CORE_ERROR_TABLE(X)                                                                        \
     X(OK, "ok")                                                                                    \
     X(DUPLICATE, "the command was applied before: this is its answer from then")                   \
@@ -307,20 +325,24 @@ enum core_error {
 const char *core_error_name(enum core_error error); /* "STALE_TERM" */
 const char *core_error_text(enum core_error error);
 const char *command_kind_text(enum command_kind kind); /* "opinion" */
-/* Whether a person is behind it: origin is filled, role and duplicates are checked. */
+/* Whether commands of this kind are sent by people. Such a command has its `origin` filled in, and
+ * apply checks its role and whether it is a duplicate. */
 bool command_is_by_person(enum command_kind kind);
 enum role command_least_role(enum command_kind kind);
 
-/* Applies the entry at `index` (rising). Refused: nothing changes but applied_index and, for
- * people's commands, the remembered answer. Pure: same state and command, same result, everywhere.
- * Events go to state->events; the caller finds the new ones by event_count before and after. */
+/* Applies the log entry at `index`, which must rise from call to call. If the command is refused,
+ * only applied_index changes and, for a person's command, the remembered answer. The function is
+ * pure: the same state and command give the same result on every node.
+ *
+ * New events are appended to state->events. The caller finds them by comparing event_count before
+ * and after the call. */
 enum core_error state_apply(struct state *state, uint64_t index, const struct command *command);
 
-/* What state_apply would say of a spec now, to whoever may apply one. */
+/* Returns what state_apply would answer now if an admin sent this spec. Changes nothing. */
 enum core_error state_judge_spec(const struct state *state, const struct command_spec *spec);
 
-/* The answer that a client's last command got, for one that came back as CORE_DUPLICATE. NULL: not
- * remembered. */
+/* Returns the record with the answer to a client's last command, or NULL if the client isn't
+ * remembered. Use it after state_apply has returned CORE_DUPLICATE. */
 const struct client *state_find_client(const struct state *state, const uint8_t id[16]);
 
 #endif

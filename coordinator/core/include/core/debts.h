@@ -1,6 +1,9 @@
-/* The debts that the next operation of a service has to settle: the committed ones, and behind them
- * those that the open operation leaves when it gives way. A debt that it leaves at the latch isn't
- * among them, since whatever the latch says next makes the old request void. */
+/* Lists the debts that the next operation of a service must settle, for the code that makes and
+ * checks plans. A debt is a step that was given up although its request may still take effect.
+ *
+ * The list has the committed debts first, and then those that the open operation will leave when it
+ * gives way. A debt that the open operation leaves at the latch isn't listed, because the next
+ * write to the latch makes the old request void. */
 #ifndef CORE_DEBTS_H
 #define CORE_DEBTS_H
 
@@ -8,8 +11,9 @@
 
 enum debt_place { DEBT_AT_ZONE, DEBT_AT_SET, DEBT_AT_LATCH };
 
-/* At most DEBT_MAX. */
+/* Returns the length of the list, which is at most DEBT_MAX. */
 uint32_t debts_count(const struct service *service);
+/* Returns the kind of target at which the debt with this index in the list was left. */
 enum debt_place debts_place(const struct service *service, uint32_t debt);
 
 /* Whether the step becomes a debt when its execution gives way. */

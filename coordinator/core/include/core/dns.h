@@ -1,5 +1,6 @@
-/* What Route 53 does with a service's records, as the leader saw it. People are told of it; no
- * decision rests on it. */
+/* What the leader has observed about a service's DNS records: the answers of name servers, and the
+ * status of Route 53's health checks. These facts are only shown to people. No decision depends on
+ * them. */
 #ifndef CORE_DNS_H
 #define CORE_DNS_H
 
@@ -8,13 +9,14 @@
 
 #include "core/limits.h"
 
-/* The last of these that holds for a record counts for the service. */
+/* If a service's records have different results, the result that is listed last here counts for the
+ * service. */
 enum answers_result {
-    ANSWERS_OFF, /* the node asks no name server, or there is no record to ask for */
+    ANSWERS_OFF, /* the node asks no name server, or there is no record to look up */
     ANSWERS_RIGHT,
     ANSWERS_PRIVATE, /* a private zone has no name server that could be asked */
     ANSWERS_NOT_YET,
-    ANSWERS_UNVERIFIED, /* no answer, or one that belongs to no region */
+    ANSWERS_UNVERIFIED, /* no answer came, or the answer belongs to no region */
     ANSWERS_ELSEWHERE,
 };
 
@@ -22,11 +24,12 @@ enum answers_result {
 struct dns_answers {
     uint64_t asked_ms; /* CLOCK_BOOTTIME */
     enum answers_result result;
-    bool may_be_cached; /* the configuration names the server, which may be a resolver */
+    bool may_be_cached; /* the server comes from the configuration, and may be a resolver */
     char words[REASON_SIZE];
 };
 
-/* The last of these that holds for a record set counts for its region. */
+/* If a region's record sets have different results, the result that is listed last here counts for
+ * the region. */
 enum set_check_result {
     SET_CHECK_NONE, /* the set has no health check */
     SET_CHECK_PASSES,
@@ -42,12 +45,12 @@ struct set_check {
 };
 
 struct set_checks {
-    uint64_t read_ms; /* CLOCK_BOOTTIME; 0: not read yet */
+    uint64_t read_ms; /* CLOCK_BOOTTIME; 0 if not read yet */
     struct set_check regions[REGION_MAX];
 };
 
 struct dns_facts {
-    const struct set_checks *checks; /* NULL: the service has only simple records */
+    const struct set_checks *checks; /* NULL if the service has only simple records */
     struct dns_answers answers;
 };
 

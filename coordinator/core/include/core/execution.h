@@ -1,5 +1,9 @@
-/* One move of one service: its plan, and where each step stands. Both state machines are tables
- * (execution.c); docs/ draws them from there. */
+/* An execution is one operation on one service, such as a move, an adoption or a repair. It
+ * consists of a plan of steps, and the phase that each step has reached. This header also has the
+ * text formats of eids and fences.
+ *
+ * Executions and steps are state machines. Their transitions are tables in execution.c, which apply
+ * follows and from which docs/internals/state-machines.md is generated. */
 #ifndef CORE_EXECUTION_H
 #define CORE_EXECUTION_H
 
@@ -20,10 +24,10 @@ enum execution_kind {
 
 /* Which region an execution may name. */
 enum execution_region {
-    TO_OTHER,  /* the service moves there; the active region only after a move that ended halfway */
-    TO_ANY,    /* the service runs there already, says the admin */
-    TO_ACTIVE, /* the service stays there */
-    TO_STANDBY /* the service doesn't run there */
+    TO_OTHER,  /* a region to move to; the active region only if the service is half-moved */
+    TO_ANY,    /* any region: the admin says that the service already runs there */
+    TO_ACTIVE, /* the active region, where the service stays */
+    TO_STANDBY /* a region in which the service isn't active */
 };
 
 /* A row of executions.def. */
@@ -37,10 +41,10 @@ struct execution_row {
 extern const struct execution_row execution_kinds[EXECUTION_KIND_COUNT];
 
 enum execution_phase {
-    EXECUTION_NONE,       /* never had one */
+    EXECUTION_NONE,       /* the service has never had an execution */
     EXECUTION_DECIDED,    /* accepted; nothing was sent or switched yet */
     EXECUTION_RUNNING,    /* begun */
-    EXECUTION_CANCELLING, /* no new step; what was sent is being closed */
+    EXECUTION_CANCELLING, /* no new step starts, and steps that were sent are being closed */
     EXECUTION_ENDED,
     EXECUTION_PHASE_COUNT
 };
@@ -49,10 +53,10 @@ enum execution_result {
     RESULT_NONE,
     RESULT_DONE,
     RESULT_LAPSED,     /* ended before anything was sent */
-    RESULT_CANCELLED,  /* by an operator; nothing of it stands */
+    RESULT_CANCELLED,  /* an operator or Noctua gave it up, and nothing of it remains in effect */
     RESULT_STOPPED,    /* a step was refused or unknown; the active region didn't change */
-    RESULT_HALF_MOVED, /* some of it stands: continue or reverse by another move */
-    RESULT_RELEASED,   /* all but released steps are done */
+    RESULT_HALF_MOVED, /* a part took effect; another move must complete or reverse it */
+    RESULT_RELEASED,   /* all steps are done, except those that were released */
     EXECUTION_RESULT_COUNT
 };
 
@@ -63,32 +67,36 @@ enum step_kind {
     STEP_KIND_COUNT
 };
 
-/* What refuses a step's request when that comes late: what may follow on it hangs on that. Bits, so
- * that one question can name several. */
+/* A step's class says what protects the target if the step's request arrives late. That determines
+ * how the step may be retried and ended. The values are bits, so that step_is can test for several
+ * classes at once. */
 enum step_class {
-    CLASS_ENTRY = 1,      /* nothing is sent: the log entry is the change */
-    CLASS_WAIT = 2,       /* the step sends nothing itself: it takes its time */
-    CLASS_FENCED = 4,     /* the target does, by its fence: a read decides, a burn ends it */
-    CLASS_REPEATABLE = 8, /* nothing does, and a request that comes late or twice does no harm */
-    CLASS_ONCE = 16,      /* nothing does: sent once, ever; then it shows, or a person must look */
-    CLASS_BURN = 32       /* the step itself is the refusal, of an older step's requests */
+    CLASS_ENTRY = 1,  /* nothing is sent: the log entry is the change */
+    CLASS_WAIT = 2,   /* nothing is sent: the step only waits */
+    CLASS_FENCED = 4, /* the fence refuses late requests; a read decides, a burn ends the step */
+    CLASS_REPEATABLE = 8, /* no protection, but a late or repeated request does no harm */
+    /* No protection, so the request is sent only once. If a read doesn't show its effect, a person
+     * must look. */
+    CLASS_ONCE = 16,
+    CLASS_BURN = 32 /* the step replaces a fence, so that an older step's requests fail */
 };
 
-/* Where a step stands in a plan; the rules are in plan.c. */
+/* The part of a plan to which a step belongs. plan.c has the rules for their order. */
 enum step_stage {
-    STAGE_FIRST,   /* what is left of older moves */
-    STAGE_FENCES,  /* fences alone are put, or taken out */
-    STAGE_DATA,    /* where data is written */
+    STAGE_FIRST,   /* deals with what older moves left: debts and the old lease */
+    STAGE_FENCES,  /* writes or removes fences, and changes nothing else */
+    STAGE_DATA,    /* makes the new region writable */
     STAGE_SWITCH,  /* the active region changes */
-    STAGE_TRAFFIC, /* users follow */
-    STAGE_CAPACITY /* beside all others: how much runs in a region */
+    STAGE_TRAFFIC, /* sends users to the new region */
+    STAGE_CAPACITY /* scales replicas, in parallel with all other stages */
 };
 
 /* What a step works on. */
 enum step_target {
     TARGET_NONE,
-    TARGET_DEBT, /* whatever an older step was released at */
-    TARGET_ZONE, /* or the latch */
+    TARGET_DEBT, /* the target of an older step that became a debt */
+    TARGET_ZONE, /* a DNS zone, or the latch */
+    /* the replica set */
     TARGET_SET,
     TARGET_EACH,  /* a zone, the replica set or the latch, with a step for each of them */
     TARGET_COPIES /* one of the service's capacities */
@@ -108,11 +116,11 @@ struct step_row {
 extern const struct step_row step_kinds[STEP_KIND_COUNT];
 
 enum step_phase {
-    STEP_WAITING,   /* its needs are not met, or its turn hasn't come */
+    STEP_WAITING,   /* the steps that it needs aren't done, or it hasn't been started yet */
     STEP_INTENDED,  /* INTENT is committed */
-    STEP_ATTEMPTED, /* ATTEMPT n is committed: a request may be under way for ever */
-    STEP_ACCEPTED,  /* the target said yes; later steps may start */
-    STEP_CLOSING,   /* no further attempt; burning */
+    STEP_ATTEMPTED, /* ATTEMPT n is committed; a request may arrive at any later time */
+    STEP_ACCEPTED,  /* the target accepted the request, so later steps may start */
+    STEP_CLOSING,   /* no further attempt is made, and the fence is being burnt */
     STEP_DONE,
     STEP_REFUSED,
     STEP_UNKNOWN,
@@ -123,36 +131,38 @@ enum step_phase {
 struct step {
     char name[NAME_SIZE];
     enum step_kind kind;
-    uint64_t needs; /* bits of earlier steps */
-    uint32_t zone;  /* the place of what it works on among the service's targets: its zones,
-                       PLACE_OF_SET, PLACE_OF_CAPACITY and behind, PLACE_OF_LATCH; others:
-                       NONE_INDEX */
-    uint32_t debt;  /* settle: place in the service's debts when the plan was made */
-    char debt_eid[EID_SIZE]; /* settle */
+    uint64_t needs; /* bitmask of the earlier steps that this step waits for */
+    /* The number of the service's target that the step works on: the index of a zone, PLACE_OF_SET,
+     * PLACE_OF_CAPACITY plus the index of a capacity, or PLACE_OF_LATCH. NONE_INDEX if the step has
+     * no such target. */
+    uint32_t zone;
+    uint32_t debt;           /* settle: the debt's index at the time when the plan was made */
+    char debt_eid[EID_SIZE]; /* settle: the eid of the step that left the debt */
     bool continue_on_failure;
-    uint32_t number; /* scale, lower: copies, as wanted when the move was decided */
+    uint32_t number; /* scale, lower: the replicas wanted when the move was decided */
 
     enum step_phase phase;
     uint32_t attempts;
     uint64_t attempt_term;              /* of the last ATTEMPT */
-    char fence_before[FENCE_SIZE];      /* as read at INTENT; "": there was none (adopt only) */
-    uint32_t state_before, state_after; /* blobs; NONE_INDEX: none */
+    char fence_before[FENCE_SIZE];      /* as read at INTENT; "" if none (adopt, unmark) */
+    uint32_t state_before, state_after; /* indexes into state->blobs, or NONE_INDEX */
     char change_id[CHANGE_ID_SIZE];     /* of the last ACCEPTED */
-    char detail[REASON_SIZE];           /* the target's last words */
+    char detail[REASON_SIZE];           /* the last message from the target */
     uint64_t started_wall_ms, ended_wall_ms;
-    uint64_t start_index; /* of the entry that started it, in a move with stages; else 0 */
+    uint64_t start_index; /* log index at which it started; 0 unless the move has stages */
 };
 
+/* The part of a node's report that a decision cites as evidence. */
 struct cited_report {
     uint32_t node;
     uint64_t boot, sequence;
-    bool down;                        /* cites a down opinion, else only the age */
+    bool down; /* cites the opinion "down"; otherwise only suspect_age_ms counts */
     uint64_t first_index, last_index; /* as in struct report_opinion */
     bool knows_suspect;
-    uint64_t suspect_age_ms; /* its own stopwatch since it applied SUSPECT */
+    uint64_t suspect_age_ms; /* time since the node applied SUSPECT, by its stopwatch */
 };
 
-/* How an automatic move came to take another move's place. */
+/* How an automatic move came to replace another move. */
 enum execution_turn {
     TURN_NONE,
     TURN_UNDO,     /* by TURN, back to the active region */
@@ -161,12 +171,12 @@ enum execution_turn {
     EXECUTION_TURN_COUNT
 };
 
-/* How a move ended that neither its own steps nor a person ended. The move's result says only what
- * remains of it. */
+/* How a move ended if neither its own steps nor a person ended it. The move's result doesn't tell
+ * this: it only says what remains in effect. */
 enum move_ending {
     ENDING_NONE,
     ENDING_GAVE_WAY, /* to another operation */
-    /* From here on, Noctua gave the destination up. */
+    /* With the following values, Noctua gave up the move's destination. */
     ENDING_ENDED,
     ENDING_UNDONE,
     ENDING_REDIRECTED,
@@ -180,33 +190,38 @@ struct execution {
     uint64_t epoch;
     uint32_t from, to; /* regions */
     uint64_t decide_index, decide_term;
-    uint64_t suspect_index, tick_index; /* 0: by an operator */
-    uint64_t begun_index;               /* 0: not begun */
+    uint64_t suspect_index, tick_index; /* 0 if an operator started the execution */
+    uint64_t begun_index;               /* 0 if the execution has not begun */
     uint64_t start_ms, start_wall_ms, end_wall_ms;
     bool automatic;
     bool cancelled; /* an operator's cancel ended or is ending it */
-    bool withdrawn; /* Noctua gave it up before its switch, and nothing of it stands */
+    bool withdrawn; /* Noctua gave it up before its switch, and nothing remains in effect */
     uint32_t skipped_gates;
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
     struct gate_reading gates[GATE_COUNT];
     struct cited_report cited[NODE_MAX];
     uint32_t cited_count;
-    struct mongo_view mongo; /* what the choice of the member rests on; of services with a set */
+    struct mongo_view mongo; /* the view of the replica set from which the member was chosen */
     struct step steps[STEP_MAX];
     uint32_t step_count;
     /* From feature level 4 on: */
     bool has_stages; /* a move that follows the rules of core/move.h */
-    bool of_errors;  /* decided because of errors: its origin was alive */
-    bool gave_way;   /* another move took its place while it was moving */
-    bool is_counted; /* for `max_moves`: itself, or with the move that it undoes or redirects */
+    bool of_errors;  /* decided because of errors, while its origin was alive */
+    bool gave_way;   /* another move replaced it while it was moving */
+    /* The move has been counted for `max_moves`, either by itself or as part of the move that it
+     * undoes or redirects. */
+    bool is_counted;
     enum execution_turn turn;
-    uint32_t approved_to;         /* a person has allowed a TURN to this region ... */
-    char approved_by[ACTOR_SIZE]; /* ... unless this is "" */
-    bool is_beyond_latch;         /* the latch can send users only home or to its own region */
+    uint32_t approved_to;         /* the region to which a person has allowed a TURN */
+    char approved_by[ACTOR_SIZE]; /* that person, or "" if there is no such approval */
+    /* The latch can't send users to this destination, because the destination is neither home nor
+     * the latch's region. */
+    bool is_beyond_latch;
 };
 
-/* The state machines as rows: first match wins. Drawn into docs/ by tests/unit/core/diagrams. */
+/* The types of the two transition tables. The first row that matches is used.
+ * tests/unit/core/diagrams draws the tables for the manual. */
 enum step_event {
     ON_INTENT,
     ON_ATTEMPT,
@@ -230,8 +245,8 @@ struct step_transition {
     enum step_phase from;
     enum step_event on;
     enum step_phase to;
-    uint32_t classes;               /* of the steps that it is for: bits of enum step_class */
-    const struct step_guard *guard; /* NULL: always */
+    uint32_t classes;               /* bitmask of the step classes to which the row applies */
+    const struct step_guard *guard; /* a further condition, or NULL */
     const char *why;
 };
 
@@ -258,7 +273,8 @@ extern const uint32_t step_transition_count;
 extern const struct execution_transition execution_transitions[];
 extern const uint32_t execution_transition_count;
 
-/* The row for an event in the step's (execution's) phase, or NULL: not allowed. */
+/* These two functions return the transition for an event in the current phase of the step or
+ * execution. They return NULL if the event isn't allowed. */
 const struct step_transition *step_transition_find(const struct step *step, enum step_event event);
 const struct execution_transition *execution_transition_find(const struct execution *execution,
                                                              enum execution_event event);
@@ -274,26 +290,28 @@ static inline bool execution_kind_moves(enum execution_kind kind) {
     return execution_kinds[kind].region == TO_OTHER;
 }
 
-/* Whether only an admin may ask for this kind, which may be any number. */
+/* Whether only an admin may ask for this kind. `kind` may be out of range. */
 static inline bool execution_kind_is_of_admin(enum execution_kind kind) {
     return (unsigned)kind < EXECUTION_KIND_COUNT && execution_kinds[kind].of_admin;
 }
 
-/* Whether it puts fences, or takes them out again, beside targets that stay as they are. */
+/* Whether this kind only writes or removes fences, and leaves the targets otherwise unchanged. */
 static inline bool execution_kind_marks(enum execution_kind kind) {
     return execution_kinds[kind].marks;
 }
 
-/* Whether an execution of this kind may name the region `to`, by the column `region`. */
+/* Whether an execution of this kind may name the region `to`, according to the column `region` of
+ * executions.def. */
 bool execution_kind_may_name(enum execution_kind kind, uint32_t to, uint32_t active,
                              bool half_moved);
 
-/* Whether the step is of one of these classes (bits). */
+/* Whether steps of this kind belong to one of the classes in the bitmask. */
 static inline bool step_is(enum step_kind kind, uint32_t classes) {
     return (step_kinds[kind].class & classes) != 0;
 }
 
-/* Whether a fence at the target refuses its late requests, and shows what became of them. */
+/* Whether a fence at the target refuses late requests of such a step, and shows what became of its
+ * requests. */
 static inline bool step_has_fence(enum step_kind kind) {
     return step_is(kind, CLASS_FENCED | CLASS_BURN) || step_kinds[kind].has_states;
 }
@@ -306,41 +324,45 @@ static inline bool step_is_ended(enum step_phase phase) {
     return phase >= STEP_DONE;
 }
 
-/* Works on the service's latch. */
+/* Whether the step tells the service's latch where to send users. */
 static inline bool step_is_latch(const struct step *step) {
     return step->zone == PLACE_OF_LATCH && step->kind == STEP_DNS;
 }
 
-/* The first step of that kind; NULL: the plan has none. */
+/* Returns the first step of this kind, or NULL if the plan has no such step. */
 const struct step *execution_find_step(const struct execution *execution, enum step_kind kind);
 
-/* Later steps may start: accepted, done, or failed with continue. */
+/* Whether the steps that need this step may start. That is so if the step is accepted, done or
+ * released, or if it failed and has continue_on_failure. */
 bool step_satisfies(const struct step *step);
-/* Every step that `step` needs satisfies. */
+/* Whether step_satisfies holds for every step that `step` needs. */
 bool step_can_start(const struct execution *execution, uint32_t step);
 
-/* A switchover whose capacity isn't ready yet: users are served, leases are given and failures are
- * noticed as if nothing had been asked for. */
+/* Whether the execution is a switchover that still waits for its capacity. Meanwhile users are
+ * served, leases are granted and failures are noticed as if there were no switchover. */
 bool execution_is_preparing(const struct execution *execution);
-/* An automatic repair (core/repair.h), open or ended. */
+/* Whether the execution is an automatic repair (core/repair.h), open or ended. */
 static inline bool execution_is_own_repair(const struct execution *execution) {
     return execution->automatic && execution->kind == EXECUTION_REPAIR;
 }
-/* An automatic repair that still works on records. It gives way to every other operation. */
+/* Whether the execution is an automatic repair that is still changing records. Such a repair gives
+ * way to every other operation. */
 bool execution_is_repairing(const struct execution *execution);
-/* An open one that holds up others. One that is preparing gives way to the next move; so does one
- * that only raises capacity behind its switch, or tells the latch: the latch's region may be dead.
- */
+/* Whether the execution is open and makes other operations wait. Some open executions give way to
+ * the next move instead: an automatic repair, a switchover that is preparing, and a move that has
+ * nothing left to do but to scale up or to write the latch. The latch must not hold up a move,
+ * because the latch's region may be dead. */
 bool execution_is_moving(const struct execution *execution);
 
-/* "service/incarnation.epoch/index" */
+/* Writes the eid (effect id) that identifies a step: "service/incarnation.epoch/index". */
 void eid_format(char eid[EID_SIZE], const char *service, uint64_t incarnation, uint64_t epoch,
                 uint32_t step);
-/* The fence's text for an eid, "group/eid", and for a burnt one, "void(group/eid)". */
+/* These two functions write the fence for an eid, "group/eid", and the burnt fence,
+ * "void(group/eid)". */
 void fence_format(char fence[FENCE_SIZE], const char *cluster, const char *eid);
 void fence_format_void(char fence[FENCE_SIZE], const char *cluster, const char *eid);
 
-/* What a fence, or an eid, names. */
+/* The parts of a parsed fence or eid. */
 struct fence {
     bool burnt; /* void(...) */
     char service[NAME_SIZE];
@@ -348,15 +370,16 @@ struct fence {
     uint32_t step;
 };
 
-/* False, with *ret untouched, for text that eid_format (fence_format, fence_format_void for this
- * group) can't have written. */
+/* These two functions parse an eid, and a plain or burnt fence of the group `cluster`. They return
+ * false, and leave *ret unchanged, if the functions above can't have written the text. */
 bool eid_parse(const char *eid, struct fence *ret);
 bool fence_parse(const char *text, const char *cluster, struct fence *ret);
-/* The order of epochs: (incarnation, epoch). */
+/* These two functions compare a fence with an epoch, first by incarnation and then by epoch. */
 bool fence_is_before(const struct fence *fence, uint64_t incarnation, uint64_t epoch);
 bool fence_is_after(const struct fence *fence, uint64_t incarnation, uint64_t epoch);
-/* From before the forced config of that epoch (0: there was none): those that it left out may still
- * be a set of their own. Epochs go on over incarnations, so they alone tell. */
+/* Whether the fence is older than the forced config of `forced_epoch`, which is 0 if no config was
+ * forced. The members that the forced config left out may still run as a set of their own, with
+ * such a fence. Epochs keep rising across incarnations, so it is enough to compare the epochs. */
 bool fence_is_of_old_side(const struct fence *fence, uint64_t forced_epoch);
 
 #endif

@@ -1,4 +1,6 @@
-/* The named conditions of a move. Words are stable: they stand in the API and metrics. */
+/* Gates are the named conditions that a move must pass. verdict/gates.c evaluates them, and each
+ * decision carries its readings. The words appear in the API and in metrics, so they never
+ * change. */
 #ifndef CORE_GATE_H
 #define CORE_GATE_H
 
@@ -7,10 +9,10 @@
 
 #include "core/limits.h"
 
-/* Logs and snapshots hold a gate by its number: add rows at the end only, and the same in enum Gate
+/* Logs and snapshots hold a gate by its number, so add rows only at the end, here and in enum Gate
  * of proto/noctua.proto. */
-/* X(NAME, "word", whether it holds an operator's move too, when it is open): shown by explain, and
- * in docs/reference/cli.md. Rows are only added at the end. */
+/* The columns are NAME, the word, whether the gate also applies to an operator's move, and when the
+ * gate passes. The last text is shown by `explain` and in docs/reference/cli.md. */
 /* clang-format off */
 #define GATE_TABLE(X) \
     X(MODE, "mode", false, \
@@ -71,16 +73,16 @@ enum gate {
 };
 _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
-/* Value of a failing target_ready: its fences are newer than the group's history. */
+/* Value of a failing target_ready: a fence is newer than the group's history. */
 #define GATE_TARGET_IS_NEWER UINT64_MAX
 
 /* Value of a failing target_ready: DNS could not follow a switchover (`switchover_needs_dns`). */
 #define GATE_TARGET_LACKS_DNS (UINT64_MAX - 1)
 
-/* Value of a passing target_healthy: the target is a cold standby (core/capacity.h). */
+/* Value of a passing target_healthy: the destination is a cold standby (core/capacity.h). */
 #define GATE_TARGET_IS_COLD UINT64_MAX
 
-/* Value of a failing target_healthy: the target is up, but not steady yet (core/steady.h). */
+/* Value of a failing target_healthy: the destination is up, but not steady yet (core/steady.h). */
 #define GATE_TARGET_WAS_DOWN (UINT64_MAX - 1)
 
 /* Value of a failing mongo_config: only members that a forced config left out answer. */
@@ -90,12 +92,12 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
 enum gate_result { GATE_PASS, GATE_FAIL, GATE_SKIPPED, GATE_NOT_APPLICABLE, GATE_RESULT_COUNT };
 
-/* value and limit in the gate's own unit (gate_unit): ms, votes, count; UINT64_MAX is "infinite".
- */
+/* The result of evaluating one gate. `value` and `limit` are in the gate's unit (see gate_unit).
+ * UINT64_MAX means infinite. */
 struct gate_reading {
     enum gate_result result;
     uint64_t value, limit;
-    uint64_t age_ms, age_limit_ms; /* of the value, where that counts (replication_lag); else 0 */
+    uint64_t age_ms, age_limit_ms; /* the value's age and its limit (replication_lag); else 0 */
 };
 
 enum gate_unit { GATE_UNIT_NONE, GATE_UNIT_MS, GATE_UNIT_COUNT, GATE_UNIT_VOTES };
@@ -104,14 +106,14 @@ const char *gate_word(enum gate gate);
 const char *gate_doc(enum gate gate);
 const char *gate_result_text(enum gate_result result);
 enum gate_unit gate_unit(enum gate gate);
-/* Whether an operator's move is held by it as well (unless skipped by name). */
+/* Whether the gate also applies to an operator's move, unless the operator skips it by name. */
 bool gate_is_manual(enum gate gate);
-/* All gates but mongo_member and mongo_majority may be skipped by name. A promotion without those
- * two has no member to promote, or no majority that follows the member. */
+/* All gates except mongo_member and mongo_majority may be skipped by name. Without those two, a
+ * promotion would have no member to promote, or no majority that follows the member. */
 bool gate_is_skippable(enum gate gate);
-/* Whether it is about the service's replica set; without one it doesn't apply. */
+/* Whether the gate is about the replica set. Such gates don't apply to a service without a set. */
 bool gate_is_of_set(enum gate gate);
-/* GATE_COUNT when there is none of that word. */
+/* Returns GATE_COUNT if no gate has this word. */
 enum gate gate_from_word(const char *text);
 
 #endif

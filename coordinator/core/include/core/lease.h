@@ -1,7 +1,9 @@
-/* The lease: for writers that must fence themselves (docs/internals/protocol.md, "Lease";
- * tests/model/lease.pml). Which region may be granted one is a function of committed state; how
- * long a grant may still be held is not, and stays with the leader that gave it: executor/leases.h.
- * A node asks at its own t0, and its grant ends at t0 + length, on its own CLOCK_BOOTTIME. */
+/* A lease is a region's time-limited right to write, for writers that must fence themselves
+ * ("Lease" in docs/internals/protocol.md; tests/model/lease.pml).
+ *
+ * Committed state says which region may be granted the lease. How long an earlier grant may still
+ * be held is known only to the leader that gave it (executor/leases.h). A node that asks at time t0
+ * holds its grant until t0 + length, both by its own CLOCK_BOOTTIME. */
 #ifndef CORE_LEASE_H
 #define CORE_LEASE_H
 
@@ -13,23 +15,24 @@
 struct lease_grant {
     char service[NAME_SIZE], region[NAME_SIZE];
     uint64_t epoch;
-    uint64_t length_ms; /* from the asker's t0 */
+    uint64_t length_ms; /* counted from the moment at which the node asked */
 };
 
-/* What a leader says to a node that asked. A service without a grant isn't among them. */
+/* The leader's answer to a node that asked for leases. Services whose lease isn't granted are left
+ * out. */
 #define LEASE_ANSWER_VERSION 1
 struct lease_answer {
     uint32_t version;
-    uint64_t boot, number; /* whose ask, and which */
+    uint64_t boot, number; /* the asking node's boot number, and the number of its request */
     struct lease_grant grants[SERVICE_MAX];
     uint32_t grant_count;
 };
 
-/* The region that may hold the lease of a service by this state; NONE_INDEX: none. */
+/* Returns the region that may hold the service's lease, or NONE_INDEX if no region may. */
 uint32_t lease_region(const struct state *state, uint32_t service);
 
-/* The epoch of that region's grants. The epoch of a move that hasn't begun its cut-over is for the
- * move's destination alone. */
+/* Returns the epoch for the grants to that region. While a move hasn't begun its cut-over, the
+ * origin keeps the previous epoch, because the move's epoch is reserved for the destination. */
 uint64_t lease_epoch(const struct service *service);
 
 /* Whether a move to `to` takes the service away from a region that may hold a grant. */

@@ -1,6 +1,6 @@
-/* What `noctuactl report` needs for longer than the events are kept: each outage, and how backups
- * and drills ended. state_apply derives the ledger from other facts, from feature level 3 on, and
- * no decision reads it. Times are wall times of the leader that proposed the entry. */
+/* The ledger holds what `noctuactl report` needs for longer than events are kept: each outage, and
+ * how backups and drills ended. From feature level 3 on, state_apply derives the ledger from other
+ * facts. No decision reads it. All times are wall times of the leader that proposed the entry. */
 #ifndef CORE_LEDGER_H
 #define CORE_LEDGER_H
 
@@ -11,17 +11,17 @@
 
 /* A time in which users were not served (docs/topics/report.md). */
 struct outage_record {
-    uint64_t began_wall_ms;    /* the first failed probe; 0: there is no outage */
-    uint64_t ended_wall_ms;    /* 0: it lasts */
-    uint64_t writable_wall_ms; /* a promoted primary took its first write; 0: none was promoted */
-    uint64_t epoch;            /* of the last move that switched; 0: the service stayed */
-    uint64_t ttl_ms;           /* for so long after the end, DNS may give the old address */
+    uint64_t began_wall_ms;    /* time of the first failed probe; 0 if there is no outage */
+    uint64_t ended_wall_ms;    /* 0 while the outage lasts */
+    uint64_t writable_wall_ms; /* first write of the promoted primary; 0 without a promotion */
+    uint64_t epoch;            /* of the last move that switched; 0 if the service stayed */
+    uint64_t ttl_ms;           /* how long DNS caches may keep the old address after the end */
     char service[NAME_SIZE];
-    char region[NAME_SIZE]; /* that failed */
-    char active[NAME_SIZE]; /* that is to serve: the same, until a move switches */
-    bool of_errors;         /* the region answered, and failed too many requests */
+    char region[NAME_SIZE]; /* the region that failed */
+    char active[NAME_SIZE]; /* the region that should serve; `region` until a move switches */
+    bool of_errors;         /* the region answered, but failed too many requests */
     bool awaits_traffic;    /* DNS doesn't send users to `active` yet */
-    bool was_released;      /* the service was released first: the real end is not known */
+    bool was_released;      /* the service was released first, so the real end is unknown */
 };
 
 struct run_tally {

@@ -1,20 +1,21 @@
-/* Every limit of committed state, by name. State is fixed-size arrays: going over one of these is a
- * refusal, never a crash. Raising one is a change of the feature level (proto/noctua.proto). */
+/* The limits of the committed state. The state consists of fixed-size arrays, and a command that
+ * would exceed a limit is refused; it never causes a crash. Raising a limit needs a new feature
+ * level (see proto/noctua.proto). */
 #ifndef CORE_LIMITS_H
 #define CORE_LIMITS_H
 
 #ifndef NOCTUA_SMALL_LIMITS
 #define SERVICE_MAX 64
 #define EVENT_MAX 4096
-#define MOVE_MAX 256     /* kept rows of history */
+#define MOVE_MAX 256     /* rows of history that are kept */
 #define OVERRIDE_MAX 128 /* in force at once */
-#define CLIENT_MAX 256   /* remembered for deduplication */
+#define CLIENT_MAX 256   /* clients whose last command is remembered, to detect duplicates */
 #define RUN_MAX 128      /* runs of runbooks: the open ones, and the last that have ended */
-#define RUN_KEPT_MAX 32  /* ended ones among them; below feature level 3, all runs */
-#define OUTAGE_MAX 512   /* kept for the report, of all services */
-#define RUN_DAY_MAX 2048 /* likewise: a row for each service and day with a backup or drill */
-#define BLOB_MAX 768     /* as read and as wanted, at each target of each service at once */
-#else                    /* in worlds and fuzzing (-Dsmall_limits=true): tables that are full */
+#define RUN_KEPT_MAX 32  /* how many of those may have ended; below feature level 3, the total */
+#define OUTAGE_MAX 512   /* outages of all services, kept for `noctuactl report` */
+#define RUN_DAY_MAX 2048 /* rows for it too: one per service and day with a backup or drill */
+#define BLOB_MAX 768     /* enough for the old and new state of every target at once */
+#else /* -Dsmall_limits=true: the simulator and the fuzzers fill these tables quickly */
 #define SERVICE_MAX 4
 #define EVENT_MAX 64
 #define MOVE_MAX 8
@@ -30,36 +31,36 @@
 #define NODE_MAX 9
 #define REGION_MAX 16
 #define CHECK_MAX 32          /* a service */
-#define ZONE_MAX 4            /* a service */
-#define PLACE_OF_SET ZONE_MAX /* among a service's targets: its replica set, behind the zones */
-#define PLACE_OF_CAPACITY (PLACE_OF_SET + 1)              /* ... and behind that what is scaled */
-#define PLACE_OF_LATCH (PLACE_OF_CAPACITY + CAPACITY_MAX) /* ... and then its latch */
-#define RECORD_MAX 16                                     /* a service, over all its zones */
-#define RECEIVER_MAX 16                                   /* of messages about moves */
-#define CAPACITY_MAX 16 /* a service: what is scaled with its moves */
-#define RUNBOOK_MAX 16  /* a service */
-#define BACKUP_MAX 8    /* watched, a service */
-#define RUN_STEP_MAX 16 /* a runbook */
-#define RUN_INPUT_MAX 8 /* a runbook */
-#define ZONE_SET_MAX 32 /* record sets of a service in one zone: one batch */
+#define ZONE_MAX 4            /* per service; the zones are its targets number 0 and up */
+#define PLACE_OF_SET ZONE_MAX /* the target number of a service's replica set */
+#define PLACE_OF_CAPACITY (PLACE_OF_SET + 1) /* the target number of its first capacity */
+#define PLACE_OF_LATCH (PLACE_OF_CAPACITY + CAPACITY_MAX) /* the target number of its latch */
+#define RECORD_MAX 16                                     /* per service, in all its zones */
+#define RECEIVER_MAX 16                                   /* receivers of messages */
+#define CAPACITY_MAX 16                                   /* things that are scaled, per service */
+#define RUNBOOK_MAX 16                                    /* per service */
+#define BACKUP_MAX 8                                      /* watched backups per service */
+#define RUN_STEP_MAX 16                                   /* per runbook */
+#define RUN_INPUT_MAX 8                                   /* per runbook */
+#define ZONE_SET_MAX 32 /* record sets per service and zone; they must fit in one batch */
 #define STATUS_RANGE_MAX 4
-#define STEP_MAX 64         /* a plan */
-#define DEBT_MAX 8          /* a service */
+#define STEP_MAX 64         /* per plan */
+#define DEBT_MAX 8          /* per service */
 #define REPAIR_MAX 3        /* automatic repairs of a service in an hour */
-#define RECENT_MOVE_MAX 16  /* ends of moves a service, for max_moves */
-#define BLOB_LEVEL_1_MAX 64 /* of BLOB_MAX; at feature level 1 no more are used */
+#define RECENT_MOVE_MAX 16  /* moves that a service remembers for max_moves */
+#define BLOB_LEVEL_1_MAX 64 /* at feature level 1, only this many blobs are used */
 #define BLOB_SIZE 16384
-#define COPIES_MAX 100000   /* replicas, tasks, machines: of one target */
-#define CHECK_RUN_MAX 20    /* fall, rise */
-#define MONGO_MEMBER_MAX 16 /* of a replica set, in reports and evidence: voters (7) first */
+#define COPIES_MAX 100000   /* replicas, tasks or machines of one capacity */
+#define CHECK_RUN_MAX 20    /* the highest `fall` and `rise` */
+#define MONGO_MEMBER_MAX 16 /* members of a set in reports and evidence; voters come first */
 
-#define NAME_SIZE 64 /* with its NUL: node, region, service, check, step */
+#define NAME_SIZE 64 /* name of a node, region, service, check or step, including the NUL */
 #define ACTOR_SIZE 128
 #define REASON_SIZE 256
 #define RUN_INPUT_SIZE 128 /* the value of a runbook's input, and its pattern */
 #define RUN_TEXT_SIZE 1024 /* a step's text with the inputs filled in */
 #define URL_SIZE 256
-#define HEADERS_SIZE 1024 /* of a check, together */
+#define HEADERS_SIZE 1024 /* all headers of a check together */
 #define QUERY_SIZE 1024   /* of a Prometheus check */
 #define THRESHOLD_SIZE 32 /* a number as text */
 #define EXTERNAL_ID_SIZE 128
@@ -69,32 +70,35 @@
 #define FENCE_SIZE 256
 #define EID_SIZE 128
 #define CHANGE_ID_SIZE 64
-#define CAPACITY_SETTINGS_SIZE 1024 /* of one kind's own section, as text */
+#define CAPACITY_SETTINGS_SIZE 1024 /* a capacity's settings for its driver, as text */
 #define MONGO_URI_SIZE 1024
 #define MONGO_HOST_SIZE 128 /* "name:port" */
-#define MONGO_HORIZON_MAX 3 /* names of a member beside its host (split horizons) */
+#define MONGO_HORIZON_MAX 3 /* names that a member has besides its host (split horizons) */
 #define MONGO_TROUBLE_SIZE 32
-#define LEFT_OUT_SIZE 1020 /* a member's document in the config of its set; fills its struct */
+/* A member's document in its set's config; leaves its struct no padding. */
+#define LEFT_OUT_SIZE 1020
 #define SPEC_TEXT_MAX (256 * 1024)
-#define SPEC_REVISION_MAX 8 /* kept, with the current one */
+#define SPEC_REVISION_MAX 8 /* revisions that are kept, including the current one */
 
-#define ADOPT_EPOCHS_MAX UINT64_C(1000000) /* that one adoption may go over */
+#define ADOPT_EPOCHS_MAX UINT64_C(1000000) /* how many epochs one adoption may skip */
 #define LEASE_MAX_MS 600000
 #define TIME_MAX_MS (UINT64_C(1) << 53) /* exact in JSON; the year 287396 */
-#define BEGIN_WITHIN_MS 10000           /* first intent after DECIDE's TICK */
-#define TICK_IN_WINDOW_MS 7000          /* below feature level 4: DECIDE's TICK is no older */
+#define BEGIN_WITHIN_MS 10000           /* time from DECIDE's TICK to the first INTENT */
+#define TICK_IN_WINDOW_MS 7000 /* below feature level 4, the greatest age of DECIDE's TICK */
 
-/* The interval of a critical check, unless the mode is `observe`, bounds the age of evidence. */
+/* The interval of a critical check is limited, unless the mode is `observe`, because the interval
+ * bounds the age of the evidence for a move. */
 #define CRITICAL_INTERVAL_MAX_MS 30000 /* from feature level 4 on */
-/* Below that level; and always for a replica set, whose time-out is shorter still: a move may have
- * to wait for a hanging member once before it begins. */
+/* The limit below feature level 4. It always applies to a replica set, whose timeout must be
+ * shorter still, because a move may have to wait once for a hanging member before it begins. */
 #define QUICK_INTERVAL_MAX_MS 5000
 
-/* A check's `errors` */
+/* Limits for a check's `errors`. */
 #define ERRORS_WINDOW_MAX_MS 600000
-#define ERRORS_PROBES_MIN 10  /* in its window */
-#define ERRORS_FAILURES_MIN 4 /* at its limit: more than one outage counts for */
+#define ERRORS_PROBES_MIN 10 /* probes that the window must hold */
+/* Failures needed to reach the limit; more than one outage counts as. */
+#define ERRORS_FAILURES_MIN 4
 
-#define NONE_INDEX 0xffffffffu /* no region, service, node, blob */
+#define NONE_INDEX 0xffffffffu /* an index that refers to no region, service, node or blob */
 
 #endif

@@ -1,9 +1,10 @@
-/* What people are told of a move or a run: `initial` when it has begun, `progress` while it is
- * open, and how it ended. Whom to tell, and in which words, is read from the committed text of the
- * spec (yaml/notify.h), since nothing is decided by it.
+/* Decides which message about a move or a run is due for a receiver: `initial` when it has begun,
+ * `progress` while it is open, and a last message about how it ended. The receivers and the wording
+ * come from the committed text of the spec (yaml/notify.h), since no decision depends on them.
  *
- * The leader sends, and commits TOLD once a receiver has a message. So a new leader knows what is
- * still to be said. It repeats one message at most: the one whose TOLD was not committed. */
+ * The leader sends each message, and commits TOLD once the receiver has it. A new leader therefore
+ * knows what is left to send. It repeats at most one message: the one whose TOLD wasn't
+ * committed. */
 #ifndef CORE_MESSAGE_H
 #define CORE_MESSAGE_H
 
@@ -16,57 +17,63 @@ enum message_kind {
     MESSAGE_INITIAL,
     MESSAGE_PROGRESS,
     MESSAGE_RESOLUTION, /* the move is done */
-    MESSAGE_STOPPED,    /* it ended otherwise: a person has to go on */
+    MESSAGE_STOPPED,    /* the move ended in another way, and a person has to take over */
     MESSAGE_KIND_COUNT
 };
 
-/* Messages of one move are numbered: 1 is `initial`, then each `progress` has its own. */
+/* The messages about one move are numbered. Number 1 is `initial`, and each `progress` has a higher
+ * number. */
 #define MESSAGE_NONE 0
 #define MESSAGE_FIRST 1
-#define MESSAGE_LAST 1000000 /* the end, however many came before */
+#define MESSAGE_LAST 1000000 /* the number of the final message, however many came before */
 
-/* A failover or a switchover of the service has begun, and `execution` tells of it. */
+/* Whether the service's `execution` is a failover or switchover that has begun, so that receivers
+ * should hear of it. */
 bool message_has_move(const struct state *state, uint32_t service);
 
-/* The last number that the receiver was told of the service's move; MESSAGE_NONE: nothing. */
+/* Returns the number of the last message that the receiver got about the service's move, or
+ * MESSAGE_NONE. */
 uint32_t message_told(const struct state *state, uint32_t service, const char *receiver);
 
-/* Messages go by the leader's clock: committed time stands still while nothing needs it. */
+/* Messages are timed by the leader's wall clock, because committed time stands still while nothing
+ * needs it. */
 struct message_times {
     uint64_t wall_ms;  /* now */
-    uint64_t every_ms; /* between two `progress`; 0: none is sent */
-    uint64_t delay_ms; /* the receiver hears only of what lasts so long */
+    uint64_t every_ms; /* time between two `progress` messages; with 0, none is sent */
+    uint64_t delay_ms; /* the receiver only hears of what lasts at least this long */
 };
 
-/* The number that the receiver has to be told next; MESSAGE_NONE: nothing for now. A receiver that
- * the spec didn't have yet while a move was open hears of the next one. A late `progress` takes the
- * place of those that were missed. */
+/* Returns the number of the message that the receiver must get next, or MESSAGE_NONE if none is
+ * due. A receiver that was added to the spec after a move had ended doesn't hear of that move. If
+ * several `progress` messages were missed, only the newest is sent. */
 uint32_t message_due(const struct state *state, uint32_t service, const char *receiver,
                      const struct message_times *times);
 
 enum message_kind message_kind_of(const struct state *state, uint32_t service, uint32_t number);
 
-/* The run whose step began the service's move; NULL: none did. */
+/* Returns the run whose step began the service's move, or NULL if no run did. */
 const struct run *message_run_of_move(const struct state *state, uint32_t service);
 
 /* --- runs --- */
 
-/* The kind that a step `notify` names; MESSAGE_KIND_COUNT: another step, or a text of its own. */
+/* Returns the kind of message that a step `notify` names. Returns MESSAGE_KIND_COUNT for other
+ * steps, and for a step `notify` that has its own text. */
 enum message_kind message_kind_of_step(const struct spec_run_step *step);
 
 /* An incident lasts from a step `notify: initial` to a step `notify: resolution`, or to the end of
  * the run. Its messages are numbered like those of a move. */
 struct run_incident {
-    uint64_t id; /* the number of the step that began it, from 1; 0: the run has no incident */
+    uint64_t id; /* number of the step that began it, from 1; 0 if there is no incident */
     uint64_t start_wall_ms;
     bool is_resolved;
 };
 
-/* The run's latest incident. */
+/* Returns the run's latest incident. */
 struct run_incident message_incident_of(const struct run *run);
 
-/* Like message_told and message_due, of that incident. Nobody hears first of an incident that is
- * over. Nothing is due while a step `notify` sends. */
+/* Like message_told and message_due, for the run's latest incident. A receiver that hasn't heard of
+ * an incident before it ends gets no message about it. Nothing is due while a step `notify` is
+ * sending. */
 uint32_t message_told_of_run(const struct run *run, const char *receiver);
 uint32_t message_due_of_run(const struct run *run, const char *receiver,
                             const struct message_times *times);

@@ -1,8 +1,8 @@
-/* A MongoDB replica set as a node sees it: facts with their age, and nothing that is made of them.
- * A node tells them in its report; the leader puts those of all nodes together.
+/* What the nodes know about a MongoDB replica set, with the age of each fact. Each node sends its
+ * facts in its report, and the leader merges them into a view, from which it judges a promotion.
  *
  * Source: replSetGetStatus, replSetGetConfig and hello (isMaster before 4.4.2) of MongoDB 3.6 to
- * 8.3. What a server doesn't say, or says in a form that isn't known, is unknown: never guessed. */
+ * 8.3. A value that a server omits, or sends in an unknown form, is unknown and never guessed. */
 #ifndef CORE_MONGO_H
 #define CORE_MONGO_H
 
@@ -12,15 +12,15 @@
 #include "core/limits.h"
 
 #define MONGO_AGE_NEVER UINT32_MAX
-#define MONGO_CANARY_MS 10000 /* between the write_checks of a node that doesn't lead */
+#define MONGO_CANARY_MS 10000 /* interval of the `write_check` on a node that isn't the leader */
 #define MONGO_RATE_UNKNOWN UINT32_MAX
 #define MONGO_W_BY_TAGS UINT32_MAX /* a write concern that names a mode of getLastErrorModes */
 
-/* As the server's own word for it (replSetGetStatus, myState). */
+/* A member's state as the server itself reports it (`myState` in replSetGetStatus). */
 enum mongo_state {
-    MONGO_UNKNOWN, /* nobody could ask it */
+    MONGO_UNKNOWN, /* no node could ask the member */
     MONGO_STARTUP,
-    MONGO_PRIMARY, /* not yet writable for some seconds: see `writable` */
+    MONGO_PRIMARY, /* may not be writable for the first seconds: see `writable` */
     MONGO_SECONDARY,
     MONGO_RECOVERING,
     MONGO_STARTUP2,
@@ -32,191 +32,209 @@ enum mongo_state {
     MONGO_STATE_COUNT
 };
 
-/* Whether a set has a cluster-wide write concern. Without one a server of 5.0 or later refuses each
- * config, a forced one, too, with which writes that ask for none would be acknowledged by another
- * number of members: it depends on arbiters. */
+/* Whether a set has a cluster-wide write concern. Without one, the default write concern depends on
+ * the number of arbiters, and a server of 5.0 or later refuses any config that would change that
+ * default, even a forced config. */
 enum mongo_concern {
     MONGO_CONCERN_UNNEEDED, /* older servers, or no arbiter */
     MONGO_CONCERN_SET,
     MONGO_CONCERN_UNSET,
-    MONGO_CONCERN_UNKNOWN, /* the user may not ask for it, or nobody answered */
+    MONGO_CONCERN_UNKNOWN, /* the user isn't allowed to read it, or no member answered */
 };
 
-/* A place in the oplog. Ordered by term, then time, then count (MongoDB's OpTime, protocol version
- * 1). seconds 0: not known. */
+/* A position in the oplog (MongoDB's OpTime, protocol version 1). Positions are ordered by term,
+ * then by seconds, then by count. If `seconds` is 0, the position is unknown. */
 struct mongo_optime {
     uint64_t term;
     uint32_t seconds, count;
-    uint64_t wall_ms; /* of the same entry, by the primary that wrote it; 0: the server is too old
-                         to say (before 4.2): only whole seconds are known */
+    /* When the primary wrote the entry. Servers before 4.2 don't tell this, and then it is 0 and
+     * only whole seconds are known. */
+    uint64_t wall_ms;
 };
 
 struct mongo_member {
     uint32_t id; /* `_id` of the config */
     char host[MONGO_HOST_SIZE];
-    /* As configured. A member in its first sync (newlyAdded) has neither vote nor priority yet. */
-    uint32_t region; /* place in the spec, by the member's tag; NONE_INDEX: no tag, or another */
+    /* From the set's config. A member in its first sync (newlyAdded) has no vote or priority
+     * yet. */
+    uint32_t region; /* index of the region that its tag names, or NONE_INDEX */
     uint32_t priority_milli;
     bool votes, hidden, arbiter;
     uint32_t delay_s;
-    bool kept_out; /* it lost its vote to a forced reconfiguration, and waits to be readmitted */
-    /* As it was found. */
-    bool answers;               /* to the last question, in time */
-    bool writable;              /* says itself that it is the writable primary (not `state`) */
-    enum mongo_state state;     /* in its own words; UNKNOWN while it doesn't answer */
-    uint32_t age_ms;            /* since its last answer was asked for, or MONGO_AGE_NEVER */
+    bool kept_out; /* lost its vote in a forced reconfiguration, and waits to be readmitted */
+    /* From asking the members. */
+    bool answers;  /* answered the last query in time */
+    bool writable; /* says itself that it is the writable primary, which `state` doesn't prove */
+    enum mongo_state state;     /* as it reports itself; UNKNOWN while it doesn't answer */
+    uint32_t age_ms;            /* since the last answered query was sent, or MONGO_AGE_NEVER */
     uint64_t term;              /* its own election term */
-    struct mongo_optime optime; /* last applied: by itself, else as another member knows it */
-    uint32_t optime_age_ms;     /* since that was asked for, or heard there; MONGO_AGE_NEVER */
-    uint64_t config_version, config_term; /* of the config that it has; 0: not known, or forced */
-    uint32_t sync_source;                 /* `_id`; NONE_INDEX: none, or not known */
-    uint32_t version;                     /* major * 100 + minor; 0: not known */
-    char trouble[MONGO_TROUBLE_SIZE]; /* why the last question failed: "timeout"; "": it didn't */
-    uint32_t rollback_age_ms;         /* since it, or another member, said that it is in ROLLBACK;
-                                         MONGO_AGE_NEVER: not while this node watches */
-    uint32_t unheard; /* bits of places: members that don't answer its heartbeats, by its own word;
-                         from feature level 3 on */
+    struct mongo_optime optime; /* last applied entry, from the member or else from a peer */
+    /* Since `optime` was asked for or the peer heard it, or MONGO_AGE_NEVER. */
+    uint32_t optime_age_ms;
+    uint64_t config_version, config_term; /* of the member's config; 0 if unknown or forced */
+    uint32_t sync_source;             /* `_id` of its sync source; NONE_INDEX if none or unknown */
+    uint32_t version;                 /* major * 100 + minor; 0 if unknown */
+    char trouble[MONGO_TROUBLE_SIZE]; /* why the last query failed, such as "timeout"; else "" */
+    /* Time since this or another member said that this member is in ROLLBACK. MONGO_AGE_NEVER if
+     * this node has never seen that. */
+    uint32_t rollback_age_ms;
+    /* Bitmask, by index in `members`, of the members that don't answer this member's heartbeats, as
+     * this member says. From feature level 3 on. */
+    uint32_t unheard;
 };
 
 /* What a node needs to reach a member, and to judge its region, before it has read a config. */
 struct roster_member {
-    char horizons[MONGO_HORIZON_MAX][MONGO_HOST_SIZE]; /* "": an empty place */
+    char horizons[MONGO_HORIZON_MAX][MONGO_HOST_SIZE]; /* unused entries are "" */
     char tag[NAME_SIZE];                               /* the value of its `region_tag` */
     bool electable;
 };
 
-/* The members of a service's replica set, as a leader last read them. Watchers and steps start from
- * them as well as from the spec's `uri`, whose hosts, or whose DNS, may die with a region. */
+/* The members of a service's replica set, as a leader last read them. Watchers and steps connect to
+ * these members as well as to the spec's `uri`, because the hosts in the `uri`, or their DNS, may
+ * die with a region. */
 struct roster {
     char set_name[NAME_SIZE];
-    char auth_source[NAME_SIZE];                   /* by the TXT record of mongodb+srv; or "" */
-    char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE]; /* voters first; "": an empty place */
+    char auth_source[NAME_SIZE];                   /* from the TXT record of mongodb+srv, or "" */
+    char hosts[MONGO_MEMBER_MAX][MONGO_HOST_SIZE]; /* voters first; unused entries are "" */
     /* From feature level 4 on: */
-    struct roster_member members[MONGO_MEMBER_MAX]; /* by the places of `hosts` */
+    struct roster_member members[MONGO_MEMBER_MAX]; /* indexed like `hosts` */
 };
 
 /* What one node knows of one set. */
 struct mongo_facts {
-    uint32_t member_count; /* told: voters first, by `_id` */
-    uint32_t member_total; /* in the config; 0: no config was read yet */
+    uint32_t member_count; /* entries in `members`, which has the voters first, sorted by `_id` */
+    uint32_t member_total; /* members in the config; 0 if no config was read yet */
     char set_name[NAME_SIZE];
-    uint64_t config_version, config_term; /* of the newest config read; term 0: forced, or 3.6 */
-    bool config_committed; /* a majority of the voters was seen to have it, its term aside */
+    uint64_t config_version, config_term; /* of the newest config; term 0 if forced, or on 3.6 */
+    bool config_committed; /* a majority of the voters was seen with this config, in any term */
     uint32_t election_timeout_ms, heartbeat_ms;
-    uint32_t oplog_window_s; /* of the primary's oplog; 0: not known */
-    /* The last member that was seen to be the writable primary, also when it is gone. */
-    uint32_t primary;        /* its `_id`; NONE_INDEX: none was seen */
-    uint32_t primary_age_ms; /* since it was last asked and said so; MONGO_AGE_NEVER */
+    uint32_t oplog_window_s; /* time that the primary's oplog spans; 0 if unknown */
+    /* The last member that was seen to be the writable primary, even if it is gone now. */
+    uint32_t primary;        /* its `_id`, or NONE_INDEX if no primary was seen */
+    uint32_t primary_age_ms; /* since it last said that it is primary, or MONGO_AGE_NEVER */
     uint64_t primary_term;
-    /* The canary, when the spec has one: the last write that a majority acknowledged. */
-    uint32_t write_age_ms; /* MONGO_AGE_NEVER: none yet, or none is configured */
+    /* The last test write (`write_check` in the spec) that a majority acknowledged. */
+    uint32_t write_age_ms; /* MONGO_AGE_NEVER if none has succeeded, or none is configured */
     uint32_t write_took_ms;
-    char write_trouble[MONGO_TROUBLE_SIZE]; /* of the last try; "": it went well */
-    /* Writes a second that `primary` took, x 1000: by its opcounters, some ten seconds apart. It
-     * stays when that one is gone; MONGO_RATE_UNKNOWN: not counted yet, or not allowed to. */
+    char write_trouble[MONGO_TROUBLE_SIZE]; /* why the last test write failed, or "" */
+    /* Writes per 1000 seconds that `primary` took, from two readings of its opcounters about ten
+     * seconds apart. The value is kept when that primary is gone. It is MONGO_RATE_UNKNOWN if it
+     * wasn't counted yet, or if the user may not read the counters. */
     uint32_t write_rate_milli;
     /* From feature level 3 on: */
-    uint32_t default_w;   /* members that a write waits for when it names no concern; 0: a majority,
-                             or not known; MONGO_W_BY_TAGS */
-    uint64_t fence_epoch; /* of the fence in the config; 0: there is none */
+    /* How many members a write waits for if it names no write concern. It is 0 for a majority or if
+     * unknown, and may be MONGO_W_BY_TAGS. */
+    uint32_t default_w;
+    uint64_t fence_epoch; /* epoch of the fence in the config; 0 if there is no fence */
     struct mongo_member members[MONGO_MEMBER_MAX];
 };
 
-/* The knowledge of all nodes, as of one moment: what a decision rests on. */
+/* The merged facts of all nodes at one moment. Decisions about the set are based on this view. */
 struct mongo_view {
-    struct mongo_facts facts; /* of each member what the node knew that had asked it last */
-    uint32_t primary; /* place of the writable primary, by fresh answers; NONE_INDEX: none */
-    /* The newest place in the oplog that a primary is known to have had. */
+    struct mongo_facts facts; /* for each member, the facts of the node that asked it last */
+    uint32_t primary;         /* index of the writable primary, by fresh answers, or NONE_INDEX */
+    /* The newest position in the oplog that a primary is known to have reached. */
     struct mongo_optime head;
-    uint32_t head_age_ms;   /* since a primary was asked and had it; MONGO_AGE_NEVER: unknown */
-    uint32_t feature_level; /* whose rules judge this view, also after the level has risen; 0: below
-                               level 3 */
-    /* By a person's word, not seen; empty in all that is automatic. */
-    uint32_t dead; /* bits of places: members that a forced reconfiguration goes on without */
-    char readmit[MONGO_HOST_SIZE]; /* the member that shall come back; "": none */
+    uint32_t head_age_ms; /* since a primary was asked and had `head`, or MONGO_AGE_NEVER */
+    /* The feature level whose rules judge this view, even after the group's level has risen. It is
+     * 0 below level 3. */
+    uint32_t feature_level;
+    /* The following members hold what a person has declared. They are empty in automatic
+     * operations. */
+    uint32_t dead; /* bitmask of the members that a forced reconfiguration leaves out */
+    char readmit[MONGO_HOST_SIZE]; /* the host of the member to readmit, or "" */
 };
 
-/* To the version of a forced config a server adds 10,000 to 109,999 (facts of 3.6 and 4.4). */
+/* A server adds between 10,000 and 109,999 to the version of a forced config (as seen on 3.6 and
+ * 4.4). */
 #define MONGO_FORCE_JUMP UINT64_C(110000)
 
-/* From there on configs are ordered by the term of the primary that wrote them, then by version. */
+/* From MongoDB 4.4 on, configs are ordered by the term of the primary that wrote them, and then by
+ * their version. */
 #define MONGO_TERM_FIRST_VERSION 404
 
-/* A member that a forced config left out: what it takes to put it back. */
+/* A member that a forced config left out, with what is needed to put it back. */
 struct left_out {
-    uint64_t term; /* the first that the set can have had without it; 0: not said yet (INTENT) */
-    uint64_t known_term; /* the newest that anybody of the set was known to know then; likewise */
+    uint64_t term;       /* the set's first possible term without the member; 0 in INTENT */
+    uint64_t known_term; /* the newest term seen on any member at that time; 0 in INTENT */
     char host[MONGO_HOST_SIZE];
     uint32_t size_bytes;
     uint8_t document[LEFT_OUT_SIZE]; /* BSON, opaque here */
 };
 
-/* What a promotion in a region comes to. */
+/* What it takes to get a primary in a given region. */
 enum mongo_case {
     MONGO_CASE_NONE,     /* the service has no replica set */
     MONGO_CASE_THERE,    /* its writable primary is in that region already */
-    MONGO_CASE_HANDOVER, /* the primary is well, elsewhere: it hands over */
-    MONGO_CASE_ELECTION, /* no primary, but a majority of the voters: the set elects one */
+    MONGO_CASE_HANDOVER, /* a healthy primary in another region hands over */
+    MONGO_CASE_ELECTION, /* there is no primary, but a majority of the voters can elect one */
     MONGO_CASE_FORCED,   /* the majority is lost: only a forced reconfiguration makes a primary */
     MONGO_CASE_NOBODY,   /* no member of that region could be promoted */
     MONGO_CASE_COUNT
 };
 
+/* The result of mongo_judge: which member to promote, and the numbers that the gates test. */
 struct mongo_verdict {
     enum mongo_case kind;
-    uint32_t member;         /* place in the view of the one to promote; NONE_INDEX: nobody */
-    uint64_t lag_ms, age_ms; /* of it, behind the head; of the evidence. UINT64_MAX: unknown */
-    uint32_t voters, need;   /* configured; a majority of them */
-    uint32_t voters_alive;   /* that answer, in a state in which they vote */
-    uint32_t data_voters;    /* voters that are no arbiters */
-    uint32_t data_need;      /* of these, for a write that a majority acknowledges */
-    uint32_t data_alive;     /* of these, those that can acknowledge one in time */
-    uint32_t leaderless_ms;  /* since a writable primary was seen; 0: there is one */
-    uint32_t electable;      /* members of the region that could be elected, were they well */
-    uint32_t rolling_back;   /* members that are rolling back */
-    uint32_t silent;         /* members that do not answer */
-    bool declared;           /* FORCED: a person declared just those dead; then the counts below
-                                and above are of the others */
-    uint32_t oldest, newest; /* server versions of those that answer; 0: unknown */
-    uint64_t worst_lag_ms;   /* of all that have data and answer, behind the head */
+    uint32_t member; /* index in the view of the member to promote, or NONE_INDEX */
+    /* Its lag behind the head, and that fact's age; UINT64_MAX if unknown. */
+    uint64_t lag_ms, age_ms;
+    uint32_t voters, need;  /* the configured voters, and how many make a majority */
+    uint32_t voters_alive;  /* voters that answer, and are in a state in which they vote */
+    uint32_t data_voters;   /* voters that aren't arbiters */
+    uint32_t data_need;     /* how many data voters a majority write needs */
+    uint32_t data_alive;    /* data voters that can acknowledge a write in time */
+    uint32_t leaderless_ms; /* since a writable primary was last seen; 0 if there is one now */
+    uint32_t electable;     /* members of the region that could be elected if they were healthy */
+    uint32_t rolling_back;  /* members that are rolling back */
+    uint32_t silent;        /* members that do not answer */
+    /* In the case FORCED, a person has declared exactly the silent members dead. The other counts
+     * then cover only the survivors. */
+    bool declared;
+    uint32_t oldest, newest; /* server versions among the members that answer; 0 if unknown */
+    uint64_t worst_lag_ms;   /* the largest lag of any member that has data and answers */
 };
 
 const char *mongo_case_text(enum mongo_case kind);    /* "handover" */
 const char *mongo_state_text(enum mongo_state state); /* "SECONDARY", as the server writes it */
 
-/* Words of `trouble` for a server that runs, and is no member of the set. */
+/* Values of `trouble` for a server that is running, but isn't a member of the set. */
 #define MONGO_TROUBLE_STANDALONE "no_replica_set"
 #define MONGO_TROUBLE_MONGOS "mongos"
 #define MONGO_TROUBLE_OTHER_SET "other_set"
 
-/* What such a server is, to follow its host in a sentence; NULL: `trouble` is another word. */
+/* Describes such a server, in words that continue a sentence which begins with its host. Returns
+ * NULL for any other value of `trouble`. */
 const char *mongo_stranger_text(const char *trouble);
 
-/* It has not answered since it was seen in ROLLBACK: it may have ended in it, as servers do that
- * can't undo what they have. */
+/* Whether the member has stopped answering since it was seen in ROLLBACK. It may have exited, as a
+ * server does when it can't roll back its writes. */
 bool mongo_member_fell_silent_in_rollback(const struct mongo_member *member);
 
-/* -1, 0, 1. Unknown ones come first. */
+/* Returns -1, 0 or 1, like strcmp. An unknown position is less than any known position. */
 int mongo_optime_compare(const struct mongo_optime *a, const struct mongo_optime *b);
 
-/* How far behind `head` a place is; UINT64_MAX: unknown. Whole seconds are all that servers before
- * 4.2 tell: then it is the most that it can be. */
+/* Returns how far `optime` is behind `head`, or UINT64_MAX if that is unknown. Servers before 4.2
+ * tell only whole seconds, and for them the result is the largest lag that is possible. */
 uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime *optime);
 
-/* How long a handover keeps members out of elections, and so the largest lag that the new primary
- * can make up. Nobody may be left to thaw the members, and the requests may arrive late. So the
- * hold ends before the set would call an election by itself. */
+/* Returns for how many seconds a handover keeps members out of elections. This is also the largest
+ * lag that the new primary can make up. The hold ends before the set would call an election by
+ * itself, because the leader may die before it thaws the members, and its requests may arrive
+ * late. */
 uint32_t mongo_hold_s(const struct mongo_facts *facts);
 
-/* What is gone when a member becomes primary and the last known head never comes back. UINT64_MAX:
- * unknown. Where a majority of the voters elects it, a majority acknowledged none of that. */
+/* The writes that are lost if a member becomes primary and the last known head of the oplog never
+ * comes back. If a majority of the voters elects the member, none of these writes was acknowledged
+ * by a majority. UINT64_MAX means unknown. */
 struct mongo_loss {
-    uint64_t lag_ms; /* the member is behind the head; what came after the head nobody knows */
-    uint64_t age_ms; /* of that knowledge */
-    uint64_t writes; /* about so many, at the rate that the last primary took them */
+    uint64_t lag_ms; /* the member's lag behind the head; writes after the head are unknown */
+    uint64_t age_ms; /* how old the knowledge of the head is */
+    uint64_t writes; /* an estimate, from the rate at which the last primary took writes */
 };
 
-/* `member`: its place in the view; any other: all is unknown. */
+/* `member` is an index into the view's members. If it is out of range, all results are unknown. */
 struct mongo_loss mongo_loss(const struct mongo_view *view, uint32_t member);
 
 #endif

@@ -1,4 +1,5 @@
-/* Which values of a member's tag name a region of the spec. */
+/* Matches the region tag of a replica set's member with the regions of the spec. A tag may have the
+ * region's name, or the spelling that MongoDB Atlas uses. */
 #ifndef CORE_MONGO_REGION_H
 #define CORE_MONGO_REGION_H
 
@@ -9,15 +10,17 @@
 
 struct mongo_region {
     char name[NAME_SIZE];
-    /* Atlas tags its members itself, and writes us-east-1 as US_EAST_1. "": another region of the
-     * spec has that name, or the same spelling. */
+    /* The name as Atlas writes it in its own tags, such as US_EAST_1 for us-east-1. It is "" if
+     * that would be ambiguous, because another region of the spec has this name or the same
+     * spelling. */
     char atlas[NAME_SIZE];
 };
 
-/* The region at `place` among the names of all the spec's regions. */
+/* Returns the spellings of the region names[place]. `names` must list all regions of the spec. */
 struct mongo_region mongo_region_at(const char *const *names, uint32_t count, uint32_t place);
 
-/* A tag names at most one region of a spec. NULL and "" name none. */
+/* Whether the tag names this region. A tag names at most one region of a spec, and NULL and "" name
+ * no region. */
 bool mongo_region_has_tag(const struct mongo_region *region, const char *tag);
 
 #endif

@@ -1,7 +1,7 @@
-/* The rule for an open move: whether a step may go ahead, and what becomes of the move when its
- * destination is dead (docs/internals/protocol.md, "One rule for a move"; tests/model/stages.pml).
- * All of it follows from committed state, so apply, the executor and `status` get the same answers.
- */
+/* The rules for an open move: whether a step may go ahead, and what becomes of the move when its
+ * destination is dead. See "One rule for a move" in docs/internals/protocol.md, and the model in
+ * tests/model/stages.pml. All answers follow from committed state, so apply, the executor and
+ * `status` agree. */
 #ifndef CORE_MOVE_H
 #define CORE_MOVE_H
 
@@ -9,9 +9,9 @@
 #include "core/standing.h"
 
 enum move_stage {
-    MOVE_PREPARES,  /* costs users nothing: copies, debts, the proof of a write */
-    MOVE_CUTS_OVER, /* the service stops, or changes its place */
-    MOVE_REDIRECTS  /* users change their place */
+    MOVE_PREPARES,  /* steps that users don't notice: scaling, settling debts, a test write */
+    MOVE_CUTS_OVER, /* steps that stop the service or move it to the destination */
+    MOVE_REDIRECTS  /* steps that send users to the destination */
 };
 
 enum move_stage move_stage_of(enum step_kind kind);
@@ -19,13 +19,14 @@ enum move_stage move_stage_of(enum step_kind kind);
 /* Why a step has to wait. */
 enum move_hold {
     HOLD_NONE,
-    HOLD_PREPARING, /* the origin is alive, and the destination's copies aren't ready */
+    HOLD_PREPARING, /* the origin is alive, and the destination's replicas aren't ready */
     HOLD_SICK,      /* the destination has errors, and the origin isn't clearly sicker */
     HOLD_RETURNED,  /* the destination hasn't been alive for `confirm` */
     HOLD_DOWN       /* the destination is failing or dead */
 };
 
-/* The one question: given the standings now, may a step of this kind go ahead? */
+/* Returns why a step of this kind must wait, given the current standings of origin and destination,
+ * or HOLD_NONE if the step may go ahead. The protocol calls this "the question". */
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 
 /* Whether records that name this region must stay there for now, because the destination is down
@@ -42,17 +43,21 @@ enum move_way_out {
 };
 
 enum move_way_out move_way_out_of(const struct state *state, uint32_t service);
-/* Whether Noctua may end, undo or redirect the open move at all. */
+/* Whether the open move is one that Noctua may end, undo or redirect by itself. */
 bool move_may_be_given_up(const struct service *service);
 
-/* Whether the way out of the open move is a TURN, and may lead to this region. */
+/* Whether the open move should be undone or redirected by a TURN, and this region is a possible
+ * destination for that TURN. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
-/* All such regions, in the spec's order, but those that are well first. Returns their number. */
+/* Lists all regions for which move_may_turn_to holds, and returns their number. Regions that are
+ * well come first; otherwise the order is the spec's. */
 uint32_t move_list_turns(const struct state *state, uint32_t service, uint32_t regions[REGION_MAX]);
-/* The first of them that an approval could open, else the first; NONE_INDEX: there is none. */
+/* Returns the first listed region to which a TURN needs at most an approval, or else the first
+ * listed region. Returns NONE_INDEX if the list is empty. */
 uint32_t move_turn_target(const struct state *state, uint32_t service);
-/* The first gate that holds such a TURN; GATE_COUNT: none. GATE_MODE comes last, and means that
- * only an approval is missing. The gates of a replica set need a view, and aren't among these. */
+/* Returns the first gate that forbids a TURN to the region, or GATE_COUNT if all gates pass.
+ * GATE_MODE is tested last, so it means that only an approval is missing. The gates of a replica
+ * set need a view of the set, and aren't tested here. */
 enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t region);
 
 /* Whether the open operation keeps a failover from being decided or ordered. */
@@ -64,15 +69,17 @@ bool move_needs_person(const struct service *service);
  * records of a move wait. */
 uint32_t move_users_region(const struct service *service);
 
-/* The origin of the next move to that region. A move to the active region puts a half-moved service
- * right: its origin is the other region of the earlier move. */
+/* Returns the origin of a new move to the region `to`, which is normally the active region. A move
+ * to the active region itself mends a half-moved service, and its origin is the other region of the
+ * earlier move. */
 uint32_t move_origin(const struct service *service, uint32_t to);
 
 /* Whether a step of the cut-over has started. */
 bool move_has_cut_over(const struct execution *execution);
 /* Whether the move has sent anything that can make its destination writable. */
 bool move_has_promoted(const struct execution *execution);
-/* Whether records, the latch or, without zones, the switch have sent users to the destination. */
+/* Whether the move has sent users to its destination, through records or the latch. For a service
+ * without zones, the switch is enough. */
 bool move_has_redirected(const struct service *service);
 
 #endif

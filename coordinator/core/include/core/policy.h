@@ -1,5 +1,9 @@
-/* The leader's judgement, pure: committed state and what the nodes report in, commands to propose
- * out. It may be wrong or differ between versions: state_apply has the last word. */
+/* The leader's policy: pure functions that take the committed state and the nodes' reports, and
+ * return the commands to propose. This header also declares the report, the counting of votes, the
+ * gates and the making of plans.
+ *
+ * The policy may be wrong, or differ between versions, without harm to safety, because state_apply
+ * checks every command again. */
 #ifndef CORE_POLICY_H
 #define CORE_POLICY_H
 
@@ -12,11 +16,9 @@
 #include "core/state.h"
 
 #define REPORT_INTERVAL_MS 1000
-#define REPORT_EXPIRE_MS 5000 /* silent for so long: EXPIRE */
+#define REPORT_EXPIRE_MS 5000 /* the leader proposes EXPIRE for a node that is silent this long */
 #define CLOCK_SPREAD_MAX_MS 5000
 
-/* What one node says each second, and at each result while a window stands. Never committed as it
- * is. */
 /* Why a node leaves a source out of its opinion. Reports carry these numbers. */
 enum source_silence {
     SILENCE_NONE,
@@ -26,117 +28,124 @@ enum source_silence {
     SILENCE_BAD_QUESTION, /* the query, or the alarm's name */
     SILENCE_TLS,
     SILENCE_DENIED,
-    SILENCE_OWN, /* the node can't ask: it lacks credentials, or a file */
+    SILENCE_OWN, /* the node can't send the query, because it lacks credentials or a file */
     SOURCE_SILENCE_COUNT
 };
 
-/* What `ready` warns of in the checks of one region. From feature level 3 on. Checks are named by
- * their places in the service. */
+/* Problems with the checks of one region, of which `ready` warns. From feature level 3 on. Checks
+ * are identified by their index in the service. */
 struct report_checks {
     uint8_t silences[CHECK_MAX]; /* enum source_silence; a later version may have more */
-    /* The certificate that ends first, if it ends within CHECK_CERTIFICATE_WARNING_MS: */
-    uint64_t certificate_end_wall_ms; /* 0: there is none */
+    /* The certificate that expires first, if it expires within CHECK_CERTIFICATE_WARNING_MS: */
+    uint64_t certificate_end_wall_ms; /* 0 if there is no such certificate */
     uint32_t certificate_check;
-    bool certificate_is_own; /* the check's `cert`; else the server's, or one of its chain */
+    bool certificate_is_own; /* it is the check's `cert`, and not one of the server's chain */
 };
 
 #define CHECK_CERTIFICATE_WARNING_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
 struct report_opinion {
     enum opinion_value value;
-    /* Down: what was applied when the first and the last of `fall` failed probes started. From
-     * feature level 4 on, last_index is what is applied now, while the last failure stands
-     * (main/reporting.c). */
+    /* For the opinion "down": the node's applied log index when the first and the last of the
+     * `fall` failed probes started. From feature level 4 on, last_index is the current applied
+     * index for as long as the last failure still stands as evidence (main/reporting.c). */
     uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the worst check has failed */
     char worst_check[NAME_SIZE];
-    char worst_code[24]; /* of probe's table of results */
+    char worst_code[24]; /* a code from the table of results in probe/ */
     /* From feature level 3 on: */
     enum opinion_errors errors;
-    bool is_better;              /* core/errors.h */
-    uint32_t errors_check;       /* place of the check with the next; CHECK_MAX: the set's */
+    bool is_better; /* clearly better than the active region (core/errors.h) */
+    /* Index of the check with errors_percent; CHECK_MAX for the replica set. */
+    uint32_t errors_check;
     uint32_t errors_percent;     /* the highest share of failures among the critical checks */
     uint32_t errors_day_percent; /* the same, at its worst in the last 24 hours */
     struct report_checks checks;
 };
 
-struct report_window {      /* by service: the open window as this node knows it */
-    uint64_t suspect_index; /* 0: none */
-    uint64_t age_ms;        /* CLOCK_BOOTTIME since it applied that SUSPECT */
+struct report_window {      /* A service's open confirm window, as this node knows it. */
+    uint64_t suspect_index; /* log index of the SUSPECT entry; 0 if no window is open */
+    uint64_t age_ms;        /* time since the node applied that entry, by CLOCK_BOOTTIME */
 };
 
 /* A program of a runbook that this node was to start. */
 struct report_program {
     uint64_t run;
     uint32_t step, retry;
-    /* STARTED: it runs; DONE, FAILED, UNKNOWN. WAITING, from feature level 3 on: it never began,
-     * and won't without a new start in the log. */
+    /* STARTED while the program runs, and then DONE, FAILED or UNKNOWN. From feature level 3 on,
+     * WAITING means that the program never began, and won't begin without a new start in the
+     * log. */
     enum run_step_phase phase;
     char detail[REASON_SIZE];
 };
 
 #define REPORT_PROGRAM_MAX RUN_MAX
 
+/* What a node sends to the leader every second, and after each probe result while a confirm window
+ * is open. A report itself is never committed. */
 struct report {
     uint64_t node_id, boot, sequence;
-    uint64_t applied_index, spec_index; /* service and region places are of this spec */
+    uint64_t applied_index, spec_index; /* indexes of services and regions refer to this spec */
     uint64_t wall_ms;
-    uint64_t digest_index; /* `digest` is of the state right after this entry; 0: none yet */
+    uint64_t digest_index; /* `digest` is of the state right after this entry; 0 if none yet */
     uint8_t digest[32];
-    uint32_t feature_level; /* highest that it supports */
+    uint32_t feature_level; /* the highest level that the node supports */
     char region[NAME_SIZE];
     uint8_t storage[16];
     char version[24];
     uint32_t control_reachable, control_total;
     uint32_t certificate_days;
-    char unread_secret[32];  /* the key of its configuration whose secret it can't read; or "" */
-    uint64_t lease_ask;      /* rising by boot; 0: doesn't ask for leases now */
-    uint64_t lease_services; /* bits of places: for which */
-    uint64_t unwritable_latches; /* likewise: whose latch it couldn't write */
+    char unread_secret[32];  /* the configuration key whose secret the node can't read, or "" */
+    uint64_t lease_ask;      /* number of the request for leases, rising within a boot; 0 if none */
+    uint64_t lease_services; /* bitmask of the services whose leases the node asks for */
+    uint64_t unwritable_latches; /* bitmask of the services whose latch the node couldn't write */
     struct report_program programs[REPORT_PROGRAM_MAX];
     uint32_t program_count;
-    /* From feature level 3 on: bits of the steps whose programs this node can't start, at the place
-     * service * RUNBOOK_MAX + runbook. */
+    /* For each runbook, a bitmask of the steps whose programs this node can't start. The index is
+     * service * RUNBOOK_MAX + runbook. From feature level 3 on. */
     uint32_t lacking_programs[SERVICE_MAX * RUNBOOK_MAX];
     bool disk_is_full; /* from feature level 3 on: no room for another segment of the log */
-    bool tells_reach;  /* from feature level 3 on; without it the next five are empty */
-    bool pages;        /* its configuration names a receiver of pages */
+    bool tells_reach;  /* from feature level 3 on; if false, the next five members are empty */
+    bool pages;        /* the node's configuration names a receiver for alarms */
     struct lost_link lost_links[NODE_MAX]; /* to nodes of the group */
     uint32_t lost_link_count;
     struct report_route routes[REPORT_ROUTE_MAX];
     uint32_t route_count;
-    /* From feature level 3 on: bits of regions that hold too many of its control hosts. */
+    /* A bitmask of the regions that hold so many of the node's control hosts that the node would
+     * abstain if the region died. From feature level 3 on. */
     uint32_t abstains_without;
-    uint32_t service_count, region_count; /* of `opinions` used */
+    uint32_t service_count, region_count; /* how much of the following arrays is used */
     struct report_window windows[SERVICE_MAX];
     struct report_opinion opinions[SERVICE_MAX][REGION_MAX];
     struct mongo_facts mongo[SERVICE_MAX]; /* of services that have a replica set */
 };
 
-/* The whole, without going over what neither of them has: a report is large and mostly empty. Both
- * must be empty (zero) beyond their service_count; so is *to afterwards. */
+/* Copies a report. A report is large and mostly empty, so the entries of services that neither
+ * report has are skipped. Both reports must be zero beyond their service_count, and *to is so
+ * afterwards. */
 void report_copy(struct report *to, const struct report *from);
-/* Makes it empty (zero), without going over what it hasn't. */
+/* Sets a report to zero. The report must already be zero beyond its service_count. */
 void report_clear(struct report *report);
 
-/* The leader's memory of one term; lost with the term. */
+/* What the leader knows besides the committed state. It is discarded when the term ends. */
 struct policy_input {
     uint64_t term, self_id;
-    uint64_t now_ms;                        /* CLOCK_BOOTTIME of this process */
-    uint64_t wall_ms;                       /* CLOCK_REALTIME */
-    const struct report *reports[NODE_MAX]; /* by place in state->nodes; NULL: none this term */
-    uint64_t received_ms[NODE_MAX];         /* now_ms when the report came in */
-    uint64_t term_start_ms;                 /* now_ms when the barrier was applied */
-    uint64_t tick_proposed_ms; /* now_ms when the last applied TICK was proposed; 0: none */
-    uint64_t tick_index;       /* its index */
-    /* By service: the newest epoch that a fence at its targets names, as this leader has read them.
-     * 0: none was read. */
+    uint64_t now_ms;  /* CLOCK_BOOTTIME of this process */
+    uint64_t wall_ms; /* CLOCK_REALTIME */
+    /* Indexed like state->nodes; NULL if none came this term. */
+    const struct report *reports[NODE_MAX];
+    uint64_t received_ms[NODE_MAX]; /* now_ms when the report came in */
+    uint64_t term_start_ms;         /* now_ms when this term's barrier was applied */
+    uint64_t tick_proposed_ms;      /* now_ms when the last applied TICK was proposed, or 0 */
+    uint64_t tick_index;            /* the log index of that TICK */
+    /* For each service, the newest epoch that this leader has read in a fence at the service's
+     * targets, or 0 if it has read no fence. */
     uint64_t fence_epochs[SERVICE_MAX];
-    /* By service and region: bits of the zones whose wrong records all point to that region, as
-     * this leader has read them since the service's last operation. */
+    /* For each service and region, a bitmask of the zones whose wrong records all point to that
+     * region. Only what this leader has read since the service's last operation counts. */
     uint8_t stray_zones[SERVICE_MAX][REGION_MAX];
-    /* Bits of places. Only a rehearsal has any: the gates count the committed opinions of these
-     * nodes as expired. */
+    /* A bitmask of nodes whose committed opinions the gates count as expired. It is 0 except in a
+     * rehearsal of a failure. */
     uint32_t absent_nodes;
 };
 
@@ -145,101 +154,114 @@ struct policy_input {
 struct policy_output {
     struct command *commands; /* the caller's array of POLICY_COMMAND_MAX */
     uint32_t count;
-    uint64_t again_ms; /* call again after so long at the latest, also when nothing happens */
+    uint64_t again_ms; /* call policy_next again within this time, even if nothing happens */
 };
 
-/* Everything a leader should propose now. Call it when a report or an apply came in and when
- * again_ms have passed, but not while an earlier output is still uncommitted. */
+/* Computes all commands that the leader should propose now. Call it after a report has arrived,
+ * after an entry was applied, and when again_ms have passed. Don't call it while commands of an
+ * earlier call are still uncommitted. */
 void policy_next(const struct state *state, const struct policy_input *input,
                  struct policy_output *out);
 
-/* The regions that say one thing about a region. */
+/* Counts the regions that agree on one statement about a region. */
 struct vote_tally {
-    uint32_t regions; /* node regions configured */
-    uint32_t others;  /* of them, those that say so, without the judged region */
-    uint32_t own;     /* 1: the judged region says so */
+    uint32_t regions; /* regions that have configured nodes */
+    uint32_t others;  /* regions that agree, not counting the judged region */
+    uint32_t own;     /* 1 if the judged region itself agrees, else 0 */
 };
 
-/* The one count of votes: a region says what more than half of its configured nodes say.
- * saying: the nodes that say so, as bits of their places in NODES. */
+/* All votes are counted by this function. A region agrees if more than half of its configured nodes
+ * agree. `saying` is a bitmask of the nodes that agree, by index in state->nodes. */
 struct vote_tally votes_tally(const struct state *state, uint32_t region, uint32_t saying);
 
-/* Votes on one (service, region). */
+/* The votes on the health of one service in one region. */
 struct votes {
-    uint32_t regions;                     /* node regions configured */
-    uint32_t need;                        /* majority of them */
-    uint32_t up, degraded, down, unknown; /* other regions' votes; the region's own in `own` */
-    enum opinion_value own;               /* UNKNOWN where it has no node */
+    uint32_t regions;                     /* regions that have configured nodes */
+    uint32_t need;                        /* how many regions make a majority */
+    uint32_t up, degraded, down, unknown; /* the votes of the other regions */
+    enum opinion_value own;               /* the region's own vote; UNKNOWN if it has no node */
 };
 
 void votes_count(const struct state *state, uint32_t service, uint32_t region, struct votes *ret);
-/* The same, were the opinions of some nodes (bits of places) expired. */
+/* Like votes_count, but as if the opinions of the nodes in the bitmask had expired. */
 void votes_count_without(const struct state *state, uint32_t service, uint32_t region,
                          uint32_t absent_nodes, struct votes *ret);
-/* Down as needed for SUSPECT; up or degraded by a majority, the own vote included; else unknown. */
+/* Returns DOWN if there are enough votes for SUSPECT. Returns UP or DEGRADED if a majority says so,
+ * including the region's own vote. Otherwise returns UNKNOWN. */
 enum opinion_value votes_verdict(const struct votes *votes);
 /* Whether the verdict on (service, region) is up or degraded. */
 bool votes_say_alive(const struct state *state, uint32_t service, uint32_t region);
 
-/* The region to move to, or NONE_INDEX; why_not[] tells for each target the first gate that it
- * fails (GATE_COUNT: none). Order: the spec's, but regions that share the lost one's risk group
- * come last; a tie is the lower place. */
+/* Returns the destination for an automatic move, or NONE_INDEX. For each region that is tried,
+ * why_not[] gets the first gate that fails, or GATE_COUNT. A region that a person has approved is
+ * tried first, and the others in the spec's order. A doubtful region, such as one that has errors
+ * or is in the risk group of the failed region, is chosen only if there is no other. */
 uint32_t policy_choose_target(const struct state *state, const struct policy_input *input,
                               uint32_t service, enum gate why_not[REGION_MAX]);
 
-/* Reads all gates of a move of `service` to region `to` (NONE_INDEX: none was found). `automatic`
- * false: an operator's; the gates in `skip` read GATE_SKIPPED where they fail. view: of the
- * service's replica set, with a person's word on it; NULL: as policy_view_set has it. Returns the
- * bits of the failing ones. */
+/* Evaluates all gates for a move of the service to the region `to`, which is NONE_INDEX if no
+ * destination was found. Returns a bitmask of the gates that fail.
+ *
+ * `automatic` is false for an operator's move. A failing gate that is in `skip` reads GATE_SKIPPED.
+ * `view` is the view of the service's replica set, including what a person has declared; with NULL,
+ * the view of policy_view_set is used. */
 uint32_t policy_read_gates(const struct state *state, const struct policy_input *input,
                            uint32_t service, uint32_t to, bool automatic, uint32_t skip,
                            const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]);
 
-/* The region to which the open move should be undone or redirected (core/move.h); NONE_INDEX: no
- * TURN is due. Returns the first gate that holds the TURN, as move_turn_gate does, but with the
- * gates of the replica set. `gates` has the readings if none holds it. */
+/* Sets *ret_to to the region to which the open move should be undone or redirected (core/move.h),
+ * or to NONE_INDEX if no TURN is due. Returns the first gate that forbids the TURN, like
+ * move_turn_gate, but also tests the gates of the replica set. If all gates pass, `gates` has their
+ * readings. */
 enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
 
-/* The targets have seen epochs of this service that the group doesn't know: its nodes run on older
- * copies of their disks. Until the service is adopted again, the targets refuse whatever is sent.
- */
+/* Whether the service's targets hold fences of epochs that the group doesn't know, which means that
+ * its nodes run on older copies of their disks. The targets refuse every request until the service
+ * is adopted again. */
 bool policy_lacks_history(const struct state *state, const struct policy_input *input,
                           uint32_t service);
 
-/* When (committed time) `cooldown` and `flapping` open again; 0: nothing closes them. */
+/* These two functions return the committed time at which the gates `cooldown` and `flapping` pass
+ * again, or 0 if nothing holds them closed. */
 uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service);
 uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service);
 
-/* What all reports together say of the service's replica set (all zero: it has none). */
+/* Merges what all reports say about the service's replica set. The view is all zero if the service
+ * has no set. */
 void policy_view_set(const struct state *state, const struct policy_input *input, uint32_t service,
                      struct mongo_view *ret);
 
-/* The same from the facts of one: a member whose answer is older than fresh_ms doesn't answer. */
+/* Makes a view from the facts of a single node. A member whose last answer is older than fresh_ms
+ * counts as not answering. */
 void mongo_view_of(const struct mongo_facts *facts, uint64_t fresh_ms, struct mongo_view *ret);
 
-/* What a promotion in region `to` comes to, by a view. */
+/* Works out from a view what it takes to get a primary in the region `to`. */
 void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                  struct mongo_verdict *ret);
 
-/* Whether a move proves its primary by a w:1 write: no majority write can succeed, and a person
- * has skipped the gate mongo_data (invariant 15). Automation skips no gate. */
+/* Whether a move proves its primary with a w:1 write. It does so only if no majority write can
+ * succeed and a person has skipped the gate mongo_data; automatic moves never skip a gate. See
+ * invariant 15 (docs/internals/protocol.md). */
 bool mongo_writes_alone(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                         uint32_t skipped_gates);
 
 /* Whether the view shows the members that a forced config left out, as a set of their own. */
 bool mongo_is_old_side(const struct service *service, const struct mongo_view *view);
 
-/* Why the member of view->readmit can't come back now, for people; NULL: it can. One that is in the
- * config gets its vote; one that a forced config left out is put into it, without one. */
+/* Returns a sentence that says why the member view->readmit can't be readmitted now, or NULL if it
+ * can. A readmission gives the vote back to a member that is in the config. A member that a forced
+ * config left out is first added to the config without a vote. */
 const char *mongo_readmit_refusal(const struct state *state, uint32_t service,
                                   const struct mongo_view *view);
 
-/* The plan for a move (or adoption) of a service to a region, by spec and debts; without the debts
- * where `skipped_gates` waives them by name. view: of the service's replica set, by which a move's
- * inner steps are chosen; may be NULL for a service without one. CORE_GATE: nobody there can be
- * promoted by what a plan may do. */
+/* Makes the plan for an execution that takes the service to the region `to`, from the spec and the
+ * service's debts. Debts aren't settled if `skipped_gates` has the gate `debts`. The steps at the
+ * replica set are chosen from `view`, which may be NULL for a service without a set.
+ *
+ * Returns CORE_GATE if no plan could promote a member in that region, or if the readmission or the
+ * preparation of the latch isn't possible now. */
 enum core_error policy_plan(const struct state *state, uint32_t service, enum execution_kind kind,
                             uint32_t to, uint32_t skipped_gates, const struct mongo_view *view,
                             struct plan *ret);

@@ -1,5 +1,7 @@
-/* What a node reports of its own reach: which links it lacks, and which targets and receivers it
- * can't use. Any node may have to lead in a disaster. Apply reads none of this. */
+/* The part of a node's report that describes its reach: which links to other nodes it has lost, and
+ * which targets and receivers it can't use. Any node may have to lead in a disaster, so `ready`
+ * warns of these gaps, and the leader considers them when it hands over. Apply reads none of
+ * this. */
 #ifndef CORE_REACH_H
 #define CORE_REACH_H
 
@@ -10,7 +12,7 @@
 
 struct lost_link {
     uint64_t node_id;
-    uint64_t for_ms; /* by the reporting node's stopwatch; at most since its start */
+    uint64_t for_ms; /* how long, by the reporting node's stopwatch; at most its uptime */
 };
 
 enum route_kind {
@@ -28,22 +30,22 @@ static inline bool route_is_of_target(enum route_kind kind) {
 
 #define ROUTES_OF_KIND_MAX 8 /* in one report */
 #define REPORT_ROUTE_MAX (ROUTE_KIND_COUNT * ROUTES_OF_KIND_MAX)
-#define ROUTE_OTHERS 0 /* the id that stands for the failing routes of a kind beyond that limit */
+#define ROUTE_OTHERS 0 /* this id stands for all failing entries of a kind beyond that limit */
 #define ROUTE_NAME_SIZE 128
 
-/* A route is an address and the credentials for it: a zone with its role, a bucket, a namespace of
- * a cluster, a receiver. Services that have the same route share one test of it.
+/* Whether a node can reach one outside system, such as a zone with its role, a bucket, a namespace
+ * of a cluster, or a receiver. Services that use the same address and credentials share one test.
  *
- * A report lists the routes that fail on its node. A report lists a route that works only to answer
- * a leader on which that route fails. */
+ * A report lists the systems that its node fails to reach. It lists a system that the node can
+ * reach only in answer to a leader that fails to reach that system. */
 struct report_route {
     uint64_t id; /* the same on every node */
     enum route_kind kind;
-    uint64_t services; /* that use it: bits of places in the spec */
-    uint32_t region;   /* of capacity: its place in the spec; else NONE_INDEX */
+    uint64_t services; /* bitmask of the services that use the system */
+    uint32_t region;   /* for a capacity, the index of its region; else NONE_INDEX */
     bool works;
-    uint64_t since_ms;          /* age of the first of the failures in a row, or of that answer */
-    uint64_t last_ms;           /* age of the last failure; 0 for a route that works */
+    uint64_t since_ms;          /* age of the first failure in a row, or of the successful answer */
+    uint64_t last_ms;           /* age of the last failure; 0 if `works` */
     char name[ROUTE_NAME_SIZE]; /* "zone Z0123456789" */
     char cause[REASON_SIZE];    /* of the last failure */
 };

@@ -1,16 +1,18 @@
-/* When a runbook's `restart` is refused. The driver and the warnings share this rule. */
+/* Decides whether a runbook's step `restart` is refused, because it would miss some replicas or
+ * stop all of them at once. The driver and the warnings to people share this rule. */
 #ifndef CORE_RESTART_STRATEGY_H
 #define CORE_RESTART_STRATEGY_H
 
 #include "core/spec.h"
 
-/* How a platform replaces the copies. Zero: nothing is against a restart. */
+/* How a platform replaces replicas in a restart. All zero means that nothing forbids a restart. */
 struct restart_strategy {
-    const char *obstacle; /* why some copies would stay as they are, a static text; NULL: none */
-    uint32_t at_once;     /* up to so many copies all end at the same time */
+    const char *obstacle; /* static text that says why some replicas wouldn't restart, or NULL */
+    uint32_t at_once;     /* with up to this many replicas, all of them stop at the same time */
 };
 
-/* Why `restart` fails with so many copies, and what to do; NULL: the step goes on. */
+/* Returns why `restart` is refused for this number of replicas, and what to do about it. Returns
+ * NULL if the step may go ahead. */
 const char *restart_refusal(const struct restart_strategy *strategy, uint32_t copies,
                             enum run_outage outage);
 

@@ -1,17 +1,19 @@
-/* The nodes on which steps of runbooks run their programs. Apply and the leader judge by the same
- * functions. */
+/* Chooses the node on which a runbook's step runs its program. The leader makes its choice with
+ * these functions, and apply checks the choice with the same functions. */
 #ifndef CORE_RUN_NODES_H
 #define CORE_RUN_NODES_H
 
 #include "core/policy.h"
 
-/* Whether the step's program has a place of its own, and doesn't follow the leader. */
+/* Whether the step's program runs on a chosen node, and not simply on the leader. That is so for a
+ * step with `on`, and for the steps of a move's `before_switch`. */
 static inline bool run_step_is_placed(const struct run *run, uint32_t step) {
     return run->steps[step].what.on[0] != '\0' || run_is_before_switch(run);
 }
 
-/* Whether the step's program may run on the node at that place. `on` names a node, or else the
- * region of nodes. Before a switch, no program runs in the region that has failed. */
+/* Whether the step's program may run on the node with this index. `on` names a node, or else a
+ * region of nodes. In a failover's `before_switch`, no program runs in the region that has
+ * failed. */
 bool run_may_use_node(const struct state *state, const struct run *run, uint32_t step,
                       uint32_t node);
 
@@ -19,19 +21,23 @@ bool run_may_use_node(const struct state *state, const struct run *run, uint32_t
 bool run_program_is_lacking(const struct state *state, const struct report *report,
                             const struct run *run, uint32_t step);
 
-/* The place of the node that is to run the current step's program; NONE_INDEX: no node that may run
- * it is heard. reports: by place, NULL where the leader has none. Nodes that have the program come
- * first. Among them the choice is stable, so that files on a local disk are found again: the leader
- * for a step that isn't placed, else the node of the run's last program, else one in a move's new
- * region, else the first of the group. */
+/* Returns the index of the node that is to run the current step's program, or NONE_INDEX if the
+ * leader hears from no node that may run it. `reports` is indexed like state->nodes, with NULL
+ * where the leader has no report.
+ *
+ * Nodes that have the program are preferred. Among them the choice is stable, so that a later step
+ * finds the files that an earlier step left on a local disk. A step that isn't placed runs on the
+ * leader. Other steps prefer the node of the run's last program, then a node in the move's new
+ * region, and then the first node of the group. */
 uint32_t run_choose_node(const struct state *state, const struct run *run,
                          const struct report *const reports[NODE_MAX]);
 
-/* The node that was given the step's program; NULL: none was, or the node has left the group. */
+/* Returns the node that was chosen for the step's program. Returns NULL if none was chosen, or if
+ * the node has left the group. */
 const struct node *run_step_node(const struct state *state, const struct run_step *step);
 
-/* The node of the run's current step, if that node is silent and has not reported how the program
- * ended: the program may still run there. Else NULL. */
+/* Returns the node of the run's current step if that node is silent and has not reported how the
+ * program ended, so that the program may still be running there. Otherwise returns NULL. */
 const struct node *run_silent_node(const struct state *state, const struct run *run);
 
 #endif

@@ -1,6 +1,9 @@
-/* When a runbook starts by itself: `every` so often, or `at` a time of certain days. A slot
- * is one such moment, in ms since 1970. Slots of `every: 1h` are the full hours, and so on: they
- * depend on the schedule alone, so all nodes find the same ones. */
+/* Decides when a runbook starts by itself: at an interval (`every`), or at a time on certain days
+ * (`at`). A slot is one such moment, in milliseconds since 1970. Slots depend only on the schedule,
+ * so all nodes compute the same slots; those of `every: 1h` are the full hours, for example.
+ *
+ * calendar.c computes slots, schedule.c tells the leader which are due, and run_slots.c applies the
+ * entry SLOT. */
 #ifndef CORE_SCHEDULE_H
 #define CORE_SCHEDULE_H
 
@@ -8,34 +11,38 @@
 #include "core/spec.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
-#define SLOT_LATE_MS (UINT64_C(600) * 1000) /* then it is skipped; a backup begins all the same */
-/* `after` waits so long for the move's records: Route 53's API may be dead for hours. */
+#define SLOT_LATE_MS (UINT64_C(600) * 1000) /* a later slot is skipped, unless it is a backup's */
+/* A runbook with `after` waits at most this long for the move to change its records, because Route
+ * 53's API may be down for hours. */
 #define AFTER_WAITS_MS (UINT64_C(300) * 1000)
 
-/* The last slot up to that time; 0: none. */
+/* Returns the last slot at or before the time, or 0 if there is none. */
 uint64_t schedule_last_ms(const struct spec_schedule *schedule, uint64_t time_ms);
-/* The first slot after that time. */
+/* Returns the first slot after the time. */
 uint64_t schedule_next_ms(const struct spec_schedule *schedule, uint64_t time_ms);
 
+/* These two functions check that all fields are in range and fit together. */
 bool schedule_is_right(const struct spec_schedule *schedule);
 bool time_zone_is_right(const struct spec_time_zone *zone);
 
-/* Whether the schedule counts when that slot is the last one by the clocks. False where it is new,
- * and where clocks that were ahead have dealt with times to come: the slot is only noted then. */
+/* Whether the schedule is already counting slots, given that slot_ms is the last slot by the
+ * clocks. It isn't if the schedule is new, or if clocks that were ahead have already handled later
+ * slots. In those cases the slot is only noted, and begins no run. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms);
 
-/* When the schedule begins its next run; 0: it doesn't count yet. */
+/* Returns when the schedule begins its next run, or 0 if the schedule isn't counting yet. */
 uint64_t schedule_next_run_ms(const struct state *state, uint32_t service, uint32_t runbook,
                               uint64_t time_ms);
 
-/* It counts as a backup, and two periods have passed since the last good one, or since its schedule
- * began to count. */
+/* Whether the runbook counts as a backup and is overdue: two periods have passed since its last
+ * successful run, or since its schedule began to count. */
 bool schedule_lacks_backup(const struct spec_runbook *runbook, const struct runbook_record *record,
                            uint64_t time_ms);
 
-/* The next slot, or `after` of a move, that the leader has to deal with, by the clocks of a
- * majority. False: none. */
+/* Fills in the next SLOT command that the leader should propose, for a slot of a schedule or for
+ * `after` of a move. Time is taken from the clocks of a majority. Returns false if nothing is
+ * due. */
 bool schedule_due(const struct state *state, const struct policy_input *input,
                   struct command_slot *ret);
 

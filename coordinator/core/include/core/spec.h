@@ -165,7 +165,7 @@ uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name);
  * answer for NONE_INDEX is false. */
 bool spec_may_serve(const struct spec *spec, uint32_t service, uint32_t region);
 
-#define LATCH_NAME "latch" /* where zones are told apart by their ids, which are capitals */
+#define LATCH_NAME "latch" /* stands for the latch in lists of zone ids, which are upper case */
 
 static inline bool spec_has_latch(const struct spec_service *service) {
     return service->latch.bucket.id[0] != '\0';
@@ -174,7 +174,7 @@ static inline bool spec_has_latch(const struct spec_service *service) {
 /* A service's targets are numbered: its zones, its replica set, its capacities, and its latch.
  * Returns the kind of the target with this number, or TARGET_KIND_COUNT if there is no such target.
  */
-enum target_kind spec_target_kind(const struct spec_service *service, uint32_t place);
+enum target_kind spec_target_kind(const struct spec_service *service, uint32_t target);
 
 /* Returns how long resolvers may cache an answer about the service, or 0 if it has no records. */
 uint64_t spec_longest_ttl_ms(const struct spec_service *service);

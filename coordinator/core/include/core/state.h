@@ -1,6 +1,9 @@
-/* Committed state: what every node holds alike after the same log. Only state_apply changes it.
- * Times are committed time (TICK) unless the name says wall: those are a proposer's clock, for
- * people, and nothing is decided by them. */
+/* The committed state, which is the same on every node that has applied the same log. Only
+ * state_apply (core/command.h) changes it; all other modules read it.
+ *
+ * Times are committed time, which TICK entries advance, unless their name contains "wall". A wall
+ * time comes from the clock of the leader that proposed the entry. It is meant for people, and no
+ * decision about a move depends on it. */
 #ifndef CORE_STATE_H
 #define CORE_STATE_H
 
@@ -14,29 +17,29 @@
 #include "core/run.h"
 #include "core/spec.h"
 
-/* Feature levels: a command or rule above the committed level is neither proposed nor applied. A
- * rule of level 2 is written `state->feature_level >= 2 && ...`; what each level brings:
+/* Feature levels: commands and rules above the committed level are neither proposed nor applied. A
+ * rule of level 2 is written `state->feature_level >= 2 && ...`. Each level adds the following:
  *   1  the first release
  *   2  corrected rules: the cooldown counts automatic moves only; an adoption goes on above fences
  *      that are newer than the group; a check's `headers`; capacity; messages about moves;
  *      runbooks; records of all services at once; the latch
  *   3  ROSTER: the members of replica sets
- *      reports tell of a full disk, where control hosts stand, and whom members don't hear
+ *      reports include a full disk, the regions of control hosts, and members' missing heartbeats
  *      TOLD about runs; `delay`, `components` and lists of addresses in `notify`
  *      a cold standby passes target_healthy, and its checks hold the step `capacity`
  *      `role` of a Deployment or StatefulSet
- *      checks that ask Prometheus or CloudWatch; reports tell of those, and of certificates
- *      reports tell of lost links and failing routes (core/reach.h)
+ *      checks that ask Prometheus or CloudWatch; reports list silent sources and certificates
+ *      reports list lost links and systems that the node can't reach (core/reach.h)
  *      replica sets: delayed voters, the w:1 write after `--skip mongo_data`, the old side
  *      `steer` of a replica set; `adopt` leaves the fence of another service in a set alone
  *      automatic moves go to steady regions only; false alarms lengthen `confirm`
  *      `backups`; the ledger (core/ledger.h); an opinion tells how long its probes have failed
- *      `errors` of a check; opinions tell of errors
- *      a failover by the latch passes debts at zones; runs don't wait for DNS
+ *      `errors` of a check; opinions include errors
+ *      a failover by the latch doesn't wait for debts at zones; runs don't wait for DNS
  *      `switchover_needs_dns`
  *      REPAIR: `foreign_change: repair`
  *      runbooks: more open runs, `on`, `by`, `inputs`; a program that never began starts after a
- *      restart; a person declares a step's node dead; reports tell of missing programs
+ *      restart; a person declares a step's node dead; reports list missing programs
  *      a repair, readmission or adoption continues a move's raise; the state remembers the raise
  *      `before_switch`, `after`; schedules by dates and time zones; missed runs are counted; a
  *      schedule counts anew as soon as the clocks go back
@@ -45,9 +48,9 @@
  *      longer
  *      `outage` of a runbook's step
  *      ROSTER tells each member's horizons and region, and whether it can be elected
- *      one rule for a move (core/move.h): standings, TURN, failovers pass debts at zones; the
+ *      one rule for a move (core/move.h): standings, TURN, failovers bypass zone debts; the
  *      state remembers what `before_switch` may have left behind; a repair needs a dead region
- *   5  only in the tests' build that plays the next version: a reason of eight characters */
+ *   5  only in the tests' build that plays the next version: a minimum length for reasons */
 #define FEATURE_LEVEL_FIRST 1
 #ifdef NOCTUA_NEXT
 #define FEATURE_LEVEL_NEWEST 5
@@ -63,167 +66,187 @@ enum opinion_value {
     OPINION_VALUE_COUNT
 };
 
-/* A region's share of failed probes (core/errors.h). */
+/* How large a region's share of failed probes is (core/errors.h). */
 enum opinion_errors {
     ERRORS_FEW,
-    ERRORS_MANY,     /* worth a page */
-    ERRORS_TOO_MANY, /* over a check's `errors`: worth a move */
+    ERRORS_MANY,     /* enough to page the person on call */
+    ERRORS_TOO_MANY, /* over the limit of a check's `errors`, and so enough for a move */
     OPINION_ERRORS_COUNT
 };
 
 enum role { ROLE_NONE, ROLE_VIEWER, ROLE_OPERATOR, ROLE_ADMIN, ROLE_NODE, ROLE_COUNT };
 
 struct node {
-    uint64_t id; /* Raft's; never used again once removed */
+    uint64_t id; /* the node's Raft id, which is never reused */
     char name[NAME_SIZE];
-    char region[NAME_SIZE];  /* "": not known yet (no report so far) */
-    uint8_t storage[16];     /* UUID of its data directory; all zero: not known yet */
+    char region[NAME_SIZE];  /* "" until the node has sent a report */
+    uint8_t storage[16];     /* UUID of its data directory; all zero if not known yet */
     uint64_t boot, sequence; /* of its last OPINION or EXPIRE */
     bool expired;
 };
 
-/* One node's committed view of one (service, region). */
+/* One node's committed opinion of one service in one region. */
 struct opinion {
     enum opinion_value value;
     enum opinion_errors errors;
-    uint64_t last_alive_index; /* last entry at which it was up or degraded, or ceased to be */
-    uint64_t too_many_index;   /* since when `errors` is TOO_MANY; 0: it isn't */
-    bool is_better;            /* clearly, than the active region, which has errors */
+    uint64_t last_alive_index; /* last entry up to which the opinion was up or degraded */
+    uint64_t too_many_index;   /* the entry since which `errors` is TOO_MANY, or 0 */
+    bool is_better;            /* clearly better than the active region, which has errors */
 };
 
+/* A suspicion of the active region, and its confirm window. */
 struct suspect {
     bool open;
     uint32_t region;
-    uint64_t index; /* of its entry: the window's name */
+    uint64_t index; /* log index of the SUSPECT entry, which identifies the window */
     uint64_t since_ms, since_wall_ms;
-    bool of_errors; /* errors opened it, so its end is no false alarm */
-    bool rejected;  /* an operator said no to this one */
-    bool approved;  /* advise: one approval, for this window and target only */
+    bool of_errors; /* opened because of errors, so its end doesn't count as a false alarm */
+    bool rejected;  /* an operator has rejected a move for this window */
+    bool approved;  /* mode `advise`: approved, only for this window and approved_to */
     uint32_t approved_to;
     char approved_by[ACTOR_SIZE];
-    uint32_t note;        /* enum suspect_note: what was last recorded about it */
-    uint32_t noted_gates; /* bits of the failing gates that the note told */
+    uint32_t note;        /* the last NOTE about this window (enum suspect_note) */
+    uint32_t noted_gates; /* bitmask of the failing gates in that note */
 };
 
 enum suspect_note { NOTE_NONE, NOTE_WOULD_HAVE, NOTE_ASKED, NOTE_BLOCKED, SUSPECT_NOTE_COUNT };
 
-/* A released step: its requests may still land until the fence is burnt. */
+/* A step that was given up after it had sent a request. The request may still take effect until the
+ * step's fence is burnt. */
 struct debt {
     uint64_t epoch;
     uint32_t step;
     char eid[EID_SIZE];
-    bool of_set;           /* on the service's replica set, else on: */
-    bool of_latch;         /* ... the latch's bucket, else a zone: */
-    struct spec_zone zone; /* as it was when the step was sent */
+    bool of_set;           /* the step worked on the replica set */
+    bool of_latch;         /* the step worked on the latch; if neither, on a zone */
+    struct spec_zone zone; /* the zone or bucket, as it was when the request was sent */
 };
 
-#define STEADY_DOWN TIME_MAX_MS          /* in back_ms: it hasn't come back */
-#define STEADY_UNDATED (TIME_MAX_MS - 1) /* it has, since the last TICK */
+#define STEADY_DOWN TIME_MAX_MS          /* back_ms: the region is still down */
+#define STEADY_UNDATED (TIME_MAX_MS - 1) /* back_ms: came back after the last TICK */
 
-#define DOWN_FOR_LONG TIME_MAX_MS /* in down_ms: for `confirm` or longer */
+#define DOWN_FOR_LONG TIME_MAX_MS /* down_ms: down for `confirm` or longer */
 
 /* A program of a runbook, and the node that was to start it. */
 struct started_program {
-    uint64_t run, start_index; /* 0: there is none */
+    uint64_t run, start_index; /* 0 if there is no program */
     uint32_t step, retry;
     uint64_t node_id;
 };
 
-/* What the move that brought a service to its active region asked for there. Arrays are by the
- * capacity's place in the spec; 0: nothing. */
+/* The numbers of replicas that were asked for by the move that brought a service to its active
+ * region. The arrays are indexed like the spec's capacities, and hold 0 where nothing was asked
+ * for. */
 struct raise {
-    uint64_t epoch;   /* of the last execution that worked on the raise; 0: there was no raise */
+    uint64_t epoch;   /* of the last execution that worked on the raise; 0 if no raise */
     uint64_t wall_ms; /* when that execution began */
     uint32_t asked[CAPACITY_MAX];
-    uint32_t unmet[CAPACITY_MAX]; /* the same number, if the step never saw that many ready */
+    /* Equal to `asked` if the step never saw that many ready; else 0. */
+    uint32_t unmet[CAPACITY_MAX];
 };
 
 /* A service's automatic repairs (core/repair.h). */
 struct repairs {
-    uint64_t time_ms[REPAIR_MAX]; /* when the last ones began, newest first; 0: there were fewer */
-    uint64_t epoch, wall_ms;      /* of the newest */
-    char region[NAME_SIZE];       /* to which the records pointed then */
+    uint64_t time_ms[REPAIR_MAX]; /* when the last repairs began, newest first; 0 if unused */
+    uint64_t epoch, wall_ms;      /* of the newest repair */
+    char region[NAME_SIZE];       /* the region to which the records pointed then */
 };
 
+/* The committed state of one service. Its configuration is in state->spec.services, at the same
+ * index. */
 struct service {
     char name[NAME_SIZE];
     bool adopted;
-    bool released;             /* left alone until it is adopted again: nothing acts on it */
-    bool half_moved;           /* the last execution ended between two regions */
-    bool promoted_away;        /* it may have, or yet get, a primary outside `active`: a promotion
-                                  or the config for one was sent, not proved undone, and not
-                                  followed by its switch */
-    bool armed;                /* by what was proved last, its latch moves traffic: the second
-                                  record of each pair names the latch's region */
-    bool set_is_new;           /* no adoption has put a fence into the set that the spec names */
-    bool set_fence_restored;   /* the set's fence has vanished once, and was put back */
-    uint32_t active;           /* region; NONE_INDEX before it is adopted */
-    uint64_t epoch;            /* of the last accepted move; the floor when it was new: none yet */
-    uint64_t longest_lease_ms; /* of the specs since the last move: a grant may still be as long */
+    bool released;   /* Noctua leaves the service alone until it is adopted again */
+    bool half_moved; /* the last execution ended with parts of the service in two regions */
+    /* The service may have, or may yet get, a primary outside `active`. A promotion, or a config
+     * that causes one, was sent. It wasn't proved to have failed, and no switch followed it. */
+    bool promoted_away;
+    /* The latch can move traffic, according to the last step that was proved done: the second
+     * record of each failover pair names the latch's region. */
+    bool armed;
+    bool set_is_new;         /* no adoption has put a fence into the spec's replica set yet */
+    bool set_fence_restored; /* the set's fence has vanished once, and was put back */
+    uint32_t active;         /* region; NONE_INDEX before it is adopted */
+    uint64_t epoch;          /* of the last accepted execution; epoch_floor for a new service */
+    /* The longest `lease` in any spec since the last move. A grant of that length may still be
+     * held. */
+    uint64_t longest_lease_ms;
     struct opinion opinions[REGION_MAX][NODE_MAX];
     struct suspect suspect;
-    struct execution execution; /* the open one, or the last */
+    struct execution execution; /* the open execution, or else the last one */
     struct debt debts[DEBT_MAX];
     uint32_t debt_count;
-    struct left_out left_out[MONGO_MEMBER_MAX]; /* of its replica set, by forced configs; some
-                                                   may be back by a person's hand */
+    /* The members that forced configs have left out of the replica set. A person may have put some
+     * of them back by hand. */
+    struct left_out left_out[MONGO_MEMBER_MAX];
     uint32_t left_out_count;
-    uint64_t forced_epoch; /* of the last forced config; an older one is the old side's. 0: none */
-    uint64_t forced_version; /* that the last one was asked for with, landed or not: it may have
-                                landed up to MONGO_FORCE_JUMP above. 0: none */
-    /* Of the last automatic move: the cooldown counts from there. 0: none; TIME_MAX_MS: since the
-     * last TICK. At feature level 1 of any move. */
+    /* The epoch of the last forced config, or 0. A fence of an older epoch belongs to the members
+     * that were left out (the "old side"). */
+    uint64_t forced_epoch;
+    /* The version that the last forced config was requested with, whether or not it took effect, or
+     * 0. The server may have raised that version by up to MONGO_FORCE_JUMP. */
+    uint64_t forced_version;
+    /* The time of the last automatic move, from which the cooldown counts; at feature level 1, of
+     * any move. It is 0 if there was no such move, and TIME_MAX_MS if the move came after the last
+     * TICK. */
     uint64_t last_move_end_ms;
-    uint64_t recent_move_ms[RECENT_MOVE_MAX]; /* ends of automatic moves, ring */
+    uint64_t recent_move_ms[RECENT_MOVE_MAX]; /* ring of the times of automatic moves */
     uint32_t recent_move_next;
-    uint64_t unsuspect_ms[RECENT_MOVE_MAX]; /* ends of windows without a move, for flapping */
+    uint64_t unsuspect_ms[RECENT_MOVE_MAX]; /* ring of the ends of windows without a move */
     uint32_t unsuspect_next;
-    uint32_t peaks[CAPACITY_MAX]; /* by place in the spec: copies that were ready in the active
-                                     region at its busiest lately; 0: not known */
+    /* For each capacity of the spec, the highest number of replicas that were lately ready in the
+     * active region, or 0 if that is unknown. */
+    uint32_t peaks[CAPACITY_MAX];
     uint32_t told_count;
     struct told told[RECEIVER_MAX];
-    struct runbook_record records[RUNBOOK_MAX]; /* by place in the spec */
+    struct runbook_record records[RUNBOOK_MAX]; /* indexed like the spec's runbooks */
     struct roster roster;
-    struct outage_record outage; /* the open one */
-    uint64_t watched_wall_ms;    /* since when the ledger holds its outages; 0: not yet */
+    struct outage_record outage; /* the current outage, if any */
+    uint64_t watched_wall_ms;    /* since when the ledger records its outages; 0 if not yet */
     struct repairs repairs;
-    /* By region: the time at which it came back after it was voted down. 0: it is steady. */
+    /* For each region, the time at which it came back after it was voted down, or 0 if the region
+     * is steady. */
     uint64_t back_ms[REGION_MAX];
-    struct raise raise;   /* before `execution`: read it with capacity_last_raise */
-    char left[NAME_SIZE]; /* the region that its last move left; "": none since feature level 3 */
+    struct raise raise;   /* doesn't include `execution`; use capacity_last_raise */
+    char left[NAME_SIZE]; /* the region that the last move left; "" if none since level 3 */
     /* From feature level 4 on. The arrays are by region. */
-    uint64_t down_ms[REGION_MAX];         /* since when it is down; 0: it isn't, or no TICK came */
-    uint64_t failed_start_ms[REGION_MAX]; /* when a move gave up this cold standby; 0: never */
-    uint32_t writable;     /* bits of regions whose store `before_switch` may have left writable; 0:
-                              only the active region */
-    uint32_t users_behind; /* the bit of the region that the records still name after a switch; 0:
-                              they name the active region */
-    struct started_program program; /* of that runbook, until its node has reported its end */
+    uint64_t down_ms[REGION_MAX];         /* since when it is down; 0 if up, or until a TICK */
+    uint64_t failed_start_ms[REGION_MAX]; /* when a move gave up this cold standby, or 0 */
+    /* A bitmask of the regions whose store `before_switch` may have left writable. It is 0 if only
+     * the active region is writable. */
+    uint32_t writable;
+    /* The bit of the region that the DNS records still name after a switch. It is 0 if they name
+     * the active region. */
+    uint32_t users_behind;
+    struct started_program program; /* of `before_switch`, until its node reports its end */
 };
 
 enum override_kind {
     OVERRIDE_VETO,
     OVERRIDE_PAUSE,
-    OVERRIDE_MAINTENANCE, /* of a region: never a target, never suspected */
+    OVERRIDE_MAINTENANCE, /* the region is never a destination, and never suspected */
     OVERRIDE_KIND_COUNT
 };
 
 struct override {
     enum override_kind kind;
-    char service[NAME_SIZE]; /* "": every service */
-    char region[NAME_SIZE];  /* maintenance; "": n/a */
-    uint64_t until_ms;       /* committed time; 0: until taken back */
+    char service[NAME_SIZE]; /* "" for all services */
+    char region[NAME_SIZE];  /* only for maintenance; else "" */
+    uint64_t until_ms;       /* committed time; 0 for no time limit */
     uint64_t index;
     uint64_t wall_ms;
     char actor[ACTOR_SIZE];
     char reason[REASON_SIZE];
 };
 
+/* The last command of one client, which is remembered so that a repeated command is applied only
+ * once. */
 struct client {
     uint8_t id[16];
     uint64_t sequence; /* of its last command */
-    uint32_t result;   /* enum core_error of it */
-    uint64_t index;    /* where that was applied; 0: the slot is free */
+    uint32_t result;   /* that command's result (enum core_error) */
+    uint64_t index;    /* that command's log index; 0 if this record is unused */
 };
 
 /* Snapshots hold the numbers: add rows at the end only, and the same in enum EventKind of
@@ -272,29 +295,30 @@ enum event_kind {
 };
 
 struct event {
-    uint64_t index; /* of the entry; several events may share one */
+    uint64_t index; /* log index of the entry, which may cause several events */
     uint64_t time_ms, wall_ms;
     enum event_kind kind;
     char service[NAME_SIZE];
-    char region[NAME_SIZE];  /* the region it is about; a move's `from` */
-    char to[NAME_SIZE];      /* a move's target */
+    char region[NAME_SIZE];  /* the region concerned, or a move's origin */
+    char to[NAME_SIZE];      /* a move's destination */
     char subject[NAME_SIZE]; /* node or step */
     uint64_t epoch;
-    uint64_t value; /* by kind: see Event in proto/noctua.proto */
+    uint64_t value; /* depends on the kind: see Event in proto/noctua.proto */
     char actor[ACTOR_SIZE];
-    char detail[REASON_SIZE]; /* a person's reason, a target's words */
+    char detail[REASON_SIZE]; /* a person's reason, or a message from a target */
 };
 
-/* One row of `history`, with what it rested on and what it did, or would have done. */
+/* One row of `noctuactl history`: a move with the gates on which it was decided, and with what it
+ * did or, in mode `observe`, would have done. */
 struct move {
     uint64_t index, wall_ms, took_ms;
     char service[NAME_SIZE];
     char from[NAME_SIZE], to[NAME_SIZE];
-    uint64_t epoch; /* 0: nothing moved (would-have) */
-    /* What a majority of its replica set had acknowledged that might be gone, as the decision
-     * reckoned it. UINT64_MAX: unknown. */
+    uint64_t epoch; /* 0 if nothing was moved (would_have) */
+    /* The decision's estimate of the majority-acknowledged writes that the move might lose.
+     * UINT64_MAX means unknown. */
     uint64_t lost_ms, lost_writes;
-    enum mongo_case set_case; /* what the promotion came to; NONE: nothing was promoted */
+    enum mongo_case set_case; /* the kind of promotion; NONE if nothing was promoted */
     enum execution_kind kind;
     enum execution_result result;
     enum move_ending ending;
@@ -303,7 +327,7 @@ struct move {
     char actor[ACTOR_SIZE]; /* "auto" or a person */
     char reason[REASON_SIZE];
     struct gate_reading gates[GATE_COUNT];
-    char plan[REASON_SIZE]; /* names of its steps, in order; cut to its size */
+    char plan[REASON_SIZE]; /* the names of its steps in order, truncated to fit */
 };
 
 /* A spec as it was applied. */
@@ -316,6 +340,7 @@ struct spec_revision {
     char text[SPEC_TEXT_MAX]; /* as the operator wrote it */
 };
 
+/* The state of a target before or after a step, in a format that only the target's driver reads. */
 struct blob {
     bool used;
     uint32_t size_bytes;
@@ -336,25 +361,26 @@ struct state {
     uint64_t nodes_index;
 
     struct spec spec;
-    uint64_t spec_index; /* the entry that brought it: its revision; 0: none */
+    uint64_t spec_index; /* log index of the SPEC entry, which is the revision; 0 if no spec */
     uint64_t revision_count;
-    struct spec_revision revisions[SPEC_REVISION_MAX]; /* ring; the newest is the spec's */
+    struct spec_revision revisions[SPEC_REVISION_MAX]; /* a ring; the newest is the current spec */
 
-    struct service services[SERVICE_MAX]; /* same places as spec.services */
-    uint64_t epoch_floor; /* the highest epoch of a service that is gone: a new one begins above */
+    struct service services[SERVICE_MAX]; /* indexed like spec.services */
+    uint64_t epoch_floor; /* highest epoch of any removed service; new services begin above it */
 
     struct override overrides[OVERRIDE_MAX];
     uint32_t override_count;
     bool halted;
 
     struct client clients[CLIENT_MAX];
-    uint64_t client_floor; /* commands that know nothing later than this entry are too old */
+    /* A command whose known_index is older than this is refused as too old. */
+    uint64_t client_floor;
 
     struct event events[EVENT_MAX]; /* ring */
-    uint64_t event_count;           /* ever; the newest is at (event_count - 1) % EVENT_MAX */
-    struct move moves[MOVE_MAX];    /* ring */
+    uint64_t event_count;        /* total so far; the newest is at (event_count - 1) % EVENT_MAX */
+    struct move moves[MOVE_MAX]; /* ring */
     uint64_t move_count;
-    struct outage_record outages[OUTAGE_MAX]; /* ring of those that have ended */
+    struct outage_record outages[OUTAGE_MAX]; /* ring of the outages that have ended */
     uint64_t outage_count;
     struct run_day run_days[RUN_DAY_MAX]; /* ring */
     uint64_t run_day_count;
@@ -380,30 +406,35 @@ const char *role_text(enum role role);
 const char *mode_text(enum service_mode mode);
 const char *override_kind_text(enum override_kind kind);
 
-/* Empty state: all zero. `state` is large (tens of MiB of address space, mostly never touched):
- * allocate it zeroed. */
+/* Initializes an empty state, which the caller must have allocated as zeroed memory. The struct
+ * takes tens of MiB of address space, most of which is never touched. */
 void state_init(struct state *state);
 
+/* These three functions return an index into state->nodes or state->services, or NONE_INDEX. */
 uint32_t state_find_node(const struct state *state, uint64_t id);
 uint32_t state_find_node_name(const struct state *state, const char *name);
 uint32_t state_find_service(const struct state *state, const char *name);
 
-/* NULL: there is none of that number. */
+/* Returns the run with this number, or NULL if the state doesn't hold it. */
 const struct run *state_find_run(const struct state *state, uint64_t number);
 
-/* The kept revision of that index (0: the spec's own), or NULL. */
+/* Returns the revision of the spec with this log index, or NULL if it isn't kept. Index 0 means the
+ * current revision. */
 const struct spec_revision *state_find_revision(const struct state *state, uint64_t index);
 
-/* The override of this kind that covers a service (NULL: any service-wide one) and region (NULL:
- * n/a) now, or NULL. Ends are compared with committed time: none ends early. */
+/* Returns an override of this kind that now covers the service and the region, or NULL. With NULL
+ * for `service` or `region`, only overrides that name no service or no region match. End times are
+ * compared with committed time, so no override ends early. */
 const struct override *state_override(const struct state *state, enum override_kind kind,
                                       const char *service, const char *region);
 /* Whether the override is the veto that an open run with `moves: hold` has set for itself. */
 bool override_is_of_run(const struct state *state, const struct override *held);
-/* Whether a veto is in force for the service that a person gave after the entry with this index. */
+/* Whether a person's veto is in force for the service, and was given after the entry with this log
+ * index. */
 bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index);
 
-/* Invariants of one node's state (docs/internals/protocol.md): NULL, or the broken one in words. */
+/* Checks the invariants that one node's state can show (docs/internals/protocol.md). Returns a
+ * sentence about the first broken invariant, or NULL. */
 const char *state_broken_invariant(const struct state *state);
 
 #endif

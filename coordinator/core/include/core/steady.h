@@ -1,24 +1,29 @@
-/* What the gates of an automatic decision ask of regions that come and go. A region is steady when
- * its standing (core/standing.h) is well or sick, or when it is a cold standby. */
+/* Protects automatic moves against regions that keep failing and coming back. The gates use these
+ * functions to lengthen `confirm` after false alarms, and to accept only a steady destination. A
+ * region is steady when its standing (core/standing.h) is well or sick, or when it is a cold
+ * standby. */
 #ifndef CORE_STEADY_H
 #define CORE_STEADY_H
 
 #include "core/state.h"
 
-/* False alarms that make `confirm` longer, within which time, and how many times longer. */
+/* After FLAP_MAX false alarms within FLAP_WINDOW_MS, `confirm` is multiplied by
+ * FLAP_CONFIRM_FACTOR. */
 #define FLAP_MAX 5
 #define FLAP_WINDOW_MS UINT64_C(1800000)
 #define FLAP_CONFIRM_FACTOR 4
 
-/* How long the active region must be down without a break: `confirm`, or more after false alarms.
- */
+/* Returns how long the active region must be down without a break before a move is decided. That is
+ * `confirm`, or longer after false alarms. */
 uint64_t steady_confirm_ms(const struct state *state, uint32_t service);
 
-/* A majority of the regions votes it down. Its own vote counts here: when the active region has
- * died with its node, a group of three has no other two. */
+/* Whether a majority of the regions votes this region down. The region's own vote counts here.
+ * Otherwise a group of three could never vote a standby down after the active region has died with
+ * its node. */
 bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t region);
 
-/* A cold standby is always steady: it is down while it starts, and has rules of its own. */
+/* Whether the region is steady. A cold standby always counts as steady, because it is expected to
+ * be down while it starts, and separate rules cover it. */
 bool steady_region_is(const struct state *state, uint32_t service, uint32_t region);
 
 #endif

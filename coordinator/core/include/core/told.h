@@ -1,4 +1,5 @@
-/* The last message that a receiver has of a move, or of a run's incident (core/message.h). */
+/* Records the last message that a receiver has got about a move, or about a run's incident
+ * (core/message.h). Both services and runs hold such records, so the struct has its own header. */
 #ifndef CORE_TOLD_H
 #define CORE_TOLD_H
 
