@@ -30,7 +30,9 @@
 
 #define NODE_MAX 9
 #define REGION_MAX 16
-#define CHECK_MAX 32          /* a service */
+/* The verdict "down" needs nodes in this many regions: two regions can't outvote each other. */
+#define VERDICT_REGIONS_MIN 3
+#define CHECK_MAX 32          /* per service */
 #define ZONE_MAX 4            /* per service; the zones are its targets number 0 and up */
 #define PLACE_OF_SET ZONE_MAX /* the target number of a service's replica set */
 #define PLACE_OF_CAPACITY (PLACE_OF_SET + 1) /* the target number of its first capacity */
