@@ -1,3 +1,5 @@
+/* Reads the copies of each capacity in each region in turn, and commits the active region's peak
+ * (see executor/capacity_watch.h). */
 #include "executor/capacity_watch.h"
 
 #include <stdio.h>
@@ -19,69 +21,46 @@ struct busiest {
 };
 
 struct capacity_watch {
-    struct capacity_watch_options options;
-    uv_timer_t timer;
-    bool leads, closing, busy;
-    bool rests;        /* between two rounds */
-    uint64_t pause_ms; /* after this round */
-    uint64_t changes;  /* count_changes, at the last poke */
-    uint64_t term, asked_term;
+    struct poller poller;
+    struct driver *drivers[TARGET_KIND_COUNT];
+    bool rests;                         /* between two rounds */
+    uint64_t pause_ms;                  /* after this round */
+    uint64_t changes;                   /* count_changes, at the last applied entry */
     uint64_t asked_epoch;               /* for capacity_reading */
-    uint64_t spec_index;                /* whose places these are */
     uint32_t service, capacity, region; /* whose turn it is */
-    uint32_t proposals;                 /* that have not come back */
     struct driver_target target;
     struct busiest busiest[SERVICE_MAX][CAPACITY_MAX];
     struct capacity_reading found[SERVICE_MAX][CAPACITY_MAX][REGION_MAX];
-    void (*on_closed)(void *context);
-    void *closed_context;
 };
 
-static const struct state *state_of(const struct capacity_watch *watch) {
-    return watch->options.proposer.state(watch->options.proposer.context);
-}
-
-static void finish_if_idle(struct capacity_watch *watch);
-static void on_timer(uv_timer_t *timer);
-
-static void continue_in(struct capacity_watch *watch, uint64_t delay_ms) {
-    if (watch->leads && !watch->closing) {
-        (void)uv_timer_start(&watch->timer, on_timer, delay_ms, 0);
-    }
-}
-
+/* If the proposal was refused or lost, the next reading makes it again. */
 static void on_proposed(void *context, enum error_code error, enum core_error answer,
                         uint64_t index) {
-    struct capacity_watch *watch = context;
-    (void)error;
-    (void)answer; /* refused or lost: the next reading says it again */
-    (void)index;
-    watch->proposals--;
-    finish_if_idle(watch);
+    (void)context, (void)error, (void)answer, (void)index;
 }
 
 static void propose_peak(struct capacity_watch *watch, uint32_t copies) {
     struct command command;
     memset(&command, 0, sizeof command);
     command.kind = COMMAND_PEAK;
-    command.term = watch->term;
-    command.wall_ms = clock_wall_ms(watch->options.clock);
+    command.term = watch->poller.term;
+    command.wall_ms = clock_wall_ms(watch->poller.options.clock);
     command.peak = (struct command_peak){.service = watch->service,
                                          .capacity = watch->capacity,
                                          .copies = copies < COPIES_MAX ? copies : COPIES_MAX,
-                                         .spec_index = watch->spec_index};
-    watch->proposals++;
-    watch->options.proposer.propose(watch->options.proposer.context, &command, on_proposed, watch);
+                                         .spec_index = watch->poller.spec_index};
+    const struct proposer *proposer = &watch->poller.options.proposer;
+    proposer->propose(proposer->context, &command, on_proposed, NULL);
 }
 
-/* A steady group writes nothing: what is committed has a tenth to spare, and falls only after a day
- * that this leader has seen whole. What an outage or a move does to the number says nothing of what
- * is needed. */
+/* Commits the peak plus 10 %, so that small changes cause no log entry. The peak is lowered only
+ * after this leader has watched for 24 hours. Numbers from an outage or a move are ignored, because
+ * they don't show what the service needs. */
 static void judge_peak(struct capacity_watch *watch, uint32_t ready) {
-    const struct state *state = state_of(watch);
+    const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watch->service];
     struct busiest *busiest = &watch->busiest[watch->service][watch->capacity];
-    uint64_t now_ms = clock_boottime_ms(watch->options.clock);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
     uint32_t peak = service->peaks[watch->capacity];
     if (!service_is_managed(service) || service->active != watch->region || service->suspect.open ||
         execution_is_open(&service->execution)) {
@@ -113,16 +92,13 @@ static void take_count(struct capacity_watch *watch, const struct driver_copies 
 
 static void on_look(void *context, const struct error *error, const struct driver_seen *seen) {
     struct capacity_watch *watch = context;
-    watch->busy = false;
-    if (watch->closing) {
-        finish_if_idle(watch);
+    if (!poller_end_request(&watch->poller)) {
         return;
     }
-    if (watch->leads && watch->asked_term == watch->term &&
-        watch->spec_index == state_of(watch)->spec_index) {
+    if (poller_answer_counts(&watch->poller)) {
         struct capacity_reading *found =
             &watch->found[watch->service][watch->capacity][watch->region];
-        found->read_ms = clock_boottime_ms(watch->options.clock);
+        found->read_ms = poller_now_ms(&watch->poller);
         found->failed = error != NULL;
         (void)TEXT_COPY(found->words, error != NULL              ? error->message
                                       : seen->warning[0] != '\0' ? seen->warning
@@ -135,7 +111,7 @@ static void on_look(void *context, const struct error *error, const struct drive
         }
         watch->region++;
     }
-    continue_in(watch, GAP_MS);
+    poller_continue_in(&watch->poller, GAP_MS);
 }
 
 /* The next place that has something to read; false: the round is over. */
@@ -143,8 +119,7 @@ static bool find_next(struct capacity_watch *watch, const struct spec *spec) {
     for (; watch->service < spec->service_count; watch->service++, watch->capacity = 0) {
         const struct spec_service *service = &spec->services[watch->service];
         for (; watch->capacity < service->capacity_count; watch->capacity++, watch->region = 0) {
-            bool has_driver =
-                watch->options.drivers[service->capacity[watch->capacity].kind] != NULL;
+            bool has_driver = watch->drivers[service->capacity[watch->capacity].kind] != NULL;
             for (; watch->region < spec->region_count && has_driver; watch->region++) {
                 if (spec_may_serve(spec, watch->service, watch->region)) {
                     return true;
@@ -156,8 +131,8 @@ static bool find_next(struct capacity_watch *watch, const struct spec *spec) {
 }
 
 /* A standby is asked what it would say to the next move's raise. */
-static void look(struct capacity_watch *watch) {
-    const struct state *state = state_of(watch);
+static void read_copies(struct capacity_watch *watch) {
+    const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watch->service];
     enum target_kind kind = state->spec.services[watch->service].capacity[watch->capacity].kind;
     bool is_raised =
@@ -170,52 +145,28 @@ static void look(struct capacity_watch *watch) {
         service_is_managed(service) && service->active != watch->region && !is_raised;
     uint32_t rising = capacity_still_raised(service, watch->region);
     watch->asked_epoch = (rising >> watch->capacity & 1) != 0 ? 0 : service->epoch;
-    watch->asked_term = watch->term;
-    watch->busy = true;
-    driver_look(watch->options.drivers[kind], &watch->target, DRIVER_RAISED, eid, on_look, watch);
+    poller_begin_request(&watch->poller);
+    driver_look(watch->drivers[kind], &watch->target, DRIVER_RAISED, eid, on_look, watch);
 }
 
-static void on_timer(uv_timer_t *timer) {
-    struct capacity_watch *watch = timer->data;
-    const struct state *state = state_of(watch);
-    if (watch->busy) {
-        return; /* of the term before; its end goes on */
-    }
-    if (watch->spec_index != state->spec_index) {
-        memset(watch->found, 0, sizeof watch->found);
-        memset(watch->busiest, 0, sizeof watch->busiest);
-        watch->service = watch->capacity = watch->region = 0;
-        watch->spec_index = state->spec_index;
-    }
-    watch->rests = !find_next(watch, &state->spec);
+static void forget_readings(struct poller *poller) {
+    struct capacity_watch *watch = (struct capacity_watch *)poller;
+    memset(watch->found, 0, sizeof watch->found);
+    memset(watch->busiest, 0, sizeof watch->busiest);
+    watch->service = watch->capacity = watch->region = 0;
+}
+
+static void read_next_capacity(struct poller *poller) {
+    struct capacity_watch *watch = (struct capacity_watch *)poller;
+    poller_follow_spec(poller);
+    watch->rests = !find_next(watch, &poller_state(poller)->spec);
     if (watch->rests) {
         watch->service = watch->capacity = watch->region = 0;
-        continue_in(watch, watch->pause_ms);
-        watch->pause_ms = watch->options.every_ms;
+        poller_continue_in(&watch->poller, watch->pause_ms);
+        watch->pause_ms = watch->poller.options.every_ms;
         return;
     }
-    look(watch);
-}
-
-struct capacity_watch *capacity_watch_create(const struct capacity_watch_options *options) {
-    struct capacity_watch *watch = calloc(1, sizeof *watch);
-    if (watch != NULL) {
-        watch->options = *options;
-        watch->pause_ms = options->every_ms;
-        (void)uv_timer_init(options->loop, &watch->timer);
-        watch->timer.data = watch;
-    }
-    return watch;
-}
-
-void capacity_watch_lead(struct capacity_watch *watch, bool leads, uint64_t term) {
-    watch->leads = leads;
-    watch->term = term;
-    watch->spec_index = UINT64_MAX; /* whatever another leader changed meanwhile: begun anew */
-    if (!leads && !watch->closing) {
-        (void)uv_timer_stop(&watch->timer);
-    }
-    continue_in(watch, 0);
+    read_copies(watch);
 }
 
 /* A number that differs whenever another step on copies has ended, or the service has switched to
@@ -236,14 +187,15 @@ static uint64_t count_changes(const struct state *state) {
     return changes;
 }
 
-void capacity_watch_poke(struct capacity_watch *watch) {
-    uint64_t changes = watch->leads ? count_changes(state_of(watch)) : watch->changes;
+static void hurry_if_changed(struct poller *poller) {
+    struct capacity_watch *watch = (struct capacity_watch *)poller;
+    uint64_t changes = count_changes(poller_state(poller));
     if (changes == watch->changes) {
         return;
     }
     watch->changes = changes;
     if (watch->rests) {
-        continue_in(watch, 0);
+        poller_continue_in(&watch->poller, 0);
     } else {
         watch->pause_ms = GAP_MS; /* this round may have passed the place already */
     }
@@ -253,30 +205,16 @@ const struct capacity_reading *capacity_watch_find(const struct capacity_watch *
                                                    uint32_t service, uint32_t capacity,
                                                    uint32_t region) {
     const struct capacity_reading *found = &watch->found[service][capacity][region];
-    bool current = watch->leads && watch->spec_index == state_of(watch)->spec_index;
+    bool current = watch->poller.leads && poller_has_current_spec(&watch->poller);
     return current && found->read_ms != 0 ? found : NULL;
 }
 
-static void on_timer_closed(uv_handle_t *handle) {
-    struct capacity_watch *watch = handle->data;
-    void (*on_closed)(void *) = watch->on_closed;
-    void *context = watch->closed_context;
-    free(watch);
-    on_closed(context);
-}
-
-static void finish_if_idle(struct capacity_watch *watch) {
-    if (watch->closing && !watch->busy && watch->proposals == 0 &&
-        !uv_is_closing((uv_handle_t *)&watch->timer)) {
-        uv_close((uv_handle_t *)&watch->timer, on_timer_closed);
-    }
-}
-
-void capacity_watch_close(struct capacity_watch *watch, void (*on_closed)(void *context),
-                          void *context) {
-    watch->closing = true;
-    watch->leads = false;
-    watch->on_closed = on_closed;
-    watch->closed_context = context;
-    finish_if_idle(watch);
+struct capacity_watch *capacity_watch_create(const struct poller_options *options,
+                                             struct driver *const drivers[TARGET_KIND_COUNT]) {
+    static const struct poller_ops ops = {
+        .poll = read_next_capacity, .reset = forget_readings, .on_applied = hurry_if_changed};
+    struct capacity_watch *watch = poller_create(sizeof *watch, &ops, options);
+    memcpy(watch->drivers, drivers, sizeof watch->drivers);
+    watch->pause_ms = options->every_ms;
+    return watch;
 }

@@ -1,4 +1,6 @@
-/* Answers and health checks go their own ways: name servers answer while Route 53's API hangs. */
+/* Asks the name servers for the services' records, and reads the health checks of record sets (see
+ * executor/dns_watch.h). The two are independent, because name servers still answer while Route
+ * 53's API hangs. */
 #include "executor/dns_watch.h"
 
 #include <stdio.h>
@@ -10,7 +12,6 @@
 #include "driver/route53_in_force.h"
 #include "target.h"
 
-#define TICK_MS 500
 #define ASKING_MAX 16       /* services at once; each has one socket */
 #define WRONG_AGAIN_MS 5000 /* a wrong answer is asked for again so soon */
 #define WRONG_KEPT_MS 60000 /* and outlasts silence so long: a lost reply ends no page */
@@ -45,29 +46,14 @@ struct check_round {
 };
 
 struct dns_watch {
-    struct dns_watch_options options;
-    uv_timer_t timer;
-    uint64_t spec_index;
+    struct poller poller;
+    struct driver *route53;
     struct watched *services[SERVICE_MAX]; /* NULL: not looked at under this spec */
     struct check_round round;
     uint64_t next_check_ms;
-    void (*on_closed)(void *context);
-    void *closed_context;
     uint32_t asking_count;
-    bool is_reading, closing;
+    bool is_reading;
 };
-
-static const struct state *state_of(const struct dns_watch *watch) {
-    return watch->options.state(watch->options.context);
-}
-
-static uint64_t now_ms(const struct dns_watch *watch) {
-    return clock_boottime_ms(watch->options.clock);
-}
-
-static bool has_current_spec(const struct dns_watch *watch) {
-    return watch->spec_index == state_of(watch)->spec_index;
-}
 
 /* --- what the name servers answer --- */
 
@@ -77,7 +63,8 @@ static struct moment moment_of(const struct service *service) {
 }
 
 static bool is_current(const struct watched *watched) {
-    struct moment now = moment_of(&state_of(watched->watch)->services[watched->service]);
+    struct moment now =
+        moment_of(&poller_state(&watched->watch->poller)->services[watched->service]);
     return now.epoch == watched->moment.epoch && now.active == watched->moment.active &&
            now.is_moving == watched->moment.is_moving;
 }
@@ -87,14 +74,14 @@ static bool leads_users(const struct spec_record *record) {
 }
 
 static bool is_asked_for(const struct dns_watch *watch, uint32_t service) {
-    const struct state *state = state_of(watch);
+    const struct state *state = poller_state(&watch->poller);
     const struct spec_service *spec = &state->spec.services[service];
     bool any = false;
     for (uint32_t i = 0; i < spec->record_count; i++) {
         any = any || leads_users(&spec->records[i]);
     }
     return any && service_is_managed(&state->services[service]) &&
-           route53_asks_names(watch->options.route53);
+           route53_asks_names(watch->route53);
 }
 
 static void gather_answers(struct watched *watched, const struct dns_answers *answers) {
@@ -104,8 +91,8 @@ static void gather_answers(struct watched *watched, const struct dns_answers *an
 }
 
 static void keep_answers(struct watched *watched) {
-    uint64_t now = now_ms(watched->watch);
-    uint64_t every_ms = watched->watch->options.every_ms;
+    uint64_t now = poller_now_ms(&watched->watch->poller);
+    uint64_t every_ms = watched->watch->poller.options.every_ms;
     bool stays_wrong = watched->answers.result == ANSWERS_ELSEWHERE &&
                        watched->gathered.result == ANSWERS_UNVERIFIED &&
                        now - watched->answers.asked_ms < WRONG_KEPT_MS;
@@ -124,7 +111,7 @@ static void on_answered(void *context, const struct dns_answers *answers);
 
 static void ask_next_record(struct watched *watched) {
     struct dns_watch *watch = watched->watch;
-    const struct state *state = state_of(watch);
+    const struct state *state = poller_state(&watch->poller);
     const struct spec_service *spec = &state->spec.services[watched->service];
     struct driver_target zone;
     struct dns_answers why;
@@ -134,11 +121,11 @@ static void ask_next_record(struct watched *watched) {
             continue;
         }
         target_of_zone(state, watched->service, record->zone, &zone);
-        if (route53_can_ask(watch->options.route53, &zone, &why)) {
+        if (route53_can_ask(watch->route53, &zone, &why)) {
             watch->asking_count++;
             watched->asking =
-                route53_ask(watch->options.route53, &state->spec, watched->service,
-                            watched->record++, watched->moment.active, on_answered, watched);
+                route53_ask(watch->route53, &state->spec, watched->service, watched->record++,
+                            watched->moment.active, on_answered, watched);
             return;
         }
         gather_answers(watched, &why);
@@ -150,7 +137,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
     struct watched *watched = context;
     watched->asking = NULL;
     watched->watch->asking_count--;
-    if (has_current_spec(watched->watch) && is_current(watched)) {
+    if (poller_has_current_spec(&watched->watch->poller) && is_current(watched)) {
         gather_answers(watched, answers);
         ask_next_record(watched);
     }
@@ -167,7 +154,7 @@ static void stop_asking(struct watched *watched) {
 /* During a move only a latch changes the answers before the records do. */
 static void ask_if_due(struct watched *watched) {
     struct dns_watch *watch = watched->watch;
-    const struct state *state = state_of(watch);
+    const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watched->service];
     if (!is_current(watched)) {
         stop_asking(watched);
@@ -177,7 +164,7 @@ static void ask_if_due(struct watched *watched) {
     }
     bool by_latch = spec_has_latch(&state->spec.services[watched->service]) &&
                     service->active == service->execution.to;
-    if (watched->asking == NULL && now_ms(watch) >= watched->answers_due_ms &&
+    if (watched->asking == NULL && poller_now_ms(&watch->poller) >= watched->answers_due_ms &&
         watch->asking_count < ASKING_MAX && (!watched->moment.is_moving || by_latch)) {
         watched->record = 0;
         watched->gathered = (struct dns_answers){.result = ANSWERS_OFF};
@@ -197,26 +184,25 @@ static bool has_record_sets(const struct spec_service *spec, uint32_t zone) {
     return any;
 }
 
-static void finish_if_idle(struct dns_watch *watch);
 static void read_on(struct dns_watch *watch);
 
 static void end_round(struct dns_watch *watch) {
-    watch->round.watched->checks_due_ms = now_ms(watch) + watch->options.every_ms;
+    watch->round.watched->checks_due_ms =
+        poller_now_ms(&watch->poller) + watch->poller.options.every_ms;
     watch->round.watched = NULL;
 }
 
 /* False: the round is over. After a failed request, the last findings stay, with their age. */
 static bool take_reply(struct dns_watch *watch, bool failed) {
     watch->is_reading = false;
-    if (watch->round.watched != NULL && (failed || !has_current_spec(watch))) {
+    if (watch->round.watched != NULL && (failed || !poller_has_current_spec(&watch->poller))) {
         end_round(watch);
     }
-    finish_if_idle(watch);
     return watch->round.watched != NULL;
 }
 
 static const struct spec_service *spec_of_round(const struct dns_watch *watch) {
-    return &state_of(watch)->spec.services[watch->round.watched->service];
+    return &poller_state(&watch->poller)->spec.services[watch->round.watched->service];
 }
 
 static void on_zone(void *context, const struct error *error,
@@ -251,14 +237,14 @@ static void on_check(void *context, const struct error *error, const struct set_
 
 static void read_check(struct dns_watch *watch) {
     struct check_round *round = &watch->round;
-    uint64_t now = now_ms(watch);
+    uint64_t now = poller_now_ms(&watch->poller);
     if (now + CHECK_BURST_MS < watch->next_check_ms) {
         return; /* a later tick goes on */
     }
     watch->next_check_ms = (watch->next_check_ms > now ? watch->next_check_ms : now) + CHECK_GAP_MS;
     watch->is_reading = true;
-    route53_read_check(watch->options.route53, &round->target, round->sets[round->set].check_id,
-                       on_check, watch);
+    route53_read_check(watch->route53, &round->target, round->sets[round->set].check_id, on_check,
+                       watch);
 }
 
 static void read_on(struct dns_watch *watch) {
@@ -272,12 +258,13 @@ static void read_on(struct dns_watch *watch) {
         round->zone++;
     }
     if (round->zone < spec->zone_count) {
-        target_of_zone(state_of(watch), round->watched->service, round->zone++, &round->target);
+        target_of_zone(poller_state(&watch->poller), round->watched->service, round->zone++,
+                       &round->target);
         watch->is_reading = true;
-        driver_read(watch->options.route53, &round->target, "", on_zone, watch);
+        driver_read(watch->route53, &round->target, "", on_zone, watch);
         return;
     }
-    round->gathered.read_ms = now_ms(watch);
+    round->gathered.read_ms = poller_now_ms(&watch->poller);
     round->watched->checks = round->gathered;
     end_round(watch);
 }
@@ -299,7 +286,8 @@ static void read_checks(struct dns_watch *watch, struct watched *due) {
 
 /* --- the watch --- */
 
-static void forget(struct dns_watch *watch) {
+static void forget_findings(struct poller *poller) {
+    struct dns_watch *watch = (struct dns_watch *)poller;
     watch->round.watched = NULL;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         if (watch->services[s] != NULL) {
@@ -321,14 +309,11 @@ static struct watched *watch_service(struct dns_watch *watch, uint32_t service) 
     return watch->services[service];
 }
 
-static void on_tick(uv_timer_t *timer) {
-    struct dns_watch *watch = timer->data;
-    const struct state *state = state_of(watch);
+static void read_due_services(struct poller *poller) {
+    struct dns_watch *watch = (struct dns_watch *)poller;
+    const struct state *state = poller_state(&watch->poller);
     struct watched *due = NULL;
-    if (!has_current_spec(watch)) {
-        forget(watch);
-        watch->spec_index = state->spec_index;
-    }
+    poller_follow_spec(poller);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *service = &state->services[s];
         if (is_asked_for(watch, s)) {
@@ -337,37 +322,27 @@ static void on_tick(uv_timer_t *timer) {
         if (has_record_sets(&state->spec.services[s], NONE_INDEX) && service_is_managed(service) &&
             !execution_is_moving(&service->execution)) {
             struct watched *watched = watch_service(watch, s);
-            uint64_t before_ms = due == NULL ? now_ms(watch) : due->checks_due_ms;
+            uint64_t before_ms = due == NULL ? poller_now_ms(&watch->poller) : due->checks_due_ms;
             due = watched->checks_due_ms < before_ms ? watched : due;
         }
     }
     read_checks(watch, due);
 }
 
-struct dns_watch *dns_watch_create(const struct dns_watch_options *options) {
-    struct dns_watch *watch = calloc(1, sizeof *watch);
-    if (watch != NULL) {
-        watch->options = *options;
-        (void)uv_timer_init(options->loop, &watch->timer);
-        watch->timer.data = watch;
-    }
+struct dns_watch *dns_watch_create(const struct poller_options *options, struct driver *route53) {
+    static const struct poller_ops ops = {
+        .poll = read_due_services, .reset = forget_findings, .close = forget_findings};
+    struct dns_watch *watch = poller_create(sizeof *watch, &ops, options);
+    watch->route53 = route53;
     return watch;
-}
-
-void dns_watch_lead(struct dns_watch *watch, bool leads) {
-    forget(watch);
-    if (leads && !watch->closing) {
-        (void)uv_timer_start(&watch->timer, on_tick, 0, TICK_MS);
-    } else {
-        (void)uv_timer_stop(&watch->timer);
-    }
 }
 
 void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret) {
     static const struct set_checks not_read;
-    const struct watched *watched = has_current_spec(watch) ? watch->services[service] : NULL;
+    const struct watched *watched =
+        poller_has_current_spec(&watch->poller) ? watch->services[service] : NULL;
     *ret = (struct dns_facts){.answers.result = ANSWERS_OFF};
-    if (has_record_sets(&state_of(watch)->spec.services[service], NONE_INDEX)) {
+    if (has_record_sets(&poller_state(&watch->poller)->spec.services[service], NONE_INDEX)) {
         ret->checks = watched == NULL ? &not_read : &watched->checks;
     }
     if (is_asked_for(watch, service)) {
@@ -375,26 +350,4 @@ void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_
                            ? watched->answers
                            : (struct dns_answers){.result = ANSWERS_NOT_YET};
     }
-}
-
-static void on_timer_closed(uv_handle_t *handle) {
-    struct dns_watch *watch = handle->data;
-    void (*on_closed)(void *) = watch->on_closed;
-    void *context = watch->closed_context;
-    free(watch);
-    on_closed(context);
-}
-
-static void finish_if_idle(struct dns_watch *watch) {
-    if (watch->closing && !watch->is_reading) {
-        uv_close((uv_handle_t *)&watch->timer, on_timer_closed);
-    }
-}
-
-void dns_watch_close(struct dns_watch *watch, void (*on_closed)(void *context), void *context) {
-    watch->closing = true;
-    watch->on_closed = on_closed;
-    watch->closed_context = context;
-    dns_watch_lead(watch, false);
-    finish_if_idle(watch);
 }

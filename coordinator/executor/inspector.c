@@ -1,3 +1,5 @@
+/* Reads the zones, replica sets and latches in turn, and judges whether each is as the state says
+ * it should be (see executor/inspector.h). */
 #include "executor/inspector.h"
 
 #include <assert.h>
@@ -21,13 +23,9 @@
 #define YIELD_MS 60000 /* ... but one that hangs doesn't hide the other services for ever */
 
 struct inspector {
-    struct inspector_options options;
-    uv_timer_t timer;
-    bool leads, closing, busy;
+    struct poller poller;
+    struct driver *drivers[TARGET_KIND_COUNT];
     uint64_t moving_since_ms; /* CLOCK_BOOTTIME; 0: nothing moves */
-    uint64_t term_count; /* a read that began before the last change of leadership doesn't count */
-    uint64_t asked_term;
-    uint64_t spec_index; /* of what is kept, and asked: another one has other zones and records */
     uint32_t service,
         place; /* whose turn it is: a zone, or after them the replica set, the latch */
     struct inspection asked;
@@ -40,21 +38,7 @@ struct inspector {
     bool set_is_due[SERVICE_MAX];
     bool is_out_of_turn;
     uint32_t turn_service, turn_place; /* where the round goes on afterwards */
-    void (*on_closed)(void *context);
-    void *closed_context;
 };
-
-static const struct state *state_of(const struct inspector *inspector) {
-    return inspector->options.state(inspector->options.context);
-}
-
-static void on_timer(uv_timer_t *timer);
-
-static void continue_in(struct inspector *inspector, uint64_t delay_ms) {
-    if (inspector->leads && !inspector->closing) {
-        (void)uv_timer_start(&inspector->timer, on_timer, delay_ms, 0);
-    }
-}
 
 static bool anything_moves(const struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -66,7 +50,7 @@ static bool anything_moves(const struct state *state) {
 }
 
 static bool yields_to_moves(struct inspector *inspector, const struct state *state) {
-    uint64_t now_ms = clock_boottime_ms(inspector->options.clock);
+    uint64_t now_ms = poller_now_ms(&inspector->poller);
     if (!anything_moves(state)) {
         inspector->moving_since_ms = 0;
         return false;
@@ -190,7 +174,7 @@ static void describe_elsewhere(const struct inspector *inspector, uint32_t recor
 /* They point to no other region: are they as they should be, and could they be moved? */
 static void judge_records(const struct inspector *inspector, uint32_t s, uint32_t zone,
                           const struct driver_reading *reading, struct inspection *now) {
-    const struct state *state = state_of(inspector);
+    const struct state *state = poller_state(&inspector->poller);
     const struct driver_target *target = &inspector->target;
     struct error error = {ERROR_OK, ""};
     char diff[REASON_SIZE - 32] = "";
@@ -210,7 +194,8 @@ static void judge_records(const struct inspector *inspector, uint32_t s, uint32_
     }
 }
 
-/* It counts where a config may come to have fewer arbiters, or more. */
+/* The default write concern matters only if the set has an arbiter, or if a readmission may bring
+ * one back. */
 static enum mongo_concern judge_concern(const struct service *service,
                                         const struct driver_reading *reading) {
     bool counts = reading->has_arbiter;
@@ -223,6 +208,7 @@ static enum mongo_concern judge_concern(const struct service *service,
 /* Without an object, or with one that isn't ours yet, nobody has changed anything. */
 static void judge_latch(const struct inspector *inspector, uint32_t s,
                         const struct driver_reading *reading, struct inspection *now) {
+    const struct state *state = poller_state(&inspector->poller);
     struct driver_blob desired;
     char diff[REASON_SIZE - 64];
     if (!reading->fence_present) {
@@ -239,10 +225,9 @@ static void judge_latch(const struct inspector *inspector, uint32_t s,
         (void)snprintf(now->words, sizeof now->words, "is and should be: %s", diff);
         return;
     }
-    now->result =
-        fence_is_right(state_of(inspector), &state_of(inspector)->services[s], false, reading, now)
-            ? INSPECTION_RIGHT
-            : INSPECTION_FOREIGN;
+    now->result = fence_is_right(state, &state->services[s], false, reading, now)
+                      ? INSPECTION_RIGHT
+                      : INSPECTION_FOREIGN;
 }
 
 /* Another adoption is no cure where a neighbour would take the fence away again. */
@@ -265,7 +250,7 @@ static void blame_neighbour(const struct state *state, uint32_t s,
 /* Of a replica set the fence alone: where its primary is, is told elsewhere. */
 static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
                   const struct driver_reading *reading, struct inspection *now) {
-    const struct state *state = state_of(inspector);
+    const struct state *state = poller_state(&inspector->poller);
     const struct service *service = &state->services[s];
     uint32_t records = 0;
     enum target_kind kind = place_kind(&state->spec.services[s], place);
@@ -329,11 +314,11 @@ static bool is_owed(const struct state *state, uint32_t s, uint32_t zone) {
     return false;
 }
 
-/* It is as it was when it was last read, or was left by the move: that can't be read now takes
- * nothing back. */
+/* The target can't be read now. Keep an earlier finding that its records point elsewhere. If the
+ * last move never proved its DNS step, assume that they do. */
 static void judge_unread(const struct inspector *inspector, uint32_t s, uint32_t place,
                          const struct error *error, struct inspection *now) {
-    const struct state *state = state_of(inspector);
+    const struct state *state = poller_state(&inspector->poller);
     const struct execution *execution = &state->services[s].execution;
     const struct inspection *before = inspector_find(inspector, now->service, now->zone);
     bool is_missing = (error->code == ERROR_NOT_FOUND || error->code == ERROR_CONFLICT) &&
@@ -361,7 +346,7 @@ static void judge_unread(const struct inspector *inspector, uint32_t s, uint32_t
 
 static void note_epoch(struct inspector *inspector, const char *service,
                        const struct driver_reading *reading) {
-    const struct state *state = state_of(inspector);
+    const struct state *state = poller_state(&inspector->poller);
     uint64_t *newest = &inspector->fence_epochs[inspector->service];
     struct fence fence;
     if (reading->fence_present && fence_parse(reading->fence, state->cluster, &fence) &&
@@ -371,21 +356,20 @@ static void note_epoch(struct inspector *inspector, const char *service,
     }
 }
 
-static void finish_if_idle(struct inspector *inspector);
 static void read_due_set(struct inspector *inspector);
 
 static void go_on(struct inspector *inspector) {
     if (!inspector->is_out_of_turn) {
         inspector->place++;
-        continue_in(inspector, GAP_MS);
+        poller_continue_in(&inspector->poller, GAP_MS);
         read_due_set(inspector);
         return;
     }
     inspector->is_out_of_turn = false;
     inspector->service = inspector->turn_service;
     inspector->place = inspector->turn_place;
-    if (!uv_is_active((uv_handle_t *)&inspector->timer)) {
-        continue_in(inspector, GAP_MS);
+    if (!uv_is_active((uv_handle_t *)&inspector->poller.timer)) {
+        poller_continue_in(&inspector->poller, GAP_MS);
     }
 }
 
@@ -393,16 +377,13 @@ static void on_read(void *context, const struct error *error,
                     const struct driver_reading *reading) {
     struct inspector *inspector = context;
     struct inspection *now = &inspector->asked;
-    inspector->busy = false;
-    if (inspector->closing) { /* and with it perhaps the state */
-        finish_if_idle(inspector);
+    if (!poller_end_request(&inspector->poller)) {
         return;
     }
-    const struct state *state = state_of(inspector);
+    const struct state *state = poller_state(&inspector->poller);
     uint32_t s = state_find_service(state, now->service);
     bool counts =
-        inspector->leads && inspector->asked_term == inspector->term_count &&
-        inspector->spec_index == state->spec_index && s != NONE_INDEX && s == inspector->service &&
+        poller_answer_counts(&inspector->poller) && s != NONE_INDEX && s == inspector->service &&
         inspector->place < place_count(&state->spec.services[s]) &&
         text_equal(place_name(&state->spec.services[s], inspector->place), now->zone) &&
         is_to_be_read(&state->services[s]) && inspection_is_current(now, &state->services[s]);
@@ -418,16 +399,15 @@ static void on_read(void *context, const struct error *error,
             judge(inspector, s, inspector->place, reading, now);
         }
         (void)text_clean(now->words);
-        now->read_ms = clock_boottime_ms(inspector->options.clock);
+        now->read_ms = poller_now_ms(&inspector->poller);
         struct inspection *place = place_for(inspector, now);
         log_change(place, now);
         *place = *now;
     }
     go_on(inspector);
-    finish_if_idle(inspector);
 }
 
-static void ask(struct inspector *inspector, const struct state *state) {
+static void read_target(struct inspector *inspector, const struct state *state) {
     const struct service *service = &state->services[inspector->service];
     const struct spec_service *spec = &state->spec.services[inspector->service];
     enum target_kind kind = place_kind(spec, inspector->place);
@@ -445,15 +425,15 @@ static void ask(struct inspector *inspector, const struct state *state) {
     } else {
         target_of_zone(state, inspector->service, inspector->place, &inspector->target);
     }
-    inspector->asked_term = inspector->term_count;
-    inspector->busy = true;
-    driver_read(inspector->options.drivers[kind], &inspector->target, "", on_read, inspector);
+    poller_begin_request(&inspector->poller);
+    driver_read(inspector->drivers[kind], &inspector->target, "", on_read, inspector);
 }
 
 /* Also while other services move: this read takes nothing of Route 53's budget. */
 static void read_due_set(struct inspector *inspector) {
-    const struct state *state = state_of(inspector);
-    if (!inspector->leads || inspector->busy || inspector->spec_index != state->spec_index) {
+    const struct state *state = poller_state(&inspector->poller);
+    if (!inspector->poller.leads || inspector->poller.is_busy ||
+        !poller_has_current_spec(&inspector->poller)) {
         return;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -463,13 +443,14 @@ static void read_due_set(struct inspector *inspector) {
             inspector->turn_place = inspector->place;
             inspector->service = s;
             inspector->place = state->spec.services[s].zone_count;
-            ask(inspector, state);
+            read_target(inspector, state);
             return;
         }
     }
 }
 
-static void forget(struct inspector *inspector) {
+static void forget_findings(struct poller *poller) {
+    struct inspector *inspector = (struct inspector *)poller;
     memset(inspector->config_versions, 0, sizeof inspector->config_versions);
     memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
     inspector->turn_service = 0;
@@ -481,56 +462,32 @@ static void forget(struct inspector *inspector) {
     inspector->place = 0;
 }
 
-static void on_timer(uv_timer_t *timer) {
-    struct inspector *inspector = timer->data;
-    const struct state *state = state_of(inspector);
-    if (inspector->busy) {
-        return; /* of the term before; its end goes on */
-    }
+static void read_next_target(struct poller *poller) {
+    struct inspector *inspector = (struct inspector *)poller;
+    const struct state *state = poller_state(poller);
     if (yields_to_moves(inspector, state)) {
-        continue_in(inspector, GAP_MS);
+        poller_continue_in(&inspector->poller, GAP_MS);
         return;
     }
-    if (inspector->spec_index != state->spec_index) {
-        forget(inspector);
-        inspector->spec_index = state->spec_index;
-    }
+    poller_follow_spec(poller);
     for (; inspector->service < state->spec.service_count; inspector->service++) {
         if (is_to_be_read(&state->services[inspector->service]) &&
             inspector->place < place_count(&state->spec.services[inspector->service])) {
-            ask(inspector, state);
+            read_target(inspector, state);
             return;
         }
         inspector->place = 0;
     }
     inspector->service = 0;
     inspector->place = 0;
-    continue_in(inspector, inspector->options.every_ms);
+    poller_continue_in(&inspector->poller, inspector->poller.options.every_ms);
 }
 
-struct inspector *inspector_create(const struct inspector_options *options) {
-    struct inspector *inspector = calloc(1, sizeof *inspector);
-    if (inspector != NULL) {
-        inspector->options = *options;
-        (void)uv_timer_init(options->loop, &inspector->timer);
-        inspector->timer.data = inspector;
-    }
-    return inspector;
-}
-
-void inspector_lead(struct inspector *inspector, bool leads) {
-    inspector->leads = leads;
-    inspector->term_count++;
-    forget(inspector);
-    if (!leads && !inspector->closing) {
-        (void)uv_timer_stop(&inspector->timer);
-    }
-    continue_in(inspector, 0);
-}
-
-void inspector_poke(struct inspector *inspector) {
-    const struct state *state = state_of(inspector);
-    if (!inspector->leads || inspector->busy || inspector->closing || anything_moves(state)) {
+/* Shortens the pause between two rounds if a target has no current finding. */
+static void hurry_if_unread(struct poller *poller) {
+    struct inspector *inspector = (struct inspector *)poller;
+    const struct state *state = poller_state(&inspector->poller);
+    if (poller->is_busy || anything_moves(state)) {
         return; /* the round under way comes to it, or the next one */
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -540,8 +497,8 @@ void inspector_poke(struct inspector *inspector) {
             const struct inspection *found =
                 inspector_find(inspector, service->name, place_name(spec, p));
             if (found == NULL || !inspection_is_current(found, service)) {
-                if (uv_timer_get_due_in(&inspector->timer) > GAP_MS) {
-                    continue_in(inspector, GAP_MS);
+                if (uv_timer_get_due_in(&inspector->poller.timer) > GAP_MS) {
+                    poller_continue_in(&inspector->poller, GAP_MS);
                 }
                 return;
             }
@@ -550,8 +507,8 @@ void inspector_poke(struct inspector *inspector) {
 }
 
 void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version) {
-    if (!inspector->leads ||
-        !spec_writes_config(&state_of(inspector)->spec.services[service].mongo)) {
+    if (!inspector->poller.leads ||
+        !spec_writes_config(&poller_state(&inspector->poller)->spec.services[service].mongo)) {
         return;
     }
     if (inspector->config_versions[service] != version) {
@@ -573,7 +530,7 @@ const struct inspection *inspector_find(const struct inspector *inspector, const
 }
 
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]) {
-    bool current = inspector->spec_index == state_of(inspector)->spec_index;
+    bool current = poller_has_current_spec(&inspector->poller);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         ret[s] = current ? inspector->fence_epochs[s] : 0;
     }
@@ -583,9 +540,9 @@ _Static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");
 
 void inspector_stray_zones(const struct inspector *inspector,
                            uint8_t ret[SERVICE_MAX][REGION_MAX]) {
-    const struct state *state = state_of(inspector);
-    for (uint32_t i = 0; inspector->spec_index == state->spec_index && i < inspector->found_count;
-         i++) {
+    const struct state *state = poller_state(&inspector->poller);
+    for (uint32_t i = 0;
+         inspector->poller.spec_index == state->spec_index && i < inspector->found_count; i++) {
         const struct inspection *found = &inspector->found[i];
         uint32_t s = found->stray_to == 0 ? NONE_INDEX : state_find_service(state, found->service);
         if (s == NONE_INDEX || !inspection_is_current(found, &state->services[s])) {
@@ -599,27 +556,11 @@ void inspector_stray_zones(const struct inspector *inspector,
     }
 }
 
-static void on_timer_closed(uv_handle_t *handle) {
-    struct inspector *inspector = handle->data;
-    void (*on_closed)(void *) = inspector->on_closed;
-    void *context = inspector->closed_context;
-    free(inspector);
-    if (on_closed != NULL) {
-        on_closed(context);
-    }
-}
-
-static void finish_if_idle(struct inspector *inspector) {
-    if (inspector->closing && !inspector->busy &&
-        !uv_is_closing((uv_handle_t *)&inspector->timer)) {
-        uv_close((uv_handle_t *)&inspector->timer, on_timer_closed);
-    }
-}
-
-void inspector_close(struct inspector *inspector, void (*on_closed)(void *context), void *context) {
-    inspector->closing = true;
-    inspector->leads = false;
-    inspector->on_closed = on_closed;
-    inspector->closed_context = context;
-    finish_if_idle(inspector);
+struct inspector *inspector_create(const struct poller_options *options,
+                                   struct driver *const drivers[TARGET_KIND_COUNT]) {
+    static const struct poller_ops ops = {
+        .poll = read_next_target, .reset = forget_findings, .on_applied = hurry_if_unread};
+    struct inspector *inspector = poller_create(sizeof *inspector, &ops, options);
+    memcpy(inspector->drivers, drivers, sizeof inspector->drivers);
+    return inspector;
 }

@@ -1,3 +1,5 @@
+/* The periodic round over all latches, and the single reading of everything about one latch that
+ * `dns prepare` needs (see executor/latch_watch.h). */
 #include "executor/latch_watch.h"
 
 #include <assert.h>
@@ -14,33 +16,16 @@
 #define GAP_MS 2000 /* between services: Route 53 takes few questions, and moves need them more */
 
 struct latch_watch {
-    struct latch_watch_options options;
-    uv_timer_t timer;
-    bool leads, closing, busy; /* busy: of the round */
-    uint32_t looks;            /* under way */
-    uint32_t service;          /* whose turn it is */
+    struct poller poller;
+    struct driver *drivers[TARGET_KIND_COUNT];
+    uint32_t service; /* whose turn it is */
     struct driver_target target;
     char asked[NAME_SIZE]; /* of the round: the service */
     struct {
         char service[NAME_SIZE];
         struct latch_reading reading;
     } found[SERVICE_MAX];
-    void (*on_closed)(void *context);
-    void *closed_context;
 };
-
-static const struct state *state_of(const struct latch_watch *watch) {
-    return watch->options.state(watch->options.context);
-}
-
-static void on_timer(uv_timer_t *timer);
-static void finish_if_idle(struct latch_watch *watch);
-
-static void continue_in(struct latch_watch *watch, uint64_t delay_ms) {
-    if (!watch->closing) {
-        (void)uv_timer_start(&watch->timer, on_timer, delay_ms, 0);
-    }
-}
 
 /* --- the round --- */
 
@@ -51,7 +36,8 @@ static struct latch_reading *place_for(struct latch_watch *watch, const char *se
         if (text_equal(watch->found[i].service, service)) {
             return &watch->found[i].reading;
         }
-        if (state_find_service(state_of(watch), watch->found[i].service) == NONE_INDEX) {
+        if (state_find_service(poller_state(&watch->poller), watch->found[i].service) ==
+            NONE_INDEX) {
             free_place = i;
         }
     }
@@ -61,19 +47,18 @@ static struct latch_reading *place_for(struct latch_watch *watch, const char *se
 }
 
 static void end_turn(struct latch_watch *watch) {
-    watch->busy = false;
+    (void)poller_end_request(&watch->poller);
     watch->service++;
-    continue_in(watch, GAP_MS);
-    finish_if_idle(watch);
+    poller_continue_in(&watch->poller, GAP_MS);
 }
 
 static void on_checks(void *context, const struct error *error, const struct latch_checks *checks) {
     struct latch_watch *watch = context;
-    if (!watch->closing) {
+    if (!watch->poller.is_closing) {
         struct latch_reading *reading = place_for(watch, watch->asked);
         (void)TEXT_COPY(reading->silence, error == NULL ? "" : error->message);
         if (error == NULL) {
-            reading->checks_ms = clock_boottime_ms(watch->options.clock);
+            reading->checks_ms = poller_now_ms(&watch->poller);
             latch_judge_checks(checks, reading->checks);
             (void)TEXT_COPY(reading->move_id, checks->move.id);
         }
@@ -83,42 +68,40 @@ static void on_checks(void *context, const struct error *error, const struct lat
 
 static void on_writable(void *context, const struct error *error, const struct driver_seen *seen) {
     struct latch_watch *watch = context;
-    if (watch->closing) {
+    if (watch->poller.is_closing) {
         end_turn(watch);
         return;
     }
     struct latch_reading *reading = place_for(watch, watch->asked);
-    reading->write_ms = clock_boottime_ms(watch->options.clock);
+    reading->write_ms = poller_now_ms(&watch->poller);
     (void)TEXT_COPY(reading->write, error != NULL ? error->message : seen->words);
-    if (!watch->leads) {
+    if (!watch->poller.leads) {
         end_turn(watch);
         return;
     }
-    latch_read_checks(watch->options.drivers[KIND_LATCH], &watch->target, on_checks, watch);
+    latch_read_checks(watch->drivers[KIND_LATCH], &watch->target, on_checks, watch);
 }
 
-static void on_timer(uv_timer_t *timer) {
-    struct latch_watch *watch = timer->data;
-    const struct state *state = state_of(watch);
-    if (watch->busy) {
-        return;
-    }
+static void read_next_latch(struct poller *poller) {
+    struct latch_watch *watch = (struct latch_watch *)poller;
+    const struct state *state = poller_state(poller);
     while (watch->service < state->spec.service_count &&
            !(spec_has_latch(&state->spec.services[watch->service]) &&
              service_is_managed(&state->services[watch->service]))) {
         watch->service++;
     }
     if (watch->service >= state->spec.service_count) {
-        bool often = watch->leads || latch_watch_unwritable(watch) != 0;
+        bool often = watch->poller.leads || latch_watch_unwritable(watch) != 0;
         watch->service = 0;
-        continue_in(watch, often ? watch->options.every_ms : OTHERS_EVERY_MS);
+        poller_continue_in(&watch->poller,
+                           often ? watch->poller.options.every_ms : OTHERS_EVERY_MS);
         return;
     }
-    watch->busy = true;
+    poller_begin_request(poller);
     (void)TEXT_COPY(watch->asked, state->services[watch->service].name);
     target_of_latch(state, watch->service, state->services[watch->service].active, &watch->target);
-    driver_look(watch->options.drivers[KIND_LATCH], &watch->target, DRIVER_WRITABLE, "",
-                on_writable, watch);
+    driver_look(watch->drivers[KIND_LATCH], &watch->target, DRIVER_WRITABLE, "", on_writable,
+                watch);
 }
 
 /* --- one look at everything --- */
@@ -135,25 +118,22 @@ struct look {
 };
 
 static void end_look(struct look *look, const struct error *error, const struct latch_look *made) {
-    struct latch_watch *watch = look->watch;
     latch_looked_cb on_looked = look->on_looked;
     void *context = look->context;
     free(look);
-    watch->looks--;
     on_looked(context, error, made);
-    finish_if_idle(watch);
 }
 
 /* The spec may have changed meanwhile. */
 static uint32_t find_service(const struct look *look) {
-    const struct state *state = state_of(look->watch);
+    const struct state *state = poller_state(&look->watch->poller);
     uint32_t service = state_find_service(state, look->service);
     return service != NONE_INDEX && spec_has_latch(&state->spec.services[service]) ? service
                                                                                    : NONE_INDEX;
 }
 
 static void conclude(struct look *look, uint32_t service) {
-    const struct state *state = state_of(look->watch);
+    const struct state *state = poller_state(&look->watch->poller);
     const struct spec_service *spec = &state->spec.services[service];
     struct latch_look made = {.stage = LATCH_WAITS};
     struct latch_zone zones[ZONE_MAX];
@@ -182,7 +162,7 @@ static const struct error changed = {ERROR_CANCELLED, "the spec changed meanwhil
 static void on_look_checks(void *context, const struct error *error,
                            const struct latch_checks *checks) {
     struct look *look = context;
-    uint32_t service = look->watch->closing ? NONE_INDEX : find_service(look);
+    uint32_t service = look->watch->poller.is_closing ? NONE_INDEX : find_service(look);
     if (error != NULL || service == NONE_INDEX) {
         end_look(look, error != NULL ? error : &changed, NULL);
         return;
@@ -194,13 +174,12 @@ static void on_look_checks(void *context, const struct error *error,
 static void on_look_writable(void *context, const struct error *error,
                              const struct driver_seen *seen) {
     struct look *look = context;
-    if (error != NULL || look->watch->closing) {
+    if (error != NULL || look->watch->poller.is_closing) {
         end_look(look, error != NULL ? error : &changed, NULL);
         return;
     }
     (void)TEXT_COPY(look->found.write, seen->words);
-    latch_read_checks(look->watch->options.drivers[KIND_LATCH], &look->target, on_look_checks,
-                      look);
+    latch_read_checks(look->watch->drivers[KIND_LATCH], &look->target, on_look_checks, look);
 }
 
 /* A bucket that isn't there, or that nobody may read yet, is a finding. */
@@ -210,20 +189,19 @@ static void on_object(void *context, const struct error *error,
     bool is_missing = error != NULL && error->code == ERROR_NOT_FOUND;
     bool is_denied =
         error != NULL && (error->code == ERROR_DENIED || error->code == ERROR_NO_CREDENTIALS);
-    if (look->watch->closing || (error != NULL && !is_missing && !is_denied)) {
+    if (look->watch->poller.is_closing || (error != NULL && !is_missing && !is_denied)) {
         end_look(look, error != NULL ? error : &changed, NULL);
         return;
     }
     if (error == NULL) {
         look->found.object = *reading;
-        driver_look(look->watch->options.drivers[KIND_LATCH], &look->target, DRIVER_WRITABLE, "",
+        driver_look(look->watch->drivers[KIND_LATCH], &look->target, DRIVER_WRITABLE, "",
                     on_look_writable, look);
         return;
     }
     (void)snprintf(is_missing ? look->found.no_bucket : look->found.write, REASON_SIZE, "%s",
                    error->message);
-    latch_read_checks(look->watch->options.drivers[KIND_LATCH], &look->target, on_look_checks,
-                      look);
+    latch_read_checks(look->watch->drivers[KIND_LATCH], &look->target, on_look_checks, look);
 }
 
 static void look_on(struct look *look);
@@ -231,7 +209,7 @@ static void look_on(struct look *look);
 static void on_zone(void *context, const struct error *error,
                     const struct driver_reading *reading) {
     struct look *look = context;
-    uint32_t service = look->watch->closing ? NONE_INDEX : find_service(look);
+    uint32_t service = look->watch->poller.is_closing ? NONE_INDEX : find_service(look);
     struct error problem = changed;
     if (error != NULL) {
         problem = *error;
@@ -245,61 +223,56 @@ static void on_zone(void *context, const struct error *error,
         return;
     }
     look->found.are_pairs[look->zone] = route53_are_pairs(&reading->state);
-    look->found.are_armed[look->zone] =
-        route53_zone_is_armed(state_of(look->watch), service, look->zone, &look->target, reading);
+    look->found.are_armed[look->zone] = route53_zone_is_armed(
+        poller_state(&look->watch->poller), service, look->zone, &look->target, reading);
     look->states[look->zone] = reading->state;
     look->zone++;
     look_on(look);
 }
 
 static void look_on(struct look *look) {
-    const struct state *state = state_of(look->watch);
+    const struct state *state = poller_state(&look->watch->poller);
     uint32_t service = find_service(look);
     assert(service != NONE_INDEX);
     const struct spec_service *spec = &state->spec.services[service];
     if (look->zone < spec->zone_count) {
         target_of_zone(state, service, look->zone, &look->target);
-        driver_read(look->watch->options.drivers[KIND_ROUTE53], &look->target, "", on_zone, look);
+        driver_read(look->watch->drivers[KIND_ROUTE53], &look->target, "", on_zone, look);
         return;
     }
     look->found.zone_count = spec->zone_count;
     target_of_latch(state, service, spec->home, &look->target);
-    driver_read(look->watch->options.drivers[KIND_LATCH], &look->target, "", on_object, look);
+    driver_read(look->watch->drivers[KIND_LATCH], &look->target, "", on_object, look);
 }
 
 void latch_watch_look(struct latch_watch *watch, uint32_t service, latch_looked_cb on_looked,
                       void *context) {
     struct look *look = calloc(1, sizeof *look);
-    assert(look != NULL && !watch->closing);
+    assert(look != NULL && !watch->poller.is_closing);
     look->watch = watch;
-    (void)TEXT_COPY(look->service, state_of(watch)->services[service].name);
+    (void)TEXT_COPY(look->service, poller_state(&watch->poller)->services[service].name);
     look->on_looked = on_looked;
     look->context = context;
-    watch->looks++;
     look_on(look);
 }
 
 /* --- life --- */
 
-struct latch_watch *latch_watch_create(const struct latch_watch_options *options) {
-    struct latch_watch *watch = calloc(1, sizeof *watch);
-    if (watch != NULL) {
-        watch->options = *options;
-        (void)uv_timer_init(options->loop, &watch->timer);
-        watch->timer.data = watch;
-        continue_in(watch, GAP_MS);
-    }
+static void forget_readings(struct poller *poller) {
+    struct latch_watch *watch = (struct latch_watch *)poller;
+    memset(watch->found, 0, sizeof watch->found);
+}
+
+struct latch_watch *latch_watch_create(const struct poller_options *options,
+                                       struct driver *const drivers[TARGET_KIND_COUNT]) {
+    static const struct poller_ops ops = {.poll = read_next_latch, .reset = forget_readings};
+    struct latch_watch *watch = poller_create(sizeof *watch, &ops, options);
+    memcpy(watch->drivers, drivers, sizeof watch->drivers);
     return watch;
 }
 
-void latch_watch_lead(struct latch_watch *watch, bool leads) {
-    watch->leads = leads;
-    memset(watch->found, 0, sizeof watch->found);
-    continue_in(watch, GAP_MS);
-}
-
 uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
-    const struct state *state = state_of(watch);
+    const struct state *state = poller_state(&watch->poller);
     uint64_t bits = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct latch_reading *reading = latch_watch_find(watch, state->services[s].name);
@@ -317,27 +290,4 @@ const struct latch_reading *latch_watch_find(const struct latch_watch *watch, co
         }
     }
     return NULL;
-}
-
-static void on_timer_closed(uv_handle_t *handle) {
-    struct latch_watch *watch = handle->data;
-    void (*on_closed)(void *) = watch->on_closed;
-    void *context = watch->closed_context;
-    free(watch);
-    on_closed(context);
-}
-
-static void finish_if_idle(struct latch_watch *watch) {
-    if (watch->closing && !watch->busy && watch->looks == 0 &&
-        !uv_is_closing((uv_handle_t *)&watch->timer)) {
-        uv_close((uv_handle_t *)&watch->timer, on_timer_closed);
-    }
-}
-
-void latch_watch_close(struct latch_watch *watch, void (*on_closed)(void *context), void *context) {
-    watch->closing = true;
-    watch->leads = false;
-    watch->on_closed = on_closed;
-    watch->closed_context = context;
-    finish_if_idle(watch);
 }

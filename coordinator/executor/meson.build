@@ -10,7 +10,7 @@ executor_sources = files(
   'latch_watch.c',
   'leader.c',
   'leases.c',
-  'route.c',
+  'local_programs.c',
   'route_list.c',
   'route_watch.c',
   'run_programs.c',
@@ -21,7 +21,7 @@ executor_sources = files(
   'task.c',
   'test_point.c',
 )
-executor_dependencies = [base_dep, core_dep, codec_dep, http_dep, driver_dep, uv_dep]
+executor_dependencies = [base_dep, core_dep, codec_dep, yaml_dep, program_dep, poller_dep, http_dep, driver_dep, uv_dep]
 
 executor_dep = declare_dependency(
   link_with: static_library(

@@ -2,7 +2,7 @@
 #ifndef EXECUTOR_ROUTE_LIST_H
 #define EXECUTOR_ROUTE_LIST_H
 
-#include "executor/route.h"
+#include "poller/route.h"
 #include "driver/driver.h"
 
 struct target_route {

@@ -1,6 +1,9 @@
+/* Tests the routes to the spec's targets, and watches how other requests on these routes end (see
+ * executor/route_watch.h). */
 #include "executor/route_watch.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/allocate.h"
 #include "route_list.h"
@@ -17,10 +20,10 @@ struct watched_driver {
 };
 
 struct route_watch {
-    struct route_watch_options options;
+    struct poller poller;
+    struct driver *drivers[TARGET_KIND_COUNT];
     struct watched_driver watched[TARGET_KIND_COUNT];
     struct route_list list;
-    uint64_t spec_index;       /* of the list */
     uint64_t zone_tested_ms;   /* when the last test of a zone began */
     uint64_t zone_answered_ms; /* when Route 53 last answered any request */
 };
@@ -34,10 +37,6 @@ struct request {
     driver_send_cb on_sent;
     void *context;
 };
-
-static uint64_t now_of(const struct route_watch *watch) {
-    return clock_boottime_ms(watch->options.clock);
-}
 
 static struct request *copy_request(const struct request *request) {
     struct request *copy = allocate_zeroed(sizeof *copy);
@@ -60,26 +59,27 @@ static struct request *begin_request(struct driver *driver, const struct driver_
     request.route_id = route_id_of(watched->kind, target);
     struct target_route *found = route_list_find(&request.watch->list, request.route_id);
     if (found != NULL && found->request_ms == 0) {
-        found->request_ms = now_of(request.watch);
+        found->request_ms = poller_now_ms(&request.watch->poller);
     }
     return copy_request(&request);
 }
 
-/* A failure may be the object's and not the route's, so a test decides. Only of a zone does one
- * answer prove all that the test would. */
+/* A failed request may mean a missing object, so it only schedules a test. An answer from Route 53
+ * counts as a passed test; the tests of other routes also check the right to write. */
 static void end_request(const struct request *request, bool is_answered) {
     struct route_watch *watch = request->watch;
     struct target_route *found = route_list_find(&watch->list, request->route_id);
-    uint64_t now_ms = now_of(watch);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL) {
         return;
     }
     found->request_ms = 0;
+    bool contradicts_last_test = is_answered == (found->route.failures > 0);
     if (is_answered && found->kind == KIND_ROUTE53) {
         watch->zone_answered_ms = now_ms;
         found->is_doubted = false;
-        route_note_working(&found->route, now_ms, watch->options.every_ms);
-    } else if (is_answered == (found->route.failures > 0)) {
+        route_note_working(&found->route, now_ms, watch->poller.options.every_ms);
+    } else if (contradicts_last_test) {
         found->is_doubted = true;
     }
 }
@@ -106,7 +106,7 @@ static void on_passed_send(void *context, const struct driver_sent *sent) {
 
 static struct driver *real_driver(const struct driver *driver) {
     const struct watched_driver *watched = (const struct watched_driver *)driver;
-    return watched->watch->options.drivers[watched->kind];
+    return watched->watch->drivers[watched->kind];
 }
 
 static void pass_read(struct driver *driver, const struct driver_target *target,
@@ -143,7 +143,7 @@ static const struct driver_ops passing_ops = {
 
 void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
-        struct driver *real = watch->options.drivers[kind];
+        struct driver *real = watch->drivers[kind];
         watch->watched[kind] = (struct watched_driver){{&passing_ops}, watch, kind};
         /* Each node watches the members of replica sets anyway (probe/mongo.h). */
         ret[kind] = real == NULL || kind == KIND_MONGO ? real : &watch->watched[kind].driver;
@@ -175,7 +175,7 @@ static void note_proof(struct target_route *tested, bool has_passed, uint64_t no
 static void end_test(const struct request *request, const struct error *error) {
     struct route_watch *watch = request->watch;
     struct target_route *found = route_list_find(&watch->list, request->route_id);
-    uint64_t now_ms = now_of(watch);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL || (error != NULL && error->code == ERROR_CANCELLED)) {
         return;
     }
@@ -186,7 +186,7 @@ static void end_test(const struct request *request, const struct error *error) {
         watch->zone_answered_ms = now_ms;
     }
     route_end_test(&found->route, error == NULL ? NULL : error->message, now_ms,
-                   watch->options.every_ms);
+                   watch->poller.options.every_ms);
 }
 
 static void on_test_read(void *context, const struct error *error,
@@ -219,12 +219,12 @@ static void on_test_latch(void *context, const struct error *error,
 
 static void begin_test(struct route_watch *watch, const struct state *state,
                        struct target_route *tested) {
-    struct driver *driver = watch->options.drivers[tested->kind];
+    struct driver *driver = watch->drivers[tested->kind];
     struct request *request = copy_request(&(struct request){watch, .route_id = tested->route.id});
     struct driver_target target;
     route_target(state, tested, &target);
     tested->is_doubted = false;
-    route_begin_test(&tested->route, now_of(watch));
+    route_begin_test(&tested->route, poller_now_ms(&watch->poller));
     if (tested->kind == KIND_ROUTE53) {
         watch->zone_tested_ms = tested->route.began_ms;
         driver_read(driver, &target, "", on_test_read, request);
@@ -252,13 +252,13 @@ static bool is_in_use(const struct state *state, const struct target_route *list
 /* Of the zones, or of all other routes: a doubted one, else the one that is due the longest. */
 static struct target_route *choose(const struct route_watch *watch, const struct state *state,
                                    bool zones) {
-    uint64_t now_ms = now_of(watch);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
     struct target_route *chosen = NULL;
     for (uint32_t i = 0; i < watch->list.count; i++) {
         struct target_route *listed = &watch->list.routes[i];
         const struct route *route = &listed->route;
         if ((listed->kind == KIND_ROUTE53) != zones || route->is_busy ||
-            watch->options.drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
+            watch->drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
             continue;
         }
         if (listed->is_doubted && now_ms + TIMER_SLACK_MS >= route->began_ms + DOUBT_AGAIN_MS) {
@@ -281,12 +281,12 @@ static bool is_turn_of_zone(const struct route_watch *watch, const struct state 
     }
     gap_ms *= moves && !zone->is_doubted ? MOVING_SLOWER : 1;
     return watch->zone_tested_ms == 0 ||
-           now_of(watch) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
+           poller_now_ms(&watch->poller) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
 }
 
 /* While Route 53 answers other requests, one without an answer only waits for its turn. */
 static void note_silence(struct route_watch *watch, struct target_route *listed) {
-    uint64_t now_ms = now_of(watch);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
     uint64_t quiet_ms = now_ms - (listed->kind == KIND_ROUTE53 ? watch->zone_answered_ms : 0);
     if (quiet_ms >= ROUTE_SILENT_MS) {
         route_note_silence(&listed->route, now_ms);
@@ -300,14 +300,15 @@ static void note_silence(struct route_watch *watch, struct target_route *listed)
 
 /* False: the list is of another spec. */
 static bool update_list(struct route_watch *watch, const struct state *state) {
-    if (watch->spec_index != state->spec_index && route_list_update(&watch->list, state)) {
-        watch->spec_index = state->spec_index;
+    if (watch->poller.spec_index != state->spec_index && route_list_update(&watch->list, state)) {
+        watch->poller.spec_index = state->spec_index;
     }
-    return watch->spec_index == state->spec_index;
+    return watch->poller.spec_index == state->spec_index;
 }
 
-void route_watch_run(struct route_watch *watch) {
-    const struct state *state = watch->options.state(watch->options.context);
+static void run_due_tests(struct poller *poller) {
+    struct route_watch *watch = (struct route_watch *)poller;
+    const struct state *state = poller_state(&watch->poller);
     if (!update_list(watch, state)) {
         return;
     }
@@ -330,7 +331,7 @@ void route_watch_run(struct route_watch *watch) {
 /* --- reports --- */
 
 void route_watch_hear(struct route_watch *watch, const struct report *report, bool of_leader) {
-    uint64_t now_ms = now_of(watch);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
     for (uint32_t i = 0; i < report->route_count; i++) {
         const struct report_route *heard = &report->routes[i];
         struct target_route *own = route_list_find(&watch->list, heard->id);
@@ -352,8 +353,8 @@ void route_watch_hear(struct route_watch *watch, const struct report *report, bo
 }
 
 void route_watch_report(struct route_watch *watch, struct report *report) {
-    uint64_t now_ms = now_of(watch);
-    if (!update_list(watch, watch->options.state(watch->options.context))) {
+    uint64_t now_ms = poller_now_ms(&watch->poller);
+    if (!update_list(watch, poller_state(&watch->poller))) {
         return;
     }
     for (uint32_t i = 0; i < watch->list.count; i++) {
@@ -373,17 +374,14 @@ void route_watch_report(struct route_watch *watch, struct report *report) {
 
 /* --- life --- */
 
-struct route_watch *route_watch_create(const struct route_watch_options *options) {
-    struct route_watch *watch = calloc(1, sizeof *watch);
-    if (watch != NULL) {
-        watch->options = *options;
-    }
-    return watch;
+static void free_routes(struct poller *poller) {
+    free(((struct route_watch *)poller)->list.routes);
 }
 
-void route_watch_destroy(struct route_watch *watch) {
-    if (watch != NULL) {
-        free(watch->list.routes);
-        free(watch);
-    }
+struct route_watch *route_watch_create(const struct poller_options *options,
+                                       struct driver *const drivers[TARGET_KIND_COUNT]) {
+    static const struct poller_ops ops = {.poll = run_due_tests, .finish = free_routes};
+    struct route_watch *watch = poller_create(sizeof *watch, &ops, options);
+    memcpy(watch->drivers, drivers, sizeof watch->drivers);
+    return watch;
 }

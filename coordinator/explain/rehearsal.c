@@ -211,7 +211,7 @@ static uint32_t count_obstacles(const struct rehearsal *rehearsal) {
 }
 
 /* Rehearses under the candidate that has the fewest obstacles. Whichever survivor is elected, it
- * hands leadership over to a node that reaches more and has a right clock (explain/heir.h). */
+ * hands leadership over to a node that reaches more and has a right clock (handover/heir.h). */
 static void rehearse_under_best(const struct facts *facts, uint32_t service, uint32_t to,
                                 uint32_t candidates, struct rehearsal *ret) {
     uint32_t best = NONE_INDEX;

@@ -1,36 +1,60 @@
-#include "drivers.h"
+/* Creates one driver for each kind of target, and keeps their credentials fresh. */
+#include "node.h"
 
 #include "base/text.h"
+#include "aws/client.h"
 #include "driver/capacity.h"
 #include "driver/latch.h"
+#include "driver/mongo.h"
 #include "driver/route53.h"
 
+static const struct address_book *find_addresses(void *context, const char *service) {
+    const struct noctuad *node = context;
+    return probe_mongo_addresses(node->observer.sets, service);
+}
+
+static enum error_code create_mongo_driver(struct noctuad *node, struct error *error) {
+    if (mongo_client_create(node->loop, 0, &node->mongo, error) != ERROR_OK) {
+        return error->code;
+    }
+    struct mongo_driver_options options = {
+        .loop = node->loop,
+        .clock = node->clock,
+        .client = node->mongo,
+        .find_addresses = find_addresses,
+        .context = node,
+        .cluster = node->config.cluster,
+        .secrets = node->config.secrets,
+    };
+    return mongo_driver_create(&options, &node->drivers[KIND_MONGO], error);
+}
+
 enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
-    struct route53_options route53 = {
+    const struct credentials_options credentials = {
         .loop = node->loop,
         .clock = node->clock,
         .entropy = node->entropy,
         .node = node->config.node,
         .region = node->config.region,
+    };
+    if (aws_session_create(&credentials, &node->aws, error) != ERROR_OK) {
+        return error->code;
+    }
+    struct route53_options route53 = {
+        .loop = node->loop,
+        .clock = node->clock,
+        .entropy = node->entropy,
+        .aws = node->aws,
         .name_server = node->config.inspect.name_server,
     };
     struct capacity_options capacity = {
         .loop = node->loop,
         .clock = node->clock,
-        .entropy = node->entropy,
-        .node = node->config.node,
-        .region = node->config.region,
+        .aws = node->aws,
         .secrets = node->config.secrets,
         .data = node->config.data,
     };
-    struct latch_options latch = {
-        .loop = node->loop,
-        .clock = node->clock,
-        .entropy = node->entropy,
-        .cluster = node->config.cluster,
-        .node = node->config.node,
-        .region = node->config.region,
-    };
+    struct latch_options latch = {.aws = node->aws, .cluster = node->config.cluster};
     enum error_code code = route53_create(&route53, &node->drivers[KIND_ROUTE53], error);
     code = code == ERROR_OK ? latch_create(&latch, &node->drivers[KIND_LATCH], error) : code;
 #define CAPACITY_KINDS_ONLY
@@ -40,7 +64,7 @@ enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
     }
 #include "core/target_kinds.def"
 #undef CAPACITY_KINDS_ONLY
-    return code; /* that of replica sets comes with those who watch them: watching.c */
+    return code == ERROR_OK ? create_mongo_driver(node, error) : code;
 }
 
 static void prepare_zone(const struct noctuad *node, enum target_kind kind,
@@ -79,9 +103,10 @@ static void prepare_capacity(struct noctuad *node, const struct spec *spec, uint
     }
 }
 
-/* On every node: whoever leads next must not need STS, or EKS, in the middle of an outage. */
+/* Every node does this, so that the next leader doesn't need STS or EKS in the middle of an outage.
+ */
 void node_prepare_drivers(struct noctuad *node) {
-    const struct spec *spec = &replica_state(node->replica)->spec;
+    const struct spec *spec = &node->state->spec;
     for (uint32_t s = 0; s < spec->service_count; s++) {
         prepare_zones(node, &spec->services[s]);
         prepare_capacity(node, spec, s);

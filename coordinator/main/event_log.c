@@ -1,25 +1,25 @@
-#include "event_log.h"
+/* Writes the events of history, and refused commands, to the node's log on standard error. */
+#include "node.h"
 
 #include "base/log.h"
 #include "base/text.h"
 
-/* Whether the entry that is being applied was in this node's own log when the process started: then
- * an earlier process of the node will have said what it did. */
+/* Returns whether the entry that is being applied was already in this node's Raft log when the
+ * process started. An earlier process has then logged its events. */
 static bool is_replay(struct noctuad *node) {
-    if (node->event_log->replay_end_log_index > 0) {
+    if (node->replay_end_log_index > 0) {
         struct replica_status status;
         replica_read_status(node->replica, &status);
-        if (status.applied_log_index >= node->event_log->replay_end_log_index) {
-            node->event_log->replay_end_log_index = 0;
+        if (status.applied_log_index >= node->replay_end_log_index) {
+            node->replay_end_log_index = 0;
         }
     }
-    return node->event_log->replay_end_log_index > 0;
+    return node->replay_end_log_index > 0;
 }
 
 static void log_events(struct noctuad *node, const struct state *state) {
     uint64_t oldest = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX : 0;
-    uint64_t first =
-        node->event_log->logged_count > oldest ? node->event_log->logged_count : oldest;
+    uint64_t first = node->logged_event_count > oldest ? node->logged_event_count : oldest;
     enum log_event name = is_replay(node) ? LOG_STATE_EVENT_REPLAYED : LOG_STATE_EVENT;
     for (uint64_t i = first; i < state->event_count; i++) {
         const struct event *event = &state->events[i % EVENT_MAX];
@@ -37,7 +37,7 @@ static void log_events(struct noctuad *node, const struct state *state) {
         };
         log_write(name, fields, ARRAY_LENGTH(fields));
     }
-    node->event_log->logged_count = state->event_count;
+    node->logged_event_count = state->event_count;
 }
 
 void node_log_applied(struct noctuad *node, uint64_t index, const struct command *command,
@@ -47,16 +47,12 @@ void node_log_applied(struct noctuad *node, uint64_t index, const struct command
                   LOG_TEXT("code", core_error_name(result)), LOG_U64("index", index),
                   LOG_TEXT("why", core_error_text(result)));
     }
-    log_events(node, replica_state(node->replica));
-}
-
-void node_expect_replay(struct noctuad *node) {
-    node->event_log->replay_end_log_index = UINT64_MAX;
+    log_events(node, node->state);
 }
 
 void node_begin_event_log(struct noctuad *node) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
-    node->event_log->replay_end_log_index = status.last_log_index;
-    node->event_log->logged_count = replica_state(node->replica)->event_count; /* the snapshot's */
+    node->replay_end_log_index = status.last_log_index;
+    node->logged_event_count = node->state->event_count; /* the snapshot's */
 }

@@ -1,25 +1,22 @@
-#include "facts.h"
+/* Gathers from the modules what people are shown (explain/facts.h). `explain` doesn't know the
+ * executor's types, so this file also converts the readings of the pollers. */
+#include "node.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "backup_watch.h"
-#include "incidents.h"
-#include "latching.h"
-#include "verifying.h"
-#include "leasing.h"
-#include "messages.h"
-#include "reporting.h"
-#include "waiting_steps.h"
-#include "watching.h"
 
-static const char *trouble(const void *context, const char *service, uint32_t step) {
+/* --- what only the leader knows --- */
+
+static const char *find_trouble(const void *context, const char *service, uint32_t step) {
     const struct noctuad *node = context;
     return executor_trouble(node->executor, service, step);
 }
 
-void node_target_facts(const struct inspection *found, struct target_facts *ret) {
+static void convert_inspection(const struct inspection *found, struct target_facts *ret) {
     *ret = (struct target_facts){
         .result = found->result == INSPECTION_RIGHT        ? TARGET_RIGHT
                   : found->result == INSPECTION_UNREADABLE ? TARGET_UNREADABLE
@@ -38,22 +35,22 @@ void node_target_facts(const struct inspection *found, struct target_facts *ret)
     };
 }
 
-static void target(const void *context, const char *service, const char *zone,
-                   struct target_facts *ret) {
+static void find_target(const void *context, const char *service, const char *zone,
+                        struct target_facts *ret) {
     const struct noctuad *node = context;
     const struct inspection *found =
         inspector_find(node->inspector, service, zone == NULL ? INSPECTION_SET : zone);
-    const struct state *state = replica_state(node->replica);
+    const struct state *state = node->state;
     uint32_t place = state_find_service(state, service);
     *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "not read yet"};
     if (found != NULL && place != NONE_INDEX &&
         inspection_is_current(found, &state->services[place])) {
-        node_target_facts(found, ret);
+        convert_inspection(found, ret);
     }
 }
 
-static bool copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                   struct copies_facts *ret) {
+static bool find_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
+                        struct copies_facts *ret) {
     const struct noctuad *node = context;
     const struct capacity_reading *found =
         capacity_watch_find(node->capacity_watch, service, capacity, region);
@@ -76,10 +73,47 @@ static bool copies(const void *context, uint32_t service, uint32_t capacity, uin
     return ret->known;
 }
 
-static const char *run_trouble(const void *context, uint64_t number) {
+static const char *find_run_trouble(const void *context, uint64_t number) {
     const struct noctuad *node = context;
     return runs_trouble(node->runs, number);
 }
+
+static void find_latch(const void *context, uint32_t service, struct latch_facts *ret) {
+    const struct noctuad *node = context;
+    const struct spec_service *spec = &node->state->spec.services[service];
+    const struct latch_reading *reading = latch_watch_find(node->latch_watch, spec->name);
+    *ret = (struct latch_facts){
+        .are_pairs = true, .is_armed = true, .write = "", .checks = "", .silence = ""};
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        const struct inspection *found =
+            inspector_find(node->inspector, spec->name, spec->zones[z].id);
+        ret->are_pairs = ret->are_pairs && found != NULL && found->are_pairs;
+        /* If the records follow another health check, the latch's object can't move them. */
+        bool follows = found != NULL && (reading == NULL || reading->checks_ms == 0 ||
+                                         text_equal(found->check_id, reading->move_id));
+        ret->is_armed = ret->is_armed && follows && found->is_armed;
+    }
+    if (reading != NULL) {
+        ret->write_ms = reading->write_ms;
+        ret->write = reading->write;
+        ret->checks_ms = reading->checks_ms;
+        ret->checks = reading->checks;
+        ret->silence = reading->silence;
+    }
+}
+
+static void find_dns(const void *context, uint32_t service, struct dns_facts *ret) {
+    const struct noctuad *node = context;
+    dns_watch_find(node->dns_watch, service, ret);
+}
+
+static void find_backup(const void *context, uint32_t service, uint32_t backup,
+                        struct backup_facts *ret) {
+    const struct noctuad *node = context;
+    backup_watch_find(node->backup_watch, service, backup, ret);
+}
+
+/* --- what every node knows --- */
 
 static bool is_paged(const void *context, enum alarm alarm, const char *service) {
     return (incidents_alarms(context, service) & ALARM_BIT(alarm)) != 0;
@@ -100,18 +134,14 @@ static void fill_strangers(const struct noctuad *node, const struct replica_stat
     }
 }
 
-void node_facts(struct noctuad *node, struct facts *ret) {
-    node_facts_of(node, replica_state(node->replica), ret);
-}
-
-void node_facts_of(struct noctuad *node, const struct state *state, struct facts *ret) {
+static void gather_facts(struct noctuad *node, const struct state *state, struct facts *ret) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
     memset(ret, 0, sizeof *ret);
     ret->state = state;
-    bool leads = leader_input(node->leader, &node->known->policy);
-    ret->policy = leads ? &node->known->policy : NULL;
-    ret->own_report = node->reporting->report.sequence == 0 ? NULL : &node->reporting->report;
+    bool leads = leader_input(node->leader, &node->policy);
+    ret->policy = leads ? &node->policy : NULL;
+    ret->own_report = node->report.sequence == 0 ? NULL : &node->report;
     ret->node = node->config.node;
     ret->version = NOCTUA_VERSION;
     ret->control = node->config.control;
@@ -122,9 +152,9 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct facts
     ret->leader_id = status.leader_id;
     ret->term = status.term;
     ret->caught_up = status.caught_up;
-    node->known->was_caught_up = node->known->was_caught_up || status.caught_up;
-    ret->was_caught_up = node->known->was_caught_up;
-    ret->repeats_routes = node->known->repeats_routes;
+    node->was_caught_up = node->was_caught_up || status.caught_up;
+    ret->was_caught_up = node->was_caught_up;
+    ret->repeats_routes = restart_repeats_routes(node->publisher.restart);
     ret->quorum_contact_ms = status.quorum_contact_ms;
     for (uint32_t n = 0; n < state->node_count; n++) {
         for (uint32_t p = 0; p < status.peer_count; p++) {
@@ -140,25 +170,78 @@ void node_facts_of(struct noctuad *node, const struct state *state, struct facts
     ret->page_after.pause_forgotten_ms = node->config.alarm.pause_forgotten_ms;
     ret->page_after.primary_elsewhere_ms = node->config.alarm.primary_elsewhere_ms;
     ret->is_paged = is_paged;
-    ret->paged_context = node->incidents;
-    ret->leases = node->leasing->held;
-    node_primaries(node, ret->primaries);
+    ret->paged_context = &node->alarms.incidents;
+    ret->leases = node->lease_asks.held;
+    observer_find_primaries(&node->observer, ret->primaries);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        ret->waiting[s] = node_waiting_facts(node, ret, s);
+        ret->waiting[s] = waiting_steps_read(&node->waiting_steps, ret, s);
     }
     ret->last_log_index = status.last_log_index;
     ret->dropped_line_count = log_dropped_count();
-    ret->troubles = node->messages->troubles;
-    ret->trouble_count = node->messages->trouble_count;
+    ret->troubles = node->messages.troubles;
+    ret->trouble_count = node->messages.trouble_count;
     fill_strangers(node, &status, ret);
     if (leads) {
-        ret->trouble = trouble;
-        ret->target = target;
-        ret->copies = copies;
-        ret->run_trouble = run_trouble;
-        ret->latch = node_latch_facts;
-        ret->dns = node_dns_facts;
+        ret->trouble = find_trouble;
+        ret->target = find_target;
+        ret->copies = find_copies;
+        ret->run_trouble = find_run_trouble;
+        ret->latch = find_latch;
+        ret->dns = find_dns;
         ret->trouble_context = node;
-        ret->backup = node_backup_facts;
+        ret->backup = find_backup;
     }
+}
+
+void node_facts(void *context, struct facts *ret) {
+    struct noctuad *node = context;
+    gather_facts(node, node->state, ret);
+}
+
+void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret) {
+    struct noctuad *node = context;
+    gather_facts(node, on_disk, ret);
+    /* The report and the primaries are indexed by the applied spec, which may be an older one. */
+    if (ret->own_report != NULL &&
+        (node->observer.is_from_disk || ret->own_report->spec_index != on_disk->spec_index)) {
+        ret->own_report = observer_report_by_disk(&node->observer, on_disk, &node->report);
+    }
+    for (uint32_t s = 0; s < on_disk->spec.service_count; s++) {
+        ret->primaries[s] = (struct primary_facts){
+            .is_watched = on_disk->spec.services[s].mongo.used, .region = NONE_INDEX};
+    }
+}
+
+/* --- a fresh reading of a latch, for `dns prepare` --- */
+
+struct latch_question {
+    operator_latch_cb callback;
+    void *context;
+};
+
+static void on_looked(void *context, const struct error *error, const struct latch_look *look) {
+    struct latch_question question = *(struct latch_question *)context;
+    free(context);
+    if (error != NULL) {
+        question.callback(question.context, error, NULL);
+        return;
+    }
+    const struct latch_answer answer = {
+        .next = look->stage == LATCH_NEEDS_ADMIN    ? LATCH_BY_ADMIN
+                : look->stage == LATCH_NEEDS_OBJECT ? LATCH_OBJECT
+                : look->stage == LATCH_MAY_BE_ARMED ? LATCH_ARMS
+                : look->stage == LATCH_PREPARED     ? LATCH_DONE
+                                                    : LATCH_LATER,
+        .words = look->words,
+        .script = look->stage == LATCH_NEEDS_ADMIN ? look->script.data : NULL,
+    };
+    question.callback(question.context, NULL, &answer);
+}
+
+void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
+                        void *callback_context) {
+    struct noctuad *node = context;
+    struct latch_question *question = allocate_zeroed(sizeof *question);
+    *question = (struct latch_question){callback, callback_context};
+    latch_watch_look(node->latch_watch, service, on_looked, question);
 }

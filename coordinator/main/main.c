@@ -1,4 +1,5 @@
-/* noctuad: the daemon. */
+/* The command line of noctuad: parses the arguments, reads the configuration, and then runs the
+ * node (wiring.c) or one of the short commands. */
 #include <argp.h>
 #include <errno.h>
 #include <grp.h>
@@ -17,12 +18,7 @@
 #include "base/text.h"
 #include "yaml/control.h"
 #include "net/pem.h"
-#include "first_start.h"
-#include "init.h"
-#include "last_word.h"
-#include "receivers.h"
-#include "reload.h"
-#include "wiring.h"
+#include "node.h"
 #include "program/program.h"
 
 #define CONFIG_DEFAULT "/etc/noctua/noctuad.yaml"
@@ -137,14 +133,15 @@ static bool become_owner(const char *directory) {
     return setgroups(0, NULL) == 0 && setgid(status.st_gid) == 0 && setuid(status.st_uid) == 0;
 }
 
-static int make_directory(const struct node_config *config, bool bootstrap) {
+static int make_directory(const struct noctuad *node, bool bootstrap) {
+    const struct node_config *config = &node->config;
     struct error error = {ERROR_OK, ""};
     if (!become_owner(config->data)) {
         (void)fprintf(stderr, "noctuad: can't write %s as its owner: %s\n", config->data,
                       strerror(errno));
         return EXIT_FAILURE;
     }
-    if (node_make_directory(config, bootstrap, &error) != ERROR_OK) {
+    if (node_make_directory(node, bootstrap, &error) != ERROR_OK) {
         (void)fprintf(stderr, "noctuad: %s\n", error.message);
         return EXIT_FAILURE;
     }
@@ -162,26 +159,23 @@ static int start_and_run(struct noctuad *node) {
     if (code == ERROR_CANCELLED) {
         return EXIT_SUCCESS;
     }
-    LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(code)), LOG_TEXT("why", error.message));
-    node_spawn_last_word(node, error.message);
+    node_tell_failure(node, &error);
     return EXIT_FAILURE;
 }
 
-static int run(const struct node_config *config, const char *path) {
-    static struct noctuad node;
-    node.loop = uv_default_loop();
-    node.config = *config;
-    node.config_path = path;
-    node.clock = &clock_system;
-    node.entropy = &entropy_system;
-    node.feature_level = FEATURE_LEVEL_NEWEST;
-    node.documents_every_ms = DOCUMENTS_EVERY_MS;
-    log_configure(config->log.level, config->log.format, config->node);
+static int run(struct noctuad *node, const char *path) {
+    node->loop = uv_default_loop();
+    node->config_path = path;
+    node->clock = &clock_system;
+    node->entropy = &entropy_system;
+    node->feature_level = FEATURE_LEVEL_NEWEST;
+    node->documents_every_ms = DOCUMENTS_EVERY_MS;
+    log_configure(node->config.log.level, node->config.log.format, node->config.node);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
-    int status = start_and_run(&node);
+    int status = start_and_run(node);
     if (status == EXIT_SUCCESS) {
-        (void)uv_loop_close(node.loop);
+        (void)uv_loop_close(node->loop);
     }
     curl_global_cleanup();
     return status;
@@ -204,8 +198,8 @@ static void warn_of_control(const struct node_config *config, const char *path) 
 /* Only warnings: a variable may be set where the daemon runs, and not here. */
 static void warn_of_secrets(const struct node_config *config, const char *path) {
     struct pager_receivers receivers;
-    struct node_secret unread[NODE_SECRET_MAX];
-    uint32_t count = node_read_receivers(config, &receivers, unread);
+    struct unread_secret unread[ALARM_SECRET_MAX];
+    uint32_t count = alarm_receivers_read(config, &receivers, unread);
     for (uint32_t i = 0; i < count; i++) {
         (void)fprintf(stderr, "%s: warning: %s: its secret can't be used: %s\n", path,
                       unread[i].key, unread[i].error.message);
@@ -302,7 +296,8 @@ int main(int argc, char **argv) {
     static const struct argp parser = {options, parse_option, "[bootstrap|join]", doc, NULL,
                                        NULL,    NULL};
     struct arguments arguments = {MODE_RUN, getpid() == 1, CONFIG_DEFAULT, NULL};
-    static struct node_config config;
+    static struct noctuad node;
+    const struct node_config *config = &node.config;
     if (program_is_runner(argv)) {
         return program_run(argc, argv);
     }
@@ -319,25 +314,25 @@ int main(int argc, char **argv) {
         return print_manual();
     }
     if (arguments.mode == MODE_RUN && arguments.is_init) {
-        init_fork_daemon();
+        container_init_fork_daemon();
     }
     if (arguments.mode == MODE_RUN || arguments.mode == MODE_LAST_WORD) {
         log_never_block();
     }
-    if (!read_config(arguments.config, arguments.mode == MODE_LAST_WORD, &config)) {
+    if (!read_config(arguments.config, arguments.mode == MODE_LAST_WORD, &node.config)) {
         return 2;
     }
     switch (arguments.mode) {
     case MODE_LAST_WORD:
-        log_configure(config.log.level, config.log.format, config.node);
+        log_configure(config->log.level, config->log.format, config->node);
         (void)curl_global_init(CURL_GLOBAL_DEFAULT);
-        return node_say_last_word(&config, arguments.last_word);
+        return last_word_say(config, arguments.last_word);
     case MODE_CHECK:
-        return check(&config, arguments.config);
+        return check(config, arguments.config);
     case MODE_BOOTSTRAP:
     case MODE_JOIN:
-        return make_directory(&config, arguments.mode == MODE_BOOTSTRAP);
+        return make_directory(&node, arguments.mode == MODE_BOOTSTRAP);
     default:
-        return run(&config, arguments.config);
+        return run(&node, arguments.config);
     }
 }

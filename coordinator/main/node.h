@@ -1,40 +1,39 @@
-/* One running node: its settings, its modules, and a pointer to each part of main.
+/* One running node: its settings and its modules. Only the files of main/ see this structure; a
+ * module receives the few members that it needs.
  *
- * A part is a file with a header of its own, which holds the part's state. This header names no
- * part's header, so a file's includes show which parts it uses; they form no circle. round.c says
- * what happens when, and wiring.c creates it all. */
+ * wiring.c creates the modules and connects them, round.c says what happens when, and shutdown.c
+ * ends them. The rest of this header lists what the files of main/ offer each other. */
 #ifndef MAIN_NODE_H
 #define MAIN_NODE_H
 
 #include <stdbool.h>
 #include <uv.h>
 
-#include "base/clock.h"
-#include "base/entropy.h"
-#include "core/policy.h"
-#include "driver/driver.h"
-#include "endpoints/endpoints.h"
-#include "endpoints/metrics.h"
+#include "endpoints/publisher.h"
 #include "executor/capacity_watch.h"
+#include "executor/dns_watch.h"
 #include "executor/executor.h"
 #include "executor/inspector.h"
-#include "executor/dns_watch.h"
 #include "executor/latch_watch.h"
 #include "executor/leader.h"
 #include "executor/leases.h"
+#include "executor/local_programs.h"
 #include "executor/route_watch.h"
 #include "executor/runs.h"
-#include "mongo/client.h"
+#include "explain/waiting_steps.h"
+#include "handover/handover.h"
 #include "net/tls.h"
-#include "notify/pager.h"
+#include "notify/alarms.h"
+#include "notify/messages.h"
 #include "operators/server.h"
-#include "probe/control.h"
-#include "probe/engine.h"
-#include "probe/mongo.h"
+#include "probe/backup_watch.h"
+#include "probe/observer.h"
 #include "replica/replica.h"
-#include "yaml/config.h"
 
-struct noctuad {
+#define NODE_POLLER_COUNT 8
+
+/* Times are CLOCK_BOOTTIME. */
+struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     /* Given by whoever runs the node. */
     uv_loop_t *loop;
     struct node_config config;
@@ -42,66 +41,174 @@ struct noctuad {
     const struct clock *clock;
     const struct entropy *entropy;
     uint64_t documents_every_ms; /* least time between two renderings of /status and /metrics */
-    uint32_t feature_level;      /* that this version knows */
+    uint32_t feature_level;      /* the highest that this version knows */
 
     /* The process. */
-    bool ending;       /* a signal came: leadership goes first */
-    bool stopping;     /* the modules and parts are closing: nothing new begins */
-    uint64_t began_ms; /* CLOCK_BOOTTIME of the start */
+    uint64_t began_ms;
+    bool ending;   /* a signal came, and the node gives up its leadership */
+    bool stopping; /* the modules are closing, and nothing new may begin */
     uv_signal_t terminate, interrupt, hangup;
 
     /* The modules that work on every node. */
     struct tls_identity *identity;
     struct replica *replica;
-    struct driver *drivers[TARGET_KIND_COUNT];
+    const struct state *state; /* replica_state(), which changes in place */
+    uint64_t id, boot;         /* this node's id in the group, and this process's boot number */
+    struct aws_session *aws;   /* the credentials that all callers of AWS share */
     struct mongo_client *mongo;
-    struct probe_engine *probes;
-    struct probe_control *control;
-    struct probe_mongo *sets; /* the replica sets, watched */
-    struct route_watch *route_watch;
-    struct pager *pager;
-    struct messenger *messenger;
+    struct driver *drivers[TARGET_KIND_COUNT];
+    struct observer observer;
+    struct local_programs programs;
+    struct waiting_steps waiting_steps;
+    struct alarms alarms;
+    struct publisher publisher;
+    struct lease_asks lease_asks;
     struct operator_server *server;
-    struct http_endpoints *endpoints;
-    struct metrics *metrics;
 
     /* The modules that work while the node leads. */
     struct leader *leader;
     struct executor *executor;
-    struct inspector *inspector;
     struct runs *runs;
+    struct leases leases;
+    struct messages messages;
+    struct handover handover;
+
+    /* The periodic readings. `pollers` lists these, and the observer's CloudWatch checks. */
+    struct inspector *inspector;
     struct capacity_watch *capacity_watch;
     struct latch_watch *latch_watch;
     struct dns_watch *dns_watch;
-    struct leases leases;
-
-    /* The parts. */
-    struct node_parts *parts;                    /* wiring.c: the memory of most of them */
-    struct cloudwatch_checks *cloudwatch_checks; /* NULL: no spec has had one */
-    struct backup_watch *backup_watch;           /* NULL: this node has listed no backups */
-    struct drain *drain;                         /* ending.h */
-    struct event_log *event_log;
-    struct handing_over *handing_over;
-    struct incident_memory *incident_memory;
-    struct incidents *incidents;
-    struct known *known; /* facts.h */
-    struct leasing *leasing;
-    struct messages *messages;
-    struct paging *paging; /* alarms.h */
-    struct probing *probing;
-    struct programs *programs;
-    struct publishing *publishing;
-    struct reaching *reaching;
+    struct route_watch *route_watch;
     struct receiver_routes *receiver_routes;
-    struct receivers *receivers;
-    struct reporting *reporting;
-    struct restart *restart;
-    struct rounds *rounds;
-    struct soon *soon;
-    struct supervisor *supervisor;
-    struct waiting_steps *waiting_steps;
-    struct watching *watching;
-    struct web_page *web_page; /* page.h */
+    struct backup_watch *backup_watch;
+    struct poller *pollers[NODE_POLLER_COUNT];
+
+    /* round.c */
+    uv_timer_t observe_timer, report_timer, publish_timer, prepare_timer, tell_timer;
+    uv_async_t lease_polled, page_opened; /* sent by the endpoint thread */
+
+    /* report.c */
+    struct report report; /* the last one that was built */
+    /* Since when the link to each of config.peers has been down; 0 while it is up. */
+    uint64_t link_lost_ms[NODE_MAX];
+
+    /* facts.c */
+    struct policy_input policy; /* the last facts point to it */
+    bool was_caught_up;
+
+    /* event_log.c */
+    uint64_t replay_end_log_index; /* the end of the log at the start; 0 once it has been applied */
+    uint64_t logged_event_count; /* events of history that this or an earlier process has logged */
+
+    /* supervisor.c */
+    uv_timer_t watchdog_timer;
+    char told_status[128];
+
+    /* shutdown.c */
+    uv_timer_t drain_timer;
+    uint64_t drain_end_ms;
+    int open_module_count; /* modules that have yet to close */
 };
+
+/* --- wiring.c --- */
+
+/* Starts the node, and runs it until a signal or a failure ends it. Returns the exit status. */
+int node_run(struct noctuad *node);
+/* Fills in everything but the callbacks. */
+void node_replica_options(const struct noctuad *node, struct replica_options *ret);
+/* Logs why the node can't go on, and starts the process that pages about it. */
+void node_tell_failure(const struct noctuad *node, const struct error *error);
+
+/* --- round.c --- */
+
+void node_begin_pollers(struct noctuad *node);
+void node_begin_rounds(struct noctuad *node);
+/* Starts or stops all that only a leader does. */
+void node_lead(struct noctuad *node, bool leads, uint64_t term);
+/* These ask for a round out of turn. Several calls in one turn of the loop cause one round. */
+void node_report_soon(struct noctuad *node);
+void node_publish_soon(struct noctuad *node);
+
+/* These are members of struct replica_callbacks. */
+void node_on_applied(void *context, uint64_t index, const struct command *command,
+                     enum core_error result, uint64_t proposed_ms);
+void node_on_restored(void *context);
+void node_on_leadership(void *context, bool leads, uint64_t term);
+void node_on_report(void *context, const struct report *report);
+void node_on_leader_report(void *context, const struct report *report);
+void node_on_lease(void *context, const struct lease_answer *answer);
+/* The callback of `lease_polled`. */
+void node_on_lease_polled(uv_async_t *async);
+
+/* --- report.c --- */
+
+/* Builds node->report and sends it to the leader. */
+void node_send_report(struct noctuad *node);
+/* On the leader, sends the last report to the followers if it names a route to a target that fails,
+ * so that they test that route too. */
+void node_spread_failures(struct noctuad *node);
+/* On the leader, answers a report that asks for leases. */
+void node_grant_leases(struct noctuad *node, const struct report *report);
+
+/* --- facts.c; `context` is the node --- */
+
+void node_facts(void *context, struct facts *ret);
+/* Gives the facts for a state that was read from the disk and may not be committed. */
+void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret);
+/* The member `look_at_latch` of struct operator_calls. */
+void node_look_at_latch(void *context, uint32_t service, operator_latch_cb callback,
+                        void *callback_context);
+
+/* --- drivers.c --- */
+
+enum error_code node_create_drivers(struct noctuad *node, struct error *error);
+/* Fetches the credentials that the spec's targets need. */
+void node_prepare_drivers(struct noctuad *node);
+
+/* --- event_log.c --- */
+
+void node_begin_event_log(struct noctuad *node);
+void node_log_applied(struct noctuad *node, uint64_t index, const struct command *command,
+                      enum core_error result);
+
+/* --- data_directory.c --- */
+
+/* Makes the data directory, for a new group if `bootstrap` is set, else for joining a group. */
+enum error_code node_make_directory(const struct noctuad *node, bool bootstrap,
+                                    struct error *error);
+/* Does what the key `first_start` says, and returns when the node may open its data directory. The
+ * errors are those of replica/first_start.h. */
+enum error_code node_first_start(const struct noctuad *node, struct error *error);
+
+/* --- reload.c --- */
+
+/* Loads the certificate and keys that the configuration names, and checks that they are this
+ * node's.
+ */
+enum error_code node_load_identity(const struct node_config *config,
+                                   struct tls_identity **ret_identity, struct error *error);
+void node_on_reload_signal(uv_signal_t *signal, int number);
+
+/* --- supervisor.c --- */
+
+/* Sends lines such as "READY=1" to systemd. */
+void supervisor_notify(const char *state);
+/* Says that the node is ready, and starts the watchdog's timer. */
+void node_notify_ready(struct noctuad *node);
+/* Sends the node's role, if it has changed. */
+void node_notify_status(struct noctuad *node);
+
+/* --- shutdown.c, shutdown_deadline.c --- */
+
+void node_on_end_signal(uv_signal_t *signal, int number);
+/* Limits the time from the first SIGTERM or SIGINT to the end of the process. Call this after the
+ * loop's handlers of these signals have been installed. */
+void shutdown_set_deadline(void);
+
+/* --- container_init.c --- */
+
+/* Forks, so it must come before the first thread. Returns only in the child, which is the daemon.
+ * The parent exits with the daemon's status, or with 128 plus the signal that ended the daemon. */
+void container_init_fork_daemon(void);
 
 #endif

@@ -1,6 +1,6 @@
 /* SIGHUP: everything that can be read again is read and checked first, and only taken over as a
  * whole. What needs a restart is named, and waits for one. */
-#include "reload.h"
+#include "node.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +8,6 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "receivers.h"
-#include "supervisor.h"
 
 enum error_code node_load_identity(const struct node_config *config,
                                    struct tls_identity **ret_identity, struct error *error) {
@@ -58,7 +56,7 @@ static void take_over(struct noctuad *node, const struct node_config *next,
     node->identity = identity;
     node->config.alarm = next->alarm;
     node->config.heartbeat = next->heartbeat;
-    node_configure_alarms(node);
+    alarms_configure(&node->alarms);
     node->config.log = next->log;
     log_configure(next->log.level, next->log.format, node->config.node);
     LOG_EVENT(CONFIG_RELOADED,
@@ -73,7 +71,7 @@ void node_on_reload_signal(uv_signal_t *signal, int number) {
     struct tls_identity *identity = NULL;
     struct error error = {ERROR_OK, ""};
     (void)number;
-    node_tell("RELOADING=1");
+    supervisor_notify("RELOADING=1");
     bool good = next != NULL && read_config(node, next, &error);
     /* The certificate directory itself is changed by a restart only. */
     if (good && node_load_identity(&node->config, &identity, &error) == ERROR_OK) {
@@ -82,5 +80,5 @@ void node_on_reload_signal(uv_signal_t *signal, int number) {
         LOG_EVENT(CONFIG_NOT_RELOADED, LOG_TEXT("why", error.message));
     }
     free(next);
-    node_tell("READY=1");
+    supervisor_notify("READY=1");
 }

@@ -1,49 +1,81 @@
-/* A node has four rounds, and each is one function here:
+/* What a node does, and in which order. This is the place to start reading.
  *
- *   lead            on the leader, after each applied entry: judges, and carries out
- *   observe         each second: tests routes, and reports to the leader, which also lists backups
- *   tell_people     twice a second: pages and messages
- *   publish         each second, and after each change: the answers of the HTTP port
- */
-#include "round.h"
+ * A node has five rounds, and each is one function here:
+ *
+ *   lead             on the leader, after each applied entry: judges, and carries out
+ *   observe          each second: runs the pollers that have no timer, and then the next round
+ *   act_and_report   also when there is news: runs programs, and reports to the leader
+ *   tell_people      twice a second: sends alarms and messages
+ *   publish          each second, and after each change: renews the answers of the HTTP port
+ *
+ * Everything that a node reads from outside at intervals, apart from the probes, is a row of the
+ * table in node_begin_pollers. */
+#include "node.h"
 
 #include "base/log.h"
 #include "base/text.h"
-#include "alarms.h"
-#include "backup_watch.h"
-#include "drivers.h"
-#include "event_log.h"
-#include "handing_over.h"
-#include "leasing.h"
-#include "messages.h"
-#include "probing.h"
-#include "programs.h"
-#include "publishing.h"
-#include "reaching.h"
-#include "reporting.h"
-#include "soon.h"
-#include "supervisor.h"
-#include "waiting_steps.h"
-#include "watching.h"
 
+#define PUBLISH_EVERY_MS 1000
 #define PUBLISH_AGAIN_MS 10 /* while a change waits for this node's disk */
 #define PREPARE_EVERY_MS 60000
-#define ALARM_EVERY_MS 500
+#define TELL_EVERY_MS 500
+
+/* --- the periodic readings --- */
+
+void node_begin_pollers(struct noctuad *node) {
+    const struct {
+        struct poller *poller;
+        struct poller_schedule schedule;
+    } table[] = {
+        /* The fences and records of zones, replica sets and latches. */
+        {POLLER(node->inspector), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
+        /* How many copies of each service run in each region. */
+        {POLLER(node->capacity_watch), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
+        /* The right to write each latch, and on the leader the latch's health checks. */
+        {POLLER(node->latch_watch),
+         {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED, .first_ms = 2000}},
+        /* The answers of name servers, and the health checks of record sets. */
+        {POLLER(node->dns_watch), {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = 500}},
+        /* The CloudWatch alarms that the spec uses as checks. */
+        {POLLER(node->observer.cloudwatch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
+        /* The routes to targets and to receivers. Older reports can't carry the results. */
+        {POLLER(node->route_watch),
+         {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
+        {POLLER(node->receiver_routes),
+         {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .least_feature_level = 3}},
+        /* The newest backups in S3. */
+        {POLLER(node->backup_watch), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
+    };
+    _Static_assert(ARRAY_LENGTH(table) == NODE_POLLER_COUNT, "node->pollers holds every row");
+    for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
+        node->pollers[i] = table[i].poller;
+        poller_begin(table[i].poller, &table[i].schedule);
+    }
+}
+
+static void run_pollers_without_timer(struct noctuad *node) {
+    for (size_t i = 0; i < NODE_POLLER_COUNT && !node->ending; i++) {
+        if (node->pollers[i]->schedule.pace == POLL_WITH_REPORT) {
+            poller_run(node->pollers[i]);
+        }
+    }
+}
 
 /* --- the leader --- */
 
-/* Each worker derives its work from committed state, so no worker calls another. A worker proposes
- * what it found, and the applied entry begins the next round. The workers start in this order
- * once the entry is applied; a worker that waits (for `confirm`, a target, a back-off) has its own
- * timer. On a follower they all rest. */
+/* Each worker derives its work from the committed state, so no worker calls another. A worker
+ * proposes what it found, and the applied entry begins the next round. The workers start in this
+ * order once the entry is applied; a worker that waits (for `confirm`, a target, a back-off) has
+ * its own timer. On a follower they all rest. */
 static void lead(struct noctuad *node) {
     /* 1. Judge: commit opinions, suspect a region, decide a move (core/verdict/policy.c). */
     leader_poke(node->leader);
     /* 2. Move: take the next step of each open execution (core/pending.c, executor/steps.c). */
     executor_poke(node->executor);
     /* 3. Check: read the targets that a move or a spec has changed (executor/inspector.c). */
-    inspector_poke(node->inspector);
-    capacity_watch_poke(node->capacity_watch);
+    for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
+        poller_on_applied(node->pollers[i]);
+    }
     /* 4. Run: take the next step of each runbook (executor/runs.c). */
     runs_poke(node->runs);
 }
@@ -52,54 +84,102 @@ void node_lead(struct noctuad *node, bool leads, uint64_t term) {
     leader_lead(node->leader, leads, term);
     leases_lead(&node->leases, leads, clock_boottime_ms(node->clock));
     executor_lead(node->executor, leads, term);
-    inspector_lead(node->inspector, leads);
-    capacity_watch_lead(node->capacity_watch, leads, term);
-    latch_watch_lead(node->latch_watch, leads);
-    dns_watch_lead(node->dns_watch, leads);
+    for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
+        poller_lead(node->pollers[i], leads, term);
+    }
     runs_lead(node->runs, leads, term);
 }
 
 /* --- every node --- */
 
-static void send_report(struct noctuad *node) {
-    if (!node->stopping) {
-        node_run_programs(node);
-        node_build_report(node);
-        replica_send_report(node->replica, &node->reporting->report);
+static void act_and_report(struct noctuad *node) {
+    if (node->stopping) {
+        return;
+    }
+    /* 1. Start the programs that the log gives to this node, and stop those that were given up.
+     * This must precede every report, which says what became of each of these programs. */
+    local_programs_run(&node->programs);
+    /* 2. Send the opinions, the state of the programs and the results of the pollers. */
+    node_send_report(node);
+}
+
+/* Tells the inspector which config each replica set has, so that it reads a new one's fence at
+ * once. */
+static void pass_on_set_configs(struct noctuad *node) {
+    if (!observer_has_current_spec(&node->observer)) {
+        return;
+    }
+    for (uint32_t s = 0; s < node->state->spec.service_count; s++) {
+        struct mongo_facts facts;
+        if (probe_mongo_facts(node->observer.sets, s, &facts) && facts.config_committed) {
+            inspector_see_config(node->inspector, s, facts.config_version);
+        }
     }
 }
 
 static void observe(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
-    node_share_rosters(node);
-    node_notice_configs(node);
-    node_test_routes(node);
-    send_report(node);
-    node_spread_failures(node, &node->reporting->report);
-    node_look_for_heir(node);
-    node_watch_backups(node);
+    struct replica_status status;
+    struct facts facts;
+    replica_read_status(node->replica, &status);
+    observer_share_rosters(&node->observer, status.leads);
+    pass_on_set_configs(node);
+    run_pollers_without_timer(node);
+    act_and_report(node);
+    node_spread_failures(node);
+    if (!node->ending && !handover_is_under_way(&node->handover)) {
+        node_facts(node, &facts);
+        handover_if_better(&node->handover, &facts);
+    }
 }
 
 static void tell_people(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     struct facts facts;
-    node_alarm_facts(node, &facts);
-    node_look_at_alarms(node, &facts);
-    node_note_waiting_steps(node, &facts);
-    node_look_at_messages(node, &facts);
+    node_facts(node, &facts);
+    /* A node that finds no quorum goes by the whole log on its disk, because its snapshot may name
+     * an active region that the service has left since. */
+    if (!facts.was_caught_up && facts.now_ms - node->began_ms >= ALARMS_HEARS_LEADER_MS) {
+        restart_shown_facts(node->publisher.restart, &facts);
+        if (facts.leader_id == 0 && facts.state != node->state) {
+            observer_probe_by_disk(&node->observer, facts.state);
+        }
+    }
+    alarms_judge(&node->alarms, &facts);
+    waiting_steps_note(&node->waiting_steps, &facts);
+    messages_send_due(&node->messages, facts.leads && !node->ending);
 }
 
 static void publish(uv_timer_t *timer) {
-    if (!node_publish(timer->data)) {
+    struct noctuad *node = timer->data;
+    struct facts facts;
+    restart_endpoint_facts(node->publisher.restart, node->began_ms, &facts);
+    if (!facts.is_from_disk) {
+        observer_fill_facts(&node->observer, &facts);
+    }
+    alarms_fill_facts(&node->alarms, &facts);
+    if (!publisher_publish(&node->publisher, &facts)) {
         (void)uv_timer_start(timer, publish, PUBLISH_AGAIN_MS, PUBLISH_EVERY_MS);
     }
-    node_tell_status(timer->data);
+    node_notify_status(node);
 }
 
-/* --- what begins a round out of turn --- */
+/* --- the timers --- */
 
-static void on_report_soon(uv_timer_t *timer) {
-    send_report(timer->data);
+static void on_report_timer(uv_timer_t *timer) {
+    act_and_report(timer->data);
+}
+
+void node_report_soon(struct noctuad *node) {
+    if (!node->stopping && !uv_is_active((uv_handle_t *)&node->report_timer)) {
+        (void)uv_timer_start(&node->report_timer, on_report_timer, 0, 0);
+    }
+}
+
+void node_publish_soon(struct noctuad *node) {
+    if (!node->stopping && uv_timer_get_due_in(&node->publish_timer) > 0) {
+        (void)uv_timer_start(&node->publish_timer, publish, 0, PUBLISH_EVERY_MS);
+    }
 }
 
 static void on_prepare_timer(uv_timer_t *timer) {
@@ -107,13 +187,23 @@ static void on_prepare_timer(uv_timer_t *timer) {
 }
 
 static void prepare_drivers_soon(struct noctuad *node) {
-    (void)uv_timer_start(&node->rounds->prepare_timer, on_prepare_timer, 0, PREPARE_EVERY_MS);
+    (void)uv_timer_start(&node->prepare_timer, on_prepare_timer, 0, PREPARE_EVERY_MS);
 }
 
 static void follow_state(struct noctuad *node) {
-    node_note_windows(node);
-    node_configure_probes(node);
+    observer_note_windows(&node->observer);
+    observer_configure(&node->observer);
 }
+
+void node_begin_rounds(struct noctuad *node) {
+    (void)uv_timer_start(&node->tell_timer, tell_people, TELL_EVERY_MS, TELL_EVERY_MS);
+    follow_state(node);
+    (void)uv_timer_start(&node->observe_timer, observe, 0, REPORT_INTERVAL_MS);
+    (void)uv_timer_start(&node->publish_timer, publish, 0, PUBLISH_EVERY_MS);
+    prepare_drivers_soon(node);
+}
+
+/* --- events that begin a round out of turn --- */
 
 void node_on_applied(void *context, uint64_t index, const struct command *command,
                      enum core_error result, uint64_t proposed_ms) {
@@ -121,21 +211,21 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     (void)proposed_ms;
     node_log_applied(node, index, command, result);
     if (node->stopping) {
-        return; /* the parts are closing or gone */
+        return; /* the modules are closing or gone */
     }
-    node_note_rejoining(node, command);
+    observer_note_rejoining(&node->observer, command, node->report.node_id);
     follow_state(node);
-    metrics_count_events(node->metrics, replica_state(node->replica));
+    metrics_count_events(node->publisher.metrics, node->state);
     operator_server_on_applied(node->server);
     lead(node);
     if (command->kind == COMMAND_LEADER) {
-        node_report_soon(node); /* a new leader knows nothing of us yet */
+        node_report_soon(node); /* a new leader knows nothing of this node yet */
     }
-    if (command->kind == COMMAND_TICK && node_has_open_window(node)) {
+    if (command->kind == COMMAND_TICK && observer_has_open_window(&node->observer)) {
         node_report_soon(node); /* only evidence from after this entry counts */
     }
-    if (command->kind == COMMAND_SWITCH && node_ask_for_leases(node, true)) {
-        send_report(node);
+    if (command->kind == COMMAND_SWITCH && lease_asks_renew(&node->lease_asks, true)) {
+        act_and_report(node);
     }
     if (command->kind == COMMAND_SPEC && result == CORE_OK) {
         prepare_drivers_soon(node);
@@ -146,11 +236,11 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
 
 void node_on_restored(void *context) {
     struct noctuad *node = context;
-    node_init_probing(node);
-    if (node->probes != NULL && !node->stopping) {
-        node_note_rejoining(node, NULL);
+    node->observer.spec_index = OBSERVER_NO_SPEC;
+    if (node->observer.engine != NULL && !node->stopping) {
+        observer_note_rejoining(&node->observer, NULL, node->report.node_id);
         follow_state(node);
-        node_publish_soon(node); /* the snapshot may be a move further */
+        node_publish_soon(node); /* the snapshot may contain another move */
     }
 }
 
@@ -161,9 +251,9 @@ void node_on_leadership(void *context, bool leads, uint64_t term) {
         return;
     }
     node_lead(node, leads, term);
-    probe_mongo_lead(node->sets, leads);
+    probe_mongo_lead(node->observer.sets, leads);
     if (leads) {
-        send_report(node);
+        act_and_report(node);
     }
     node_publish_soon(node);
 }
@@ -173,44 +263,32 @@ void node_on_report(void *context, const struct report *report) {
     if (!node->stopping) {
         leader_on_report(node->leader, report);
         route_watch_hear(node->route_watch, report, false);
-        node_answer_lease(node, report);
+        node_grant_leases(node, report);
+    }
+}
+
+/* The leader sends its report when a route fails for it, and this node then tests the same route.
+ */
+void node_on_leader_report(void *context, const struct report *report) {
+    struct noctuad *node = context;
+    if (!node->stopping) {
+        route_watch_hear(node->route_watch, report, true);
+        run_pollers_without_timer(node);
     }
 }
 
 void node_on_lease_polled(uv_async_t *async) {
-    if (node_ask_for_leases(async->data, false)) {
-        send_report(async->data);
+    struct noctuad *node = async->data;
+    if (!node->stopping && lease_asks_renew(&node->lease_asks, false)) {
+        act_and_report(node);
     }
 }
 
-/* --- the timers --- */
-
-#define TIMERS_OF(node)                                                                            \
-    {                                                                                              \
-        &(node)->rounds->second_timer, &(node)->soon->report_timer, &(node)->soon->publish_timer,  \
-            &(node)->rounds->prepare_timer, &(node)->rounds->alarm_timer                           \
-    }
-
-void node_init_rounds(struct noctuad *node) {
-    uv_timer_t *timers[] = TIMERS_OF(node);
-    for (size_t i = 0; i < ARRAY_LENGTH(timers); i++) {
-        (void)uv_timer_init(node->loop, timers[i]);
-        timers[i]->data = node;
-    }
-    node->soon->on_report = on_report_soon;
-}
-
-void node_begin_rounds(struct noctuad *node) {
-    (void)uv_timer_start(&node->rounds->alarm_timer, tell_people, ALARM_EVERY_MS, ALARM_EVERY_MS);
-    follow_state(node);
-    (void)uv_timer_start(&node->rounds->second_timer, observe, 0, REPORT_INTERVAL_MS);
-    (void)uv_timer_start(&node->soon->publish_timer, publish, 0, PUBLISH_EVERY_MS);
-    prepare_drivers_soon(node);
-}
-
-void node_close_rounds(struct noctuad *node) {
-    uv_timer_t *timers[] = TIMERS_OF(node);
-    for (size_t i = 0; i < ARRAY_LENGTH(timers); i++) {
-        uv_close((uv_handle_t *)timers[i], NULL);
+void node_on_lease(void *context, const struct lease_answer *answer) {
+    struct noctuad *node = context;
+    /* An answer with another boot number was meant for an earlier process of this node. */
+    if (!node->stopping && answer->boot == node->boot &&
+        lease_asks_take_answer(&node->lease_asks, answer)) {
+        node_publish_soon(node);
     }
 }

@@ -3,7 +3,7 @@
  *
  * WATCHDOG=1 comes from the main loop, twice in each period that was asked for: a loop that hangs
  * ends as a process that was restarted. */
-#include "supervisor.h"
+#include "node.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -18,7 +18,7 @@
 
 #include "base/text.h"
 
-void node_tell(const char *state) {
+void supervisor_notify(const char *state) {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const char *path = getenv("NOTIFY_SOCKET");
     size_t length = path == NULL ? 0 : strlen(path);
@@ -46,7 +46,7 @@ void node_tell(const char *state) {
 
 static void on_watchdog(uv_timer_t *timer) {
     (void)timer;
-    node_tell("WATCHDOG=1");
+    supervisor_notify("WATCHDOG=1");
 }
 
 static void start_watchdog(struct noctuad *node) {
@@ -56,38 +56,29 @@ static void start_watchdog(struct noctuad *node) {
     bool ours =
         owner == NULL || (text_to_u64(owner, 1, UINT64_MAX, &pid) && pid == (uint64_t)getpid());
     if (ours && period != NULL && text_to_u64(period, 2000, UINT64_MAX, &period_us)) {
-        (void)uv_timer_start(&node->supervisor->watchdog_timer, on_watchdog, 0, period_us / 2000);
+        (void)uv_timer_start(&node->watchdog_timer, on_watchdog, 0, period_us / 2000);
     }
 }
 
-void node_init_supervisor(struct noctuad *node) {
-    (void)uv_timer_init(node->loop, &node->supervisor->watchdog_timer);
-}
-
-void node_close_supervisor(struct noctuad *node) {
-    uv_close((uv_handle_t *)&node->supervisor->watchdog_timer, NULL);
-}
-
-void node_tell_ready(struct noctuad *node) {
-    node_tell("READY=1");
+void node_notify_ready(struct noctuad *node) {
+    supervisor_notify("READY=1");
     start_watchdog(node);
-    node_tell_status(node);
+    node_notify_status(node);
 }
 
-void node_tell_status(struct noctuad *node) {
+void node_notify_status(struct noctuad *node) {
     struct replica_status status;
-    char text[sizeof node->supervisor->told_status];
+    char text[sizeof node->told_status];
     replica_read_status(node->replica, &status);
-    uint32_t leader = state_find_node(replica_state(node->replica), status.leader_id);
-    const char *name =
-        leader == NONE_INDEX ? NULL : replica_state(node->replica)->nodes[leader].name;
+    uint32_t leader = state_find_node(node->state, status.leader_id);
+    const char *name = leader == NONE_INDEX ? NULL : node->state->nodes[leader].name;
     (void)snprintf(text, sizeof text, "STATUS=%s%s%s", status.leads ? "leads" : "follows ",
                    status.leads   ? ""
                    : name != NULL ? name
                                   : "nobody: no quorum?",
                    status.caught_up ? "" : ", catching up");
-    if (!text_equal(text, node->supervisor->told_status)) {
-        (void)TEXT_COPY(node->supervisor->told_status, text);
-        node_tell(text);
+    if (!text_equal(text, node->told_status)) {
+        (void)TEXT_COPY(node->told_status, text);
+        supervisor_notify(text);
     }
 }

@@ -1,5 +1,6 @@
-/* Creates the modules and the parts of a node, and gives each the callbacks that it needs. */
-#include "wiring.h"
+/* Creates the modules of a node, and gives each the callbacks through which it reaches the others.
+ * The `context` of every callback here is the node. */
+#include "node.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -7,69 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "explain/preview.h"
-#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "notify/messenger.h"
-#include "alarms.h"
-#include "announce.h"
-#include "bound.h"
-#include "drivers.h"
-#include "ending.h"
-#include "event_log.h"
-#include "facts.h"
-#include "handing_over.h"
-#include "incident_memory.h"
-#include "incidents.h"
-#include "last_word.h"
-#include "latching.h"
-#include "verifying.h"
-#include "leasing.h"
-#include "messages.h"
-#include "page.h"
-#include "probing.h"
-#include "programs.h"
-#include "publishing.h"
-#include "reaching.h"
-#include "receivers.h"
-#include "reload.h"
-#include "reporting.h"
-#include "restart.h"
-#include "round.h"
-#include "soon.h"
-#include "supervisor.h"
-#include "waiting_steps.h"
-#include "watching.h"
+#include "explain/preview.h"
+#include "program/program.h"
 
-/* The state of every part; node.h points into it. */
-struct node_parts {
-    struct drain drain;
-    struct event_log event_log;
-    struct handing_over handing_over;
-    struct incident_memory incident_memory;
-    struct incidents incidents;
-    struct known known;
-    struct leasing leasing;
-    struct messages messages;
-    struct paging paging;
-    struct probing probing;
-    struct programs programs;
-    struct publishing publishing;
-    struct reaching reaching;
-    struct receivers receivers;
-    struct reporting reporting;
-    struct rounds rounds;
-    struct soon soon;
-    struct supervisor supervisor;
-    struct waiting_steps waiting_steps;
-    struct watching watching;
-    struct web_page web_page;
-    operator_barrier_cb changed; /* of the change of nodes under way */
-    void *changed_context;
-};
-
-/* --- the log, as the leader, the executor and the API use it --- */
+/* --- callbacks of the leader's workers --- */
 
 static void propose(void *context, const struct command *command, propose_cb on_done,
                     void *done_context) {
@@ -79,7 +23,7 @@ static void propose(void *context, const struct command *command, propose_cb on_
 
 static const struct state *current_state(void *context) {
     const struct noctuad *node = context;
-    return replica_state(node->replica);
+    return node->state;
 }
 
 static uint64_t tick_proposed_ms(void *context) {
@@ -87,12 +31,52 @@ static uint64_t tick_proposed_ms(void *context) {
     return leader_tick_proposed_ms(node->leader);
 }
 
-static void operator_facts(void *context, struct facts *ret) {
-    node_facts(context, ret);
+static void add_inspections(void *context, struct policy_input *input) {
+    const struct noctuad *node = context;
+    inspector_fence_epochs(node->inspector, input->fence_epochs);
+    inspector_stray_zones(node->inspector, input->stray_zones);
 }
 
+static uint64_t own_boot(void *context) {
+    const struct noctuad *node = context;
+    return node->boot;
+}
+
+static const struct report *report_of(void *context, uint64_t node_id) {
+    const struct noctuad *node = context;
+    return leader_report(node->leader, node_id);
+}
+
+static bool plan_for_run(void *context, const struct run *run, struct command_move *ret,
+                         char why[REASON_SIZE]) {
+    struct facts facts;
+    node_facts(context, &facts);
+    return preview_run_move(&facts, run, ret, why);
+}
+
+static uint64_t lease_wait_ms(void *context, uint32_t service) {
+    const struct noctuad *node = context;
+    return leases_wait_ms(&node->leases, node->state, service, clock_boottime_ms(node->clock));
+}
+
+static bool tell_for_run(void *context, const struct run *run, runs_told_cb on_told,
+                         void *told_context) {
+    struct noctuad *node = context;
+    return messages_send_for_run(&node->messages, run, on_told, told_context);
+}
+
+static enum answers_result dns_answers(void *context, uint32_t service) {
+    const struct noctuad *node = context;
+    struct dns_facts dns;
+    dns_watch_find(node->dns_watch, service, &dns);
+    return dns.answers.result;
+}
+
+/* --- callbacks of the operators' server and of the endpoints --- */
+
 static void operator_shown_facts(void *context, struct facts *ret) {
-    node_shown_facts(context, ret);
+    struct noctuad *node = context;
+    restart_shown_facts(node->publisher.restart, ret);
 }
 
 static void operator_barrier(void *context, operator_barrier_cb callback, void *callback_context) {
@@ -102,25 +86,16 @@ static void operator_barrier(void *context, operator_barrier_cb callback, void *
 
 static bool operator_transfer(void *context, uint64_t node_id, operator_barrier_cb callback,
                               void *callback_context) {
-    return node_transfer(context, node_id, callback, callback_context);
-}
-
-static void on_changed(void *context, enum error_code error) {
     struct noctuad *node = context;
-    node->parts->changed(node->parts->changed_context, error);
+    return handover_begin(&node->handover, node_id, callback, callback_context);
 }
 
 static bool operator_change(void *context, const char *name, bool add, operator_barrier_cb callback,
                             void *callback_context) {
     struct noctuad *node = context;
     uint64_t id = replica_node_id(node->config.cluster, name);
-    bool begun = add ? replica_add(node->replica, id, on_changed, node)
-                     : replica_remove(node->replica, id, on_changed, node);
-    if (begun) {
-        node->parts->changed = callback;
-        node->parts->changed_context = callback_context;
-    }
-    return begun;
+    return add ? replica_add(node->replica, id, callback, callback_context)
+               : replica_remove(node->replica, id, callback, callback_context);
 }
 
 static enum error_code operator_pass(void *context, uint64_t node_id, bool answer,
@@ -130,11 +105,39 @@ static enum error_code operator_pass(void *context, uint64_t node_id, bool answe
                         size_bytes);
 }
 
-/* --- what the replica tells --- */
-
-static void on_lease(void *context, const struct lease_answer *answer) {
-    node_on_lease(context, answer);
+static bool operator_try_messages(void *context, const char *service, operator_tried_cb callback,
+                                  void *callback_context) {
+    struct noctuad *node = context;
+    return messages_send_test(&node->messages, service, callback, callback_context);
 }
+
+static enum error_code operator_read_output(void *context, const struct run *run, uint32_t step,
+                                            uint32_t retries, struct buffer *out, bool *ret_is_tail,
+                                            struct error *error) {
+    const struct noctuad *node = context;
+    char id[EID_SIZE];
+    run_program_eid(run, step, retries, node->state->incarnation, id);
+    return program_read_output(node->config.data, id, out, ret_is_tail, error);
+}
+
+static void ask_for_page(void *context, uint64_t leader_id, const char *service) {
+    struct noctuad *node = context;
+    operator_server_ask_for_page(node->server, leader_id, service);
+}
+
+static void hear_page(void *context, const char *service, uint64_t asked_ms, const char *text) {
+    struct noctuad *node = context;
+    if (publisher_hear_page(&node->publisher, service, asked_ms, clock_boottime_ms(node->clock),
+                            text)) {
+        node_publish_soon(node);
+    }
+}
+
+static void on_page_opened(uv_async_t *async) {
+    node_publish_soon(async->data);
+}
+
+/* --- callbacks of the replica; round.c has those that begin a round --- */
 
 static void on_passed(void *context, uint64_t from, enum replica_passed kind, const uint8_t *bytes,
                       size_t size_bytes) {
@@ -143,7 +146,7 @@ static void on_passed(void *context, uint64_t from, enum replica_passed kind, co
         return;
     }
     if (kind == REPLICA_INCIDENTS) {
-        node_hear_incidents(node, from, bytes, size_bytes);
+        incident_memory_hear(&node->alarms, from, bytes, size_bytes);
     } else {
         operator_server_on_passed(node->server, from, kind == REPLICA_ANSWER, bytes, size_bytes);
     }
@@ -156,34 +159,38 @@ static void on_link_lost(void *context, uint64_t id) {
     }
 }
 
-static void on_failed(void *context, const struct error *error) {
-    const struct noctuad *node = context;
+void node_tell_failure(const struct noctuad *node, const struct error *error) {
     LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error->code)),
               LOG_TEXT("why", error->message));
-    node_spawn_last_word(node, error->message);
+    last_word_spawn(&node->config, node->config_path, error->message);
+}
+
+static void on_failed(void *context, const struct error *error) {
+    node_tell_failure(context, error);
     log_flush();
-    /* Fail-stop: nothing of this process can be trusted to end in order. Not by exit(3): libuv's
-     * destructor waits for its pool, where a write to a disk that hangs may be the very failure. */
+    /* This process can't be trusted to end in order. exit(3) won't do either, because libuv's
+     * destructor waits for its thread pool, and a disk write that hangs there may be the failure.
+     */
     _exit(EXIT_FAILURE);
 }
 
-/* --- what the probes tell --- */
+/* --- callbacks of the probes --- */
 
 static uint64_t applied_index(void *context) {
     const struct noctuad *node = context;
-    return replica_state(node->replica)->applied_index;
+    return node->state->applied_index;
 }
 
 static void on_probe_result(void *context, const struct probe_check_view *check) {
     struct noctuad *node = context;
-    const struct state *state = replica_state(node->replica);
+    const struct state *state = node->state;
     const struct probe_target *target = check->target;
     const struct probe_result *last = &check->debounce->last;
-    if (node->probing->is_from_disk || target->service >= state->spec.service_count ||
+    if (node->observer.is_from_disk || target->service >= state->spec.service_count ||
         target->region >= state->spec.region_count) {
         return; /* the probe may belong to another spec than the applied one */
     }
-    metrics_count_probe(node->metrics, state->spec.services[target->service].name,
+    metrics_count_probe(node->publisher.metrics, state->spec.services[target->service].name,
                         state->spec.regions[target->region].name, probe_result_text(last->code),
                         (uint32_t)(last->finish_ms - last->start_ms));
     if (state->services[target->service].suspect.open) {
@@ -204,11 +211,27 @@ static void on_control(void *context, bool reaches) {
     node_report_soon(context);
 }
 
-/* --- the start --- */
+static void on_set_result(void *context, uint32_t service, uint32_t region,
+                          const struct probe_result *result) {
+    const struct noctuad *node = context;
+    probe_engine_feed(node->observer.engine, service, region, MONGO_CHECK_NAME, result);
+}
 
-static enum error_code start_replica(struct noctuad *node, struct error *error) {
+static void on_set_change(void *context, uint32_t service) {
+    struct noctuad *node = context;
+    (void)service;
+    if (!node->stopping) {
+        observer_configure_checks(&node->observer);
+        node_report_soon(node);
+        node_publish_soon(node);
+    }
+}
+
+/* --- the stages of the start --- */
+
+void node_replica_options(const struct noctuad *node, struct replica_options *ret) {
     const struct node_config *config = &node->config;
-    struct replica_options options = {
+    *ret = (struct replica_options){
         .loop = node->loop,
         .clock = node->clock,
         .entropy = node->entropy,
@@ -225,51 +248,114 @@ static enum error_code start_replica(struct noctuad *node, struct error *error) 
         .snapshot_threshold = config->snapshot_threshold,
         .version = NOCTUA_VERSION,
         .feature_level = node->feature_level,
-        .callbacks = {node, node_on_applied, node_on_leadership, node_on_report, on_lease,
-                      on_passed, on_link_lost, node_on_restored, on_failed, node_on_leader_report},
     };
     for (uint32_t i = 0; i < config->peer_count; i++) {
-        struct replica_peer *peer = &options.peers[i];
+        struct replica_peer *peer = &ret->peers[i];
         peer->id = replica_node_id(config->cluster, config->peers[i].name);
         (void)TEXT_COPY(peer->name, config->peers[i].name);
         (void)TEXT_COPY(peer->host, config->peers[i].address.host);
         peer->port = config->peers[i].address.port;
     }
-    return replica_create(&options, &node->replica, error);
 }
 
-static void add_inspections(void *context, struct policy_input *input) {
-    const struct noctuad *node = context;
-    inspector_fence_epochs(node->inspector, input->fence_epochs);
-    inspector_stray_zones(node->inspector, input->stray_zones);
-}
-
-static uint64_t own_boot(void *context) {
-    const struct noctuad *node = context;
+static enum error_code start_replica(struct noctuad *node, struct error *error) {
+    struct replica_options options;
     struct replica_status status;
+    if (node_load_identity(&node->config, &node->identity, error) != ERROR_OK) {
+        return error->code;
+    }
+    node_replica_options(node, &options);
+    options.callbacks = (struct replica_callbacks){
+        node,      node_on_applied, node_on_leadership, node_on_report, node_on_lease,
+        on_passed, on_link_lost,    node_on_restored,   on_failed,      node_on_leader_report};
+    if (replica_create(&options, &node->replica, error) != ERROR_OK) {
+        return error->code;
+    }
     replica_read_status(node->replica, &status);
-    return status.boot;
+    node->state = replica_state(node->replica);
+    node->id = status.id;
+    node->boot = status.boot;
+    node->handover.replica = node->replica;
+    return ERROR_OK;
 }
 
-static const struct report *report_of(void *context, uint64_t node_id) {
-    const struct noctuad *node = context;
-    return leader_report(node->leader, node_id);
+static enum error_code start_publisher(struct noctuad *node, struct error *error) {
+    const struct restart_options restart = {.clock = node->clock,
+                                            .replica = node->replica,
+                                            .directory = node->config.data,
+                                            .facts = node_facts,
+                                            .disk_facts = node_disk_facts,
+                                            .context = node};
+    node->publisher = (struct publisher){.metrics = metrics_create(),
+                                         .state = node->state,
+                                         .documents_every_ms = node->documents_every_ms,
+                                         .ask_for_page = ask_for_page,
+                                         .context = node};
+    if (node->publisher.metrics == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "out of memory");
+    }
+    return restart_create(&restart, &node->publisher.restart, error);
 }
 
-static bool plan_for_run(void *context, const struct run *run, struct command_move *ret,
-                         char why[REASON_SIZE]) {
-    struct facts facts;
-    node_facts(context, &facts);
-    return preview_run_move(&facts, run, ret, why);
+static enum error_code start_notifying(struct noctuad *node, struct error *error) {
+    const struct node_config *config = &node->config;
+    node->alarms =
+        (struct alarms){.config = config, .clock = node->clock, .replica = node->replica};
+    node->messages =
+        (struct messages){.config = config, .clock = node->clock, .replica = node->replica};
+    enum error_code code = pager_create(node->loop, node->clock, config->cluster, config->node,
+                                        &node->alarms.pager, error);
+    return code == ERROR_OK ? messages_open(&node->messages, node->loop, error) : code;
 }
 
-static enum error_code start_work(struct noctuad *node, struct error *error) {
+static enum error_code start_observer(struct noctuad *node, struct error *error) {
+    struct probe_mongo_options sets = {
+        .applied_index = applied_index,
+        .on_result = on_set_result,
+        .on_change = on_set_change,
+        .context = node,
+        .client = node->mongo,
+        .node = node->config.node,
+        .secrets = node->config.secrets,
+    };
+    node->observer = (struct observer){.config = &node->config,
+                                       .clock = node->clock,
+                                       .state = node->state,
+                                       .proposer = {propose, current_state, node},
+                                       .spec_index = OBSERVER_NO_SPEC};
+    return probe_mongo_create(node->loop, node->clock, node->entropy, &sets, &node->observer.sets,
+                              error);
+}
+
+static enum error_code start_pollers(struct noctuad *node, struct error *error) {
+    const struct poller_options options = {.loop = node->loop,
+                                           .clock = node->clock,
+                                           .proposer = {propose, current_state, node},
+                                           .every_ms = node->config.inspect.every_ms};
+    struct driver *watched[TARGET_KIND_COUNT];
+    if (receiver_routes_create(&options, &node->messages, &node->receiver_routes, error) !=
+        ERROR_OK) {
+        return error->code;
+    }
+    node->route_watch = route_watch_create(&options, node->drivers);
+    route_watch_drivers(node->route_watch, watched);
+    node->inspector = inspector_create(&options, watched);
+    node->capacity_watch = capacity_watch_create(&options, watched);
+    node->latch_watch = latch_watch_create(&options, node->drivers);
+    node->dns_watch = dns_watch_create(&options, node->drivers[KIND_ROUTE53]);
+    node->observer.cloudwatch = cloudwatch_checks_create(&options, node->aws, node->entropy);
+    node->backup_watch = backup_watch_create(&options, node->aws);
+    node_begin_pollers(node);
+    return ERROR_OK;
+}
+
+static enum error_code start_workers(struct noctuad *node, struct error *error) {
     struct proposer proposer = {propose, current_state, node};
     struct leader_options leader = {
         .loop = node->loop,
         .clock = node->clock,
         .proposer = proposer,
-        .self_id = replica_node_id(node->config.cluster, node->config.node),
+        .self_id = node->id,
         .add_inspections = add_inspections,
         .context = node,
     };
@@ -279,21 +365,8 @@ static enum error_code start_work(struct noctuad *node, struct error *error) {
         .entropy = node->entropy,
         .proposer = proposer,
         .tick_proposed_ms = tick_proposed_ms,
-        .lease_wait_ms = node_lease_wait_ms,
+        .lease_wait_ms = lease_wait_ms,
         .context = node,
-    };
-    struct inspector_options inspector = {
-        .loop = node->loop,
-        .clock = node->clock,
-        .state = current_state,
-        .context = node,
-        .every_ms = node->config.inspect.every_ms,
-    };
-    struct capacity_watch_options capacity_watch = {
-        .loop = node->loop,
-        .clock = node->clock,
-        .proposer = proposer,
-        .every_ms = node->config.inspect.every_ms,
     };
     struct runs_options runs = {
         .loop = node->loop,
@@ -302,24 +375,21 @@ static enum error_code start_work(struct noctuad *node, struct error *error) {
         .boot = own_boot,
         .report = report_of,
         .plan_move = plan_for_run,
-        .tell = node_tell_for_run,
-        .dns_answers = node_dns_answers,
+        .tell = tell_for_run,
+        .dns_answers = dns_answers,
         .context = node,
     };
-    if (node_watch_routes(node, runs.drivers, error) != ERROR_OK) {
-        return error->code;
-    }
-    memcpy(capacity_watch.drivers, runs.drivers, sizeof capacity_watch.drivers);
-    memcpy(executor.drivers, runs.drivers, sizeof executor.drivers);
-    memcpy(inspector.drivers, runs.drivers, sizeof inspector.drivers);
+    /* The requests go through the route watch, which tests a route as soon as one of them fails. */
+    route_watch_drivers(node->route_watch, executor.drivers);
+    route_watch_drivers(node->route_watch, runs.drivers);
+    node->programs = (struct local_programs){.config = &node->config,
+                                             .clock = node->clock,
+                                             .state = node->state,
+                                             .node_id = node->id,
+                                             .boot = node->boot};
     node->leader = leader_create(&leader);
-    node->inspector = inspector_create(&inspector);
-    node->capacity_watch = capacity_watch_create(&capacity_watch);
     node->executor = executor_create(&executor);
-    node->metrics = metrics_create();
-    if (node->leader == NULL || node->executor == NULL || node->inspector == NULL ||
-        node->capacity_watch == NULL || node->metrics == NULL || !node_watch_latches(node) ||
-        !node_watch_dns(node)) {
+    if (node->leader == NULL || node->executor == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "out of memory");
     }
     return runs_create(&runs, &node->runs, error);
@@ -333,8 +403,8 @@ static enum error_code start_probes(struct noctuad *node, struct error *error) {
         .context = node,
         .secrets = node->config.secrets,
     };
-    enum error_code code =
-        probe_engine_create(node->loop, node->clock, node->entropy, &options, &node->probes, error);
+    enum error_code code = probe_engine_create(node->loop, node->clock, node->entropy, &options,
+                                               &node->observer.engine, error);
     if (code != ERROR_OK) {
         return code;
     }
@@ -349,10 +419,11 @@ static enum error_code start_probes(struct noctuad *node, struct error *error) {
     }
     struct probe_control_options control = {.on_change = on_control, .context = node};
     return probe_control_create(node->loop, node->clock, node->entropy, addresses,
-                                node->config.control_count, &control, &node->control, error);
+                                node->config.control_count, &control, &node->observer.control,
+                                error);
 }
 
-static enum error_code start_api(struct noctuad *node, struct error *error) {
+static enum error_code start_endpoints(struct noctuad *node, struct error *error) {
     const struct node_config *config = &node->config;
     bool public = config->listen.public.port != 0;
     struct http_endpoints_options http = {
@@ -362,19 +433,23 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
         .public_host = public ? config->listen.public.host : NULL,
         .public_port = config->listen.public.port,
         .max_connections = config->http_max_connections,
-        .lease_polled = &node->leasing->polled,
-        .page_opened = &node->web_page->opened,
+        .lease_polled = &node->lease_polled,
+        .page_opened = &node->page_opened,
     };
-    if (uv_async_init(node->loop, &node->leasing->polled, node_on_lease_polled) != 0 ||
-        uv_async_init(node->loop, &node->web_page->opened, node_on_page_opened) != 0) {
+    if (uv_async_init(node->loop, &node->lease_polled, node_on_lease_polled) != 0 ||
+        uv_async_init(node->loop, &node->page_opened, on_page_opened) != 0) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for the endpoints");
     }
-    node->leasing->polled.data = node;
-    node->web_page->opened.data = node;
-    enum error_code code = http_endpoints_create(&http, &node->endpoints, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
+    node->lease_polled.data = node;
+    node->page_opened.data = node;
+    enum error_code code = http_endpoints_create(&http, &node->publisher.endpoints, error);
+    node->lease_asks = (struct lease_asks){
+        .endpoints = node->publisher.endpoints, .clock = node->clock, .state = node->state};
+    return code;
+}
+
+static enum error_code start_operator_server(struct noctuad *node, struct error *error) {
+    const struct node_config *config = &node->config;
     struct operator_server_options options = {
         .loop = node->loop,
         .clock = node->clock,
@@ -383,90 +458,54 @@ static enum error_code start_api(struct noctuad *node, struct error *error) {
         .host = config->listen.api.host,
         .port = config->listen.api.port,
         .calls = {.context = node,
-                  .facts = operator_facts,
+                  .facts = node_facts,
                   .shown_facts = operator_shown_facts,
-                  .hear_page = node_hear_page,
+                  .hear_page = hear_page,
                   .propose = propose,
                   .barrier = operator_barrier,
                   .transfer = operator_transfer,
                   .change = operator_change,
                   .pass = operator_pass,
-                  .try_messages = node_try_messages,
+                  .try_messages = operator_try_messages,
                   .look_at_latch = node_look_at_latch,
-                  .read_output = node_read_output},
+                  .read_output = operator_read_output},
     };
     return operator_server_create(&options, &node->server, error);
 }
 
-static void create_parts(struct noctuad *node) {
-    struct node_parts *parts = allocate_zeroed(sizeof *parts);
-    node->parts = parts;
-    node->drain = &parts->drain;
-    node->event_log = &parts->event_log;
-    node->handing_over = &parts->handing_over;
-    node->incident_memory = &parts->incident_memory;
-    node->incidents = &parts->incidents;
-    node->known = &parts->known;
-    node->leasing = &parts->leasing;
-    node->messages = &parts->messages;
-    node->paging = &parts->paging;
-    node->probing = &parts->probing;
-    node->programs = &parts->programs;
-    node->publishing = &parts->publishing;
-    node->reaching = &parts->reaching;
-    node->receivers = &parts->receivers;
-    node->reporting = &parts->reporting;
-    node->rounds = &parts->rounds;
-    node->soon = &parts->soon;
-    node->supervisor = &parts->supervisor;
-    node->waiting_steps = &parts->waiting_steps;
-    node->watching = &parts->watching;
-    node->web_page = &parts->web_page;
-    node_init_probing(node);
-    node_init_rounds(node);
-    node_init_ending(node);
-    node_init_supervisor(node);
+static enum error_code join_group(struct noctuad *node, struct error *error) {
+    /* A group of one applies its whole log inside replica_start, and all of that is a replay. */
+    node->replay_end_log_index = UINT64_MAX;
+    return replica_start(node->replica, error);
+}
+
+/* --- the node's life --- */
+
+static void init_handles(struct noctuad *node) {
+    uv_timer_t *timers[] = {&node->observe_timer, &node->report_timer, &node->publish_timer,
+                            &node->prepare_timer, &node->tell_timer,   &node->drain_timer,
+                            &node->watchdog_timer};
     uv_signal_t *signals[] = {&node->terminate, &node->interrupt, &node->hangup};
+    for (size_t i = 0; i < ARRAY_LENGTH(timers); i++) {
+        (void)uv_timer_init(node->loop, timers[i]);
+        timers[i]->data = node;
+    }
     for (size_t i = 0; i < ARRAY_LENGTH(signals); i++) {
         (void)uv_signal_init(node->loop, signals[i]);
         signals[i]->data = node;
     }
 }
 
+/* Each stage may use what the stages before it have created. */
 static enum error_code start(struct noctuad *node, struct error *error) {
-    enum error_code code = node_load_identity(&node->config, &node->identity, error);
-    if (code == ERROR_OK) {
-        code = start_replica(node, error);
-    }
-    if (code == ERROR_OK) {
-        code = node_open_restart(node, error);
-    }
-    if (code == ERROR_OK) {
-        code = node_create_drivers(node, error);
-    }
-    if (code == ERROR_OK) {
-        code = pager_create(node->loop, node->clock, node->config.cluster, node->config.node,
-                            &node->pager, error);
-    }
-    if (code == ERROR_OK) {
-        code = messenger_create(node->loop, node->clock, node->config.secrets, &node->messenger,
-                                error);
-    }
-    if (code == ERROR_OK) {
-        code = node_start_watching(node, error);
-    }
-    if (code == ERROR_OK) {
-        code = start_work(node, error);
-    }
-    if (code == ERROR_OK) {
-        code = start_probes(node, error);
-    }
-    if (code == ERROR_OK) {
-        code = start_api(node, error);
-    }
-    if (code == ERROR_OK) {
-        node_expect_replay(node); /* a group of one applies its log in the call */
-        code = replica_start(node->replica, error);
+    static enum error_code (*const stages[])(struct noctuad * node, struct error * error) = {
+        start_replica,   start_publisher,       node_create_drivers, start_notifying,
+        start_observer,  start_pollers,         start_workers,       start_probes,
+        start_endpoints, start_operator_server, join_group,
+    };
+    enum error_code code = ERROR_OK;
+    for (size_t i = 0; i < ARRAY_LENGTH(stages) && code == ERROR_OK; i++) {
+        code = stages[i](node, error);
     }
     return code;
 }
@@ -474,42 +513,42 @@ static enum error_code start(struct noctuad *node, struct error *error) {
 static void begin(struct noctuad *node) {
     node_begin_event_log(node);
     node->began_ms = clock_boottime_ms(node->clock);
-    node_begin_alarms(node);
+    alarms_begin(&node->alarms, node->began_ms);
     node_begin_rounds(node);
     (void)uv_signal_start(&node->terminate, node_on_end_signal, SIGTERM);
     (void)uv_signal_start(&node->interrupt, node_on_end_signal, SIGINT);
     (void)uv_signal_start(&node->hangup, node_on_reload_signal, SIGHUP);
-    node_bound_end();
+    shutdown_set_deadline();
     LOG_EVENT(NODE_STARTED, LOG_TEXT("version", NOCTUA_VERSION),
               LOG_TEXT("cluster", node->config.cluster), LOG_TEXT("region", node->config.region),
               LOG_TEXT("data", node->config.data),
               LOG_U64("api", operator_server_port(node->server)),
-              LOG_U64("http", http_endpoints_port(node->endpoints)));
-    node_tell_ready(node);
+              LOG_U64("http", http_endpoints_port(node->publisher.endpoints)));
+    node_notify_ready(node);
 }
 
+/* Frees what had to outlive the loop. */
 static void finish(struct noctuad *node) {
-    node_store_last_routes(node);
-    node_close_restart(node);
-    node_finish_publishing(node);
-    metrics_destroy(node->metrics);
-    free(node->messages->notify);
-    free(node->receiver_routes);
-    route_watch_destroy(node->route_watch);
-    incidents_finish(node->incidents);
-    node_forget_incidents(node);
+    restart_store_last_routes(node->publisher.restart);
+    restart_destroy(node->publisher.restart);
+    node->publisher.restart = NULL;
+    publisher_finish(&node->publisher);
+    metrics_destroy(node->publisher.metrics);
+    for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
+        poller_destroy(node->pollers[i]);
+    }
+    observer_finish(&node->observer);
+    alarms_finish(&node->alarms);
+    free(node->messages.notify);
     tls_identity_unref(node->identity);
-    free(node->parts);
 }
 
 int node_run(struct noctuad *node) {
     struct error error = {ERROR_OK, ""};
-    create_parts(node);
+    init_handles(node);
     if (start(node, &error) != ERROR_OK) {
-        /* What did start holds locks and files only, and ends with the process. */
-        LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error.code)),
-                  LOG_TEXT("why", error.message));
-        node_spawn_last_word(node, error.message);
+        /* The modules that did start hold only locks and files, which end with the process. */
+        node_tell_failure(node, &error);
         return EXIT_FAILURE;
     }
     begin(node);

@@ -28,6 +28,7 @@ operators_dep = declare_dependency(
       yaml_dep,
       net_dep,
       explain_dep,
+      handover_dep,
       proto_dep,
       jansson_dep,
       openssl_dep,

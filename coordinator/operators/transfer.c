@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "explain/heir.h"
+#include "handover/heir.h"
 #include "base/advice.h"
 #include "base/log.h"
 #include "base/text.h"

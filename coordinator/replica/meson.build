@@ -4,6 +4,7 @@ replica_dep = declare_dependency(
     'background_file.c',
     'bootstrap.c',
     'entry.c',
+    'first_start.c',
     'guards.c',
     'heap.c',
     'hello.c',

@@ -1,5 +1,5 @@
 /* Deciding by committed facts, from SUSPECT to the first INTENT: coordinator/core/apply/facts.c, apply/decide.c,
- * apply/step.c (check_begin), votes.c; what nodes report is made in main/reporting.c.
+ * apply/step.c (check_begin), votes.c; what nodes report is made in probe/opinions.c.
  *
  * Three nodes, each in a region of its own. Node 0 stands in the region that is suspected: its vote doesn't
  * count, its stopwatch does. Nodes 1 and 2 observe, and both votes are needed. The log is folded into what it

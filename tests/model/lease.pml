@@ -1,4 +1,4 @@
-/* The lease: coordinator/core/lease.c, executor/leases.c, main/leasing.c.
+/* The lease: coordinator/core/lease.c, executor/leases.c, endpoints/lease_asks.c.
  *
  * Three voters, of which CHANGES may replace the first, one change at a time; two regions, east (0) and west (1). Time
  * passes in whole units and is kept as what is left or as an age, so that it has no end; any number of things happen

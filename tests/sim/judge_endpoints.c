@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "judge_private.h"
-#include "main/facts.h"
+#include "main/node.h"
 #include "parts.h"
 #include "replica_private.h"
 
@@ -172,7 +172,7 @@ static void judge_lease_answer(struct sim_node *node, const struct sim_poll *pol
         sim_broken(node->sim, "one holder of a lease (2)", "%s tells %s: %s", node->name,
                    world_regions[poll->region], answer->body);
     }
-    if (!node->daemon->known->was_caught_up) {
+    if (!node->daemon->was_caught_up) {
         sim_broken(node->sim, REPEATED, "%s repeats a lease", node->name);
     }
     judge_lease(node->sim, poll->service, node->place, poll->region, left_ms);

@@ -12,7 +12,7 @@
 #define SILENT_MS 70000 /* a program's node, before it is given up */
 #define BEGINS_MS 10000
 #define FINDS_NODE_MS 30000
-#define START_WITHIN_US (11 * SIM_SECOND) /* main/programs.c, and a wall clock that drifts */
+#define START_WITHIN_US (11 * SIM_SECOND) /* local_programs.c, and a wall clock that drifts */
 
 static const struct judged_run *find_judged(const struct judged *judged, uint64_t number) {
     for (uint32_t i = 0; i < RUN_MAX; i++) {

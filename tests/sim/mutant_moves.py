@@ -609,7 +609,7 @@ CAUSES = {
     "unsteered-set-votes": Mutant(
         "with `steer: none`, a replica set without a primary votes the active region down",
         [LASTING],
-        [("coordinator/main/probing.c", "state->feature_level >= 4 && !spec_promotes(mongo);", "false;")],
+        [("coordinator/probe/spec_targets.c", "state->feature_level >= 4 && !spec_promotes(mongo);", "false;")],
         world=(1, 100),
         options=("--set", "--with", "steer-none"),
     ),

@@ -7,8 +7,7 @@
 
 #include "base/text.h"
 #include "month.h"
-#include "main/restart.h"
-#include "main/wiring.h"
+#include "main/node.h"
 #include "parts.h"
 #include "programs.h"
 #include "replica_private.h"
@@ -72,7 +71,7 @@ static void bury(struct sim_node *node) {
         free(node->daemon->replica->state);
         free(node->daemon->leader);
     }
-    node_close_restart(node->daemon);
+    restart_destroy(node->daemon->publisher.restart);
     parts_forget(node);
     transport_forget(node);
     loop_destroy(&node->loop);

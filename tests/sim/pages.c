@@ -5,10 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "main/incident_file.h"
-#include "main/incidents.h"
-#include "main/last_word.h"
-#include "main/receivers.h"
+#include "main/node.h"
 #include "world.h"
 
 #define KEY_MAX 128
@@ -174,7 +171,7 @@ static bool may_stay_open(const struct sim *sim, const struct received *received
     for (uint32_t n = 0; n < sim->node_count; n++) {
         const struct sim_node *node = &sim->nodes[n];
         if (node_state(node) != NULL &&
-            (incidents_alarms(node->daemon->incidents, received->service) &
+            (incidents_alarms(&node->daemon->alarms.incidents, received->service) &
              ALARM_BIT(received->alarm)) != 0) {
             return true;
         }
@@ -226,15 +223,15 @@ void pages_judge_ends(struct sim_pages *pages) {
     }
 }
 
-/* --- main's receivers.c, incident_file.c and last_word.c --- */
+/* --- notify's alarm_receivers.c, incident_file.c and last_word.c --- */
 
-void node_configure_alarms(struct noctuad *node) {
+void alarms_configure(struct alarms *alarms) {
     static const struct pager_receivers receivers = {.webhook_url = PAGES_URL};
-    pager_configure(node->pager, &receivers);
+    pager_configure(alarms->pager, &receivers);
 }
 
-enum error_code node_read_incidents(const struct node_config *config, struct buffer *out,
-                                    struct error *error) {
+enum error_code incident_file_read(const struct node_config *config, struct buffer *out,
+                                   struct error *error) {
     const char *text = disk_own()->incidents;
     (void)config, (void)error;
     if (text[0] == '\0') { /* a new directory */
@@ -246,8 +243,8 @@ enum error_code node_read_incidents(const struct node_config *config, struct buf
     return ERROR_OK;
 }
 
-enum error_code node_write_incidents(const struct node_config *config, const struct buffer *text,
-                                     struct error *error) {
+enum error_code incident_file_write(const struct node_config *config, const struct buffer *text,
+                                    struct error *error) {
     (void)config, (void)error;
     if (!TEXT_COPY(disk_own()->incidents, text->data)) {
         abort();
@@ -255,11 +252,11 @@ enum error_code node_write_incidents(const struct node_config *config, const str
     return ERROR_OK;
 }
 
-void node_prepare_last_word(const struct node_config *config) {
+void last_word_prepare(const struct node_config *config) {
     (void)config;
 }
 
-bool node_take_last_word(const struct node_config *config) {
+bool last_word_take(const struct node_config *config) {
     (void)config;
     return false;
 }

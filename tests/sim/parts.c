@@ -7,13 +7,8 @@
 #include "endpoints/endpoints.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "notify/messenger.h"
 #include "endpoints_private.h"
-#include "main/announce.h"
-#include "main/bound.h"
-#include "main/last_word.h"
-#include "main/messages.h"
-#include "main/reload.h"
+#include "main/node.h"
 #include "name_query.h"
 #include "world.h"
 
@@ -181,34 +176,25 @@ bool parts_ask(struct sim_node *node, bool is_public, const struct http_request 
     return true;
 }
 
-/* --- notify/messenger.h and main's messages.c: nobody is told --- */
+/* --- notify/messages.h: nobody is told --- */
 
-enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets,
-                                 struct messenger **ret_messenger, struct error *error) {
-    (void)loop;
-    (void)clock;
-    (void)secrets;
-    (void)error;
-    *ret_messenger = NULL;
+enum error_code messages_open(struct messages *messages, uv_loop_t *loop, struct error *error) {
+    (void)messages, (void)loop, (void)error;
     return ERROR_OK;
 }
 
-void messenger_close(struct messenger *messenger, void (*on_closed)(void *context), void *context) {
-    (void)messenger;
+void messages_close(struct messages *messages, void (*on_closed)(void *context), void *context) {
+    (void)messages;
     close_later(on_closed, context);
 }
 
-void node_look_at_messages(struct noctuad *node, const struct facts *facts) {
-    (void)node;
-    (void)facts;
+void messages_send_due(struct messages *messages, bool leads) {
+    (void)messages, (void)leads;
 }
 
-bool node_try_messages(void *context, const char *service, operator_tried_cb callback,
-                       void *callback_context) {
-    (void)context;
-    (void)service;
-    (void)callback;
-    (void)callback_context;
+bool messages_send_test(struct messages *messages, const char *service,
+                        messages_answered_cb callback, void *context) {
+    (void)messages, (void)service, (void)callback, (void)context;
     return false;
 }
 
@@ -225,14 +211,14 @@ void name_query_cancel(struct name_query *query) {
     abort();
 }
 
-/* --- main's bound.c, last_word.c and reload.c --- */
+/* --- main's shutdown_deadline.c and reload.c, and notify's last_word.c --- */
 
-void node_bound_end(void) {
+void shutdown_set_deadline(void) {
 }
 
-void node_spawn_last_word(const struct noctuad *node, const char *why) {
+void last_word_spawn(const struct node_config *config, const char *config_path, const char *why) {
     struct sim_node *self = sim_current();
-    (void)node;
+    (void)config, (void)config_path;
     (void)snprintf(self->failure, sizeof self->failure, "%s", why);
 }
 

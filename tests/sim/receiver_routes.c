@@ -1,21 +1,19 @@
-/* main's receiver_routes.c, defined here instead: simulated nodes test no receivers. */
-#include "main/receiver_routes.h"
-#include "world.h"
+/* Stands in for notify/receiver_routes.c: simulated nodes test no receivers. */
+#include "notify/messages.h"
 
-enum error_code node_watch_receivers(struct noctuad *node, struct error *error) {
-    (void)node, (void)error;
+static void test_nothing(struct poller *poller) {
+    (void)poller;
+}
+
+enum error_code receiver_routes_create(const struct poller_options *options,
+                                       struct messages *messages, struct receiver_routes **ret,
+                                       struct error *error) {
+    static const struct poller_ops ops = {.poll = test_nothing};
+    (void)messages, (void)error;
+    *ret = poller_create(sizeof(struct poller), &ops, options);
     return ERROR_OK;
 }
 
-void node_test_receivers(struct noctuad *node) {
-    (void)node;
-}
-
-void node_report_receivers(struct noctuad *node, struct report *report) {
-    (void)node, (void)report;
-}
-
-void node_close_receivers(struct noctuad *node, void (*on_closed)(void *context), void *context) {
-    (void)node;
-    sim_at_node(sim_current(), sim_now(sim_of(sim_current())), on_closed, context, true);
+void receiver_routes_report(struct receiver_routes *routes, struct report *report) {
+    (void)routes, (void)report;
 }

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "main/announce.h"
+#include "main/node.h"
 #include "core/run_nodes.h"
 #include "month.h"
 #include "parts.h"
@@ -244,33 +244,33 @@ void runbooks_send(struct sim_runbooks *runbooks, struct sim_node *node,
     sim_at_node(node, sim->now_us + took_us, on_answer, answer, true);
 }
 
-/* --- main's announce.c --- */
+/* --- notify's announce.c --- */
 
 struct telling {
     runs_told_cb on_told;
     void *context;
 };
 
-static void on_told(void *context) {
+static void finish_telling(void *context) {
     struct telling telling = *(struct telling *)context;
     free(context);
     telling.on_told(telling.context, "1 of 1 told");
 }
 
 /* Some receivers take their time. */
-bool node_tell_for_run(void *context, const struct run *run, runs_told_cb callback,
-                       void *told_context) {
+bool messages_send_for_run(struct messages *messages, const struct run *run,
+                           messages_told_cb on_told, void *context) {
     struct sim_node *node = sim_current();
     struct chance *chance = &node->sim->runbooks->chance;
     struct telling *telling = malloc(sizeof *telling);
-    (void)context;
+    (void)messages;
     if (telling == NULL) {
         abort();
     }
-    *telling = (struct telling){callback, told_context};
+    *telling = (struct telling){on_told, context};
     judge_run_told(node->sim, run->number);
-    sim_at_node(node, sim_now(node->sim) + chance_between(chance, 1000, 3 * SIM_SECOND), on_told,
-                telling, true);
+    sim_at_node(node, sim_now(node->sim) + chance_between(chance, 1000, 3 * SIM_SECOND),
+                finish_telling, telling, true);
     return true;
 }
 

@@ -17,7 +17,6 @@ foreach module : [
   'explain',
   'endpoints',
   'operators',
-  'main',
   'client',
   'alloc',
 ]

@@ -15,3 +15,14 @@ foreach name : ['http', 'http_request', 'metrics', 'page', 'routes']
     timeout: 180,
   )
 endforeach
+
+# The test plays the replica and its file, so it takes only their headers.
+test(
+  'endpoints-restart',
+  executable(
+    'test-endpoints-restart',
+    'test_restart.c',
+    dependencies: [endpoints_dep, replica_dep.partial_dependency(includes: true), cmocka_dep],
+  ),
+  suite: 'unit',
+)

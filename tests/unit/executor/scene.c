@@ -524,3 +524,14 @@ void scene_act(struct scene *scene, enum execution_kind kind) {
 const struct step *scene_step(const struct scene *scene, uint32_t s, uint32_t step) {
     return &scene->group.state->services[s].execution.steps[step];
 }
+
+void scene_begin_poller(const struct scene *scene, struct poller *poller) {
+    poller_begin(poller,
+                 &(struct poller_schedule){.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED});
+    poller_lead(poller, true, scene->group.term);
+}
+
+void scene_end_poller(struct scene *scene, struct poller *poller) {
+    (void)uv_run(&scene->loop, UV_RUN_NOWAIT); /* its timer closes */
+    poller_destroy(poller);
+}

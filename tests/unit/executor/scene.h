@@ -10,6 +10,7 @@
 
 #include "driver/driver.h"
 #include "executor/executor.h"
+#include "poller/poller.h"
 #include "group.h"
 
 #define SCENE_TARGET_MAX (SERVICE_MAX * ZONE_MAX)
@@ -56,6 +57,7 @@ struct played_proposal {
 /* One driver for every kind of target. */
 #define SCENE_DRIVERS(scene)                                                                       \
     { SAME_THREE(&(scene)->driver), SAME_THREE(&(scene)->driver) }
+#define SCENE_DRIVER_LIST(scene) ((struct driver *const[TARGET_KIND_COUNT])SCENE_DRIVERS(scene))
 #define SAME_THREE(driver) driver, driver, driver
 _Static_assert(TARGET_KIND_COUNT == 6, "so many");
 
@@ -144,5 +146,10 @@ bool scene_is_quiet(const struct scene *scene);
 void scene_set_address(struct played_target *target, const char *address);
 const struct step *scene_step(const struct scene *scene, uint32_t s, uint32_t step);
 struct played_target *scene_target(struct scene *scene, const char *service, const char *zone);
+
+/* Starts a poller as main/round.c does on a new leader. */
+void scene_begin_poller(const struct scene *scene, struct poller *poller);
+/* Frees a poller that has been closed. */
+void scene_end_poller(struct scene *scene, struct poller *poller);
 
 #endif

@@ -296,31 +296,24 @@ TEST(test_a_cold_standby_that_fails_takes_no_users_from_a_living_region, SCALED)
     assert_int_equal(group_service(&scene->group)->active, EAST);
 }
 
-static void on_watch_closed(void *context) {
-    *(bool *)context = true;
-}
-
 /* A rolling update runs 15 for a while, where 12 are asked for. */
 TEST(test_pods_in_excess_are_no_peak, SCALED) {
     struct scene *scene = *state;
-    bool closed = false;
     const struct driver_seen rolling = {.copies = {.asked = 12, .ready = 15, .floor = NONE_INDEX}};
-    struct capacity_watch *watch = capacity_watch_create(&(const struct capacity_watch_options){
+    const struct poller_options options = {
         .loop = &scene->loop,
         .clock = &scene->clock,
-        .drivers = SCENE_DRIVERS(scene),
         .proposer = scene->proposer,
         .every_ms = 60000,
-    });
-    capacity_watch_lead(watch, true, scene->group.term);
+    };
+    struct capacity_watch *watch = capacity_watch_create(&options, SCENE_DRIVER_LIST(scene));
+    scene_begin_poller(scene, POLLER(watch));
     for (uint32_t i = 0; i < 1000 && scene->request_count == 0; i++) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);
     }
     scene_show_seen(scene, scene_read(scene), &rolling);
     assert_int_equal(scene_proposal(scene, COMMAND_PEAK)->command.peak.copies, 13);
     scene_commit(scene, COMMAND_PEAK);
-    capacity_watch_close(watch, on_watch_closed, &closed);
-    while (!closed) {
-        (void)uv_run(&scene->loop, UV_RUN_ONCE);
-    }
+    poller_close(POLLER(watch));
+    scene_end_poller(scene, POLLER(watch));
 }

@@ -8,7 +8,7 @@
 struct looking {
     struct scene *scene;
     struct inspector *inspector;
-    bool state_is_gone, closed;
+    bool state_is_gone;
 };
 
 static const struct state *state_of(void *context) {
@@ -19,29 +19,21 @@ static const struct state *state_of(void *context) {
 
 static void begin(struct looking *looking, struct scene *scene) {
     *looking = (struct looking){.scene = scene};
-    const struct inspector_options options = {
+    const struct poller_options options = {
         .loop = &scene->loop,
         .clock = &scene->clock,
-        .drivers = SCENE_DRIVERS(scene),
-        .state = state_of,
-        .context = looking,
+        .proposer = {.state = state_of, .context = looking},
         .every_ms = EVERY_MS,
     };
-    looking->inspector = inspector_create(&options);
+    looking->inspector = inspector_create(&options, SCENE_DRIVER_LIST(scene));
     assert_non_null(looking->inspector);
-    inspector_lead(looking->inspector, true);
+    scene_begin_poller(scene, POLLER(looking->inspector));
     scene_turn(scene);
 }
 
-static void on_closed(void *context) {
-    ((struct looking *)context)->closed = true;
-}
-
 static void end(struct looking *looking) {
-    inspector_close(looking->inspector, on_closed, looking);
-    while (!looking->closed) {
-        (void)uv_run(&looking->scene->loop, UV_RUN_ONCE);
-    }
+    poller_close(POLLER(looking->inspector));
+    scene_end_poller(looking->scene, POLLER(looking->inspector));
 }
 
 static const struct inspection *found(const struct looking *looking) {
@@ -362,12 +354,10 @@ TEST(test_it_ends_while_a_reading_is_under_way, PLAYED) {
     struct looking looking;
     begin(&looking, scene);
     struct played_request *read = scene_read(scene);
-    inspector_close(looking.inspector, on_closed, &looking);
+    poller_close(POLLER(looking.inspector));
     looking.state_is_gone = true;
     scene_fail_read(scene, read, ERROR_CANCELLED, "cancelled");
-    while (!looking.closed) {
-        (void)uv_run(&scene->loop, UV_RUN_ONCE);
-    }
+    scene_end_poller(scene, POLLER(looking.inspector));
 }
 
 /* What was read while a move began says nothing of what it leaves behind. */

@@ -135,30 +135,23 @@ TEST(test_the_first_object, LATCHED) {
 struct looking {
     struct scene *scene;
     struct inspector *inspector;
-    bool closed;
 };
 
 static const struct state *state_of(void *context) {
     return ((struct looking *)context)->scene->group.state;
 }
 
-static void on_closed(void *context) {
-    ((struct looking *)context)->closed = true;
-}
-
 static void inspect(struct scene *scene, struct inspection *ret_zone,
                     struct inspection *ret_latch) {
     struct looking looking = {.scene = scene};
-    const struct inspector_options options = {
+    const struct poller_options options = {
         .loop = &scene->loop,
         .clock = &scene->clock,
-        .drivers = SCENE_DRIVERS(scene),
-        .state = state_of,
-        .context = &looking,
+        .proposer = {.state = state_of, .context = &looking},
         .every_ms = 60000,
     };
-    looking.inspector = inspector_create(&options);
-    inspector_lead(looking.inspector, true);
+    looking.inspector = inspector_create(&options, SCENE_DRIVER_LIST(scene));
+    scene_begin_poller(scene, POLLER(looking.inspector));
     for (int reads = 0; reads < 2;) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);
         if (scene->request_count > 0) {
@@ -168,10 +161,8 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
     }
     *ret_zone = *inspector_find(looking.inspector, "nocturnal", "Z1");
     *ret_latch = *inspector_find(looking.inspector, "nocturnal", LATCH_NAME);
-    inspector_close(looking.inspector, on_closed, &looking);
-    while (!looking.closed) {
-        (void)uv_run(&scene->loop, UV_RUN_ONCE);
-    }
+    poller_close(POLLER(looking.inspector));
+    scene_end_poller(scene, POLLER(looking.inspector));
 }
 
 TEST(test_what_is_right, LATCHED) {

@@ -1,5 +1,5 @@
 /* A node's tests of its routes: how many there are, when they come, and what its report says. */
-#include "executor/route.h"
+#include "poller/route.h"
 #include "executor/route_watch.h"
 
 #include "executor_test.h"
@@ -70,7 +70,7 @@ static void answer_last(void) {
 static void pass_s(uint32_t seconds) {
     for (uint32_t i = 0; i < seconds; i++) {
         node.group.now_ms += 1000;
-        route_watch_run(node.watch);
+        poller_run(POLLER(node.watch));
         while (!node.hangs && node.asked_count > 0) {
             answer_last();
         }
@@ -98,11 +98,11 @@ static void begin(struct spec *spec) {
     free(spec);
     node.clock = (struct clock){.boottime_ms = boottime_ms};
     node.driver.ops = &played_ops;
-    const struct route_watch_options options = {.clock = &node.clock,
-                                                .drivers = SCENE_DRIVERS(&node),
-                                                .state = state_of,
-                                                .every_ms = EVERY_MS};
-    node.watch = route_watch_create(&options);
+    const struct poller_options options = {
+        .clock = &node.clock, .proposer = {.state = state_of}, .every_ms = EVERY_MS};
+    node.watch = route_watch_create(&options, SCENE_DRIVER_LIST(&node));
+    poller_begin(POLLER(node.watch),
+                 &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
     assert_non_null(node.watch);
     route_watch_drivers(node.watch, node.watched);
 }
@@ -112,7 +112,7 @@ static int end(void **state) {
     while (node.asked_count > 0) {
         answer_last();
     }
-    route_watch_destroy(node.watch);
+    poller_destroy(POLLER(node.watch));
     group_close(&node.group);
     return 0;
 }

@@ -27,6 +27,7 @@ foreach name : [
   'report',
   'sets',
   'status',
+  'waiting_steps',
   'warnings',
 ]
   test(
@@ -36,7 +37,7 @@ foreach name : [
       'test_' + name + '.c',
       include_directories: explain_test_include,
       link_with: explain_scene,
-      dependencies: explain_test_deps,
+      dependencies: [explain_test_deps, handover_dep],
     ),
     suite: 'unit',
     timeout: 120,

@@ -1,7 +1,7 @@
 /* A leader whose clock is wrong hands leadership over: to whom, when, and how often. */
 
 #include "test.h"
-#include "explain/heir.h"
+#include "handover/heir.h"
 #include "shown.h"
 
 #define HOUR_MS 3600000

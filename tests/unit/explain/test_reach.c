@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "test.h"
-#include "explain/heir.h"
+#include "handover/heir.h"
 #include "explain/reach.h"
 #include "base/text.h"
 #include "shown.h"

@@ -12,3 +12,10 @@ foreach name : ['compose', 'messenger', 'pager']
     timeout: 120,
   )
 endforeach
+
+# The real pager, over an HTTP client that the test plays.
+test(
+  'notify-incidents',
+  executable('test-notify-incidents', 'test_incidents.c', dependencies: [notify_dep, cmocka_dep]),
+  suite: 'unit',
+)

@@ -1,5 +1,5 @@
 /* The incidents that are open at the receivers of pages, as text. A node keeps this list on its
- * disk, and the leader sends its list to the other nodes (main/incident_memory.c):
+ * disk, and the leader sends its list to the other nodes (notify/incident_memory.c):
  *
  *     noctua-incidents 1
  *     blocked shop holds told told

@@ -46,7 +46,7 @@ struct report_opinion {
     enum opinion_value value;
     /* Down: what was applied when the first and the last of `fall` failed probes started. From
      * feature level 4 on, last_index is what is applied now, while the last failure stands
-     * (main/reporting.c). */
+     * (probe/opinions.c). */
     uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the worst check has failed */
     char worst_check[NAME_SIZE];

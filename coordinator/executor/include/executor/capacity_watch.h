@@ -6,19 +6,9 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <uv.h>
 
-#include "base/clock.h"
-#include "executor/executor.h"
 #include "driver/driver.h"
-
-struct capacity_watch_options {
-    uv_loop_t *loop;
-    const struct clock *clock;
-    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller's; closed after the watch */
-    struct proposer proposer;
-    uint64_t every_ms;
-};
+#include "poller/poller.h"
 
 /* What was read last. */
 struct capacity_reading {
@@ -32,17 +22,13 @@ struct capacity_reading {
 
 struct capacity_watch;
 
-/* Never fails but for memory (NULL). */
-struct capacity_watch *capacity_watch_create(const struct capacity_watch_options *options);
-void capacity_watch_lead(struct capacity_watch *watch, bool leads, uint64_t term);
-/* An entry was applied: if a step has finished changing copies, the watch reads them again. */
-void capacity_watch_poke(struct capacity_watch *watch);
+/* Creates the poller (poller/poller.h). It also reads the copies again as soon as a step has
+ * finished changing them. The caller closes the drivers. */
+struct capacity_watch *capacity_watch_create(const struct poller_options *options,
+                                             struct driver *const drivers[TARGET_KIND_COUNT]);
 /* Places of today's spec. NULL: nothing was read. */
 const struct capacity_reading *capacity_watch_find(const struct capacity_watch *watch,
                                                    uint32_t service, uint32_t capacity,
                                                    uint32_t region);
-/* on_closed fires when the last request has come back; then it is freed. */
-void capacity_watch_close(struct capacity_watch *watch, void (*on_closed)(void *context),
-                          void *context);
 
 #endif

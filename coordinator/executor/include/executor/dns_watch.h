@@ -5,31 +5,16 @@
 #ifndef EXECUTOR_DNS_WATCH_H
 #define EXECUTOR_DNS_WATCH_H
 
-#include <uv.h>
-
-#include "base/clock.h"
 #include "core/dns.h"
 #include "core/state.h"
 #include "driver/driver.h"
-
-struct dns_watch_options {
-    uv_loop_t *loop;
-    const struct clock *clock;
-    struct driver *route53; /* the caller's; closed after the watch */
-    const struct state *(*state)(void *context);
-    void *context;
-    uint64_t every_ms; /* between two looks at a service */
-};
+#include "poller/poller.h"
 
 struct dns_watch;
 
-/* NULL: no memory. */
-struct dns_watch *dns_watch_create(const struct dns_watch_options *options);
-/* Leadership came or went: what an earlier term found is forgotten. */
-void dns_watch_lead(struct dns_watch *watch, bool leads);
+/* Creates the poller (poller/poller.h). The caller closes the driver. */
+struct dns_watch *dns_watch_create(const struct poller_options *options, struct driver *route53);
 /* Of the service at that place in the spec; valid until the loop goes on. */
 void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret);
-/* on_closed fires when the last request has come back; then the watch is freed. */
-void dns_watch_close(struct dns_watch *watch, void (*on_closed)(void *context), void *context);
 
 #endif

@@ -8,11 +8,10 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <uv.h>
 
-#include "base/clock.h"
 #include "core/state.h"
 #include "driver/driver.h"
+#include "poller/poller.h"
 
 enum inspection_result {
     INSPECTION_NONE, /* not read yet by this leader, or since the last move */
@@ -63,23 +62,12 @@ static inline bool inspection_is_current(const struct inspection *found,
     return found->epoch == service->epoch && (!found->is_early || inspection_is_early(service));
 }
 
-struct inspector_options {
-    uv_loop_t *loop;
-    const struct clock *clock;
-    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller's; closed after the inspector */
-    const struct state *(*state)(void *context);
-    void *context;
-    uint32_t every_ms; /* from one round's end to the next one's start */
-};
-
 struct inspector;
 
-/* NULL: no memory. */
-struct inspector *inspector_create(const struct inspector_options *options);
-/* Leadership came or went: what an earlier term found is forgotten. */
-void inspector_lead(struct inspector *inspector, bool leads);
-/* Something was applied: what has moved, or was adopted, is read soon. Cheap. */
-void inspector_poke(struct inspector *inspector);
+/* Creates the poller (poller/poller.h). It pauses for every_ms between two rounds, but reads a
+ * service soon after it has moved or was adopted. The caller closes the drivers. */
+struct inspector *inspector_create(const struct poller_options *options,
+                                   struct driver *const drivers[TARGET_KIND_COUNT]);
 /* Each second: the version of the config that a majority of the service's replica set has. After a
  * change, the inspector reads the set's fence at once. */
 void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version);
@@ -91,7 +79,5 @@ const struct inspection *inspector_find(const struct inspector *inspector, const
 void inspector_fence_epochs(const struct inspector *inspector, uint64_t ret[SERVICE_MAX]);
 /* Adds to ret what policy_input calls stray_zones. */
 void inspector_stray_zones(const struct inspector *inspector, uint8_t ret[SERVICE_MAX][REGION_MAX]);
-/* on_closed fires when the read under way has come back; then it is freed. */
-void inspector_close(struct inspector *inspector, void (*on_closed)(void *context), void *context);
 
 #endif

@@ -7,21 +7,11 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <uv.h>
 
 #include "base/buffer.h"
-#include "base/clock.h"
 #include "core/state.h"
 #include "driver/latch.h"
-
-struct latch_watch_options {
-    uv_loop_t *loop;
-    const struct clock *clock;
-    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller's; closed after the watch */
-    const struct state *(*state)(void *context);
-    void *context;
-    uint64_t every_ms; /* from one round's end to the next one's start */
-};
+#include "poller/poller.h"
 
 /* Of one service. */
 struct latch_reading {
@@ -50,9 +40,9 @@ struct latch_look {
 
 struct latch_watch;
 
-/* NULL: no memory. */
-struct latch_watch *latch_watch_create(const struct latch_watch_options *options);
-void latch_watch_lead(struct latch_watch *watch, bool leads);
+/* Creates the poller (poller/poller.h). The caller closes the drivers. */
+struct latch_watch *latch_watch_create(const struct poller_options *options,
+                                       struct driver *const drivers[TARGET_KIND_COUNT]);
 /* Bits of places in the spec: services whose object this node couldn't write when it last tried. */
 uint64_t latch_watch_unwritable(const struct latch_watch *watch);
 /* NULL: nothing yet. */
@@ -65,9 +55,6 @@ typedef void (*latch_looked_cb)(void *context, const struct error *error,
 /* Reads everything anew. `service` has a latch, and is active at home. */
 void latch_watch_look(struct latch_watch *watch, uint32_t service, latch_looked_cb on_looked,
                       void *context);
-
-/* on_closed fires when the last request has come back; then it is freed. */
-void latch_watch_close(struct latch_watch *watch, void (*on_closed)(void *context), void *context);
 
 /* --- latch_judge.c: pure --- */
 

@@ -1,4 +1,4 @@
-/* The executor's options. The leader's other workers use the same proposer. */
+/* The executor's options. */
 #ifndef EXECUTOR_OPTIONS_H
 #define EXECUTOR_OPTIONS_H
 
@@ -8,22 +8,8 @@
 
 #include "base/clock.h"
 #include "base/entropy.h"
-#include "core/command.h"
+#include "core/proposer.h"
 #include "driver/driver.h"
-
-/* How a proposal ended: OK with core's answer and index, or NOT_LEADER, or UNKNOWN (it may still be
- * applied later). */
-typedef void (*propose_cb)(void *context, enum error_code error, enum core_error answer,
-                           uint64_t index);
-
-/* The way into the log. The command is copied in the call; the callback fires exactly once, never
- * from inside the call. */
-struct proposer {
-    void (*propose)(void *context, const struct command *command, propose_cb on_done,
-                    void *done_context);
-    const struct state *(*state)(void *context);
-    void *context;
-};
 
 struct executor_options {
     uv_loop_t *loop;

@@ -8,9 +8,9 @@
 #ifndef EXECUTOR_ROUTE_WATCH_H
 #define EXECUTOR_ROUTE_WATCH_H
 
-#include "base/clock.h"
 #include "core/policy.h"
 #include "driver/driver.h"
+#include "poller/poller.h"
 
 /* Times the number of nodes: from one test of a zone to the next on a node. So the group asks
  * Route 53 at most four times a second, and once a second while a service moves. */
@@ -18,28 +18,17 @@
 #define ROUTE_OVERDUE_MS 3000         /* a request without an answer for so long starts a test */
 #define ROUTE_PASSES_AFTER_FAILURE 15 /* in a row; they take 30 s while the leader asks */
 
-struct route_watch_options {
-    const struct clock *clock;
-    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller's */
-    const struct state *(*state)(void *context);
-    void *context;
-    uint64_t every_ms;
-};
-
 struct route_watch;
 
-/* NULL: no memory. */
-struct route_watch *route_watch_create(const struct route_watch_options *options);
-/* Only after the drivers have closed. */
-void route_watch_destroy(struct route_watch *watch);
+/* Creates the poller (poller/poller.h). Run it each second; nothing else starts a test.
+ * The caller closes the drivers. */
+struct route_watch *route_watch_create(const struct poller_options *options,
+                                       struct driver *const drivers[TARGET_KIND_COUNT]);
 
-/* Drivers that pass each request on to those of the options, and show the watch how it ends. They
+/* Drivers that pass each request on to the real ones, and show the watch how it ends. They
  * have neither `prepare` nor `close`. */
 void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KIND_COUNT]);
 
-/* Starts the tests that are due; nothing else starts one. Call it each second, until the drivers
- * close. */
-void route_watch_run(struct route_watch *watch);
 /* Another node's report: a follower's on the leader, or the leader's on a follower. */
 void route_watch_hear(struct route_watch *watch, const struct report *report, bool of_leader);
 /* Adds to report->routes. */

@@ -145,6 +145,13 @@ struct receiver_trouble {
     char receiver[NAME_SIZE], words[REASON_SIZE];
 };
 
+/* What a receiver of messages answered to a test, or to the message of a runbook's step. */
+struct receiver_answer {
+    char receiver[NAME_SIZE], words[REASON_SIZE];
+    const char *kind;
+    bool is_good;
+};
+
 struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     const struct state *state;
     const struct policy_input *policy;    /* NULL if this node doesn't lead */
@@ -196,7 +203,7 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
                    struct backup_facts *ret);
     const void *trouble_context; /* the `context` of these seven callbacks */
     /* The alarms that are open on this node, as bits: those of the group, and those of each
-     * service. They are filled in only for the endpoints' views (main/publishing.c). */
+     * service. They are filled in only for the endpoints' views (notify/alarms.c). */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];
     bool alarms_told; /* every receiver of alarms is up to date */
     /* How long these conditions must last before they page, by this node's configuration. */

@@ -27,8 +27,9 @@
 #define OPERATOR_CLIENT_MAX 64 /* connections; over it the one that has been idle longest goes */
 #define OPERATOR_OUTPUT_MAX_BYTES (8 * 1024 * 1024) /* unread by a client; over it: closed */
 #define OPERATOR_IDLE_MS 300000                     /* without request or watch: closed */
-#define OPERATOR_REQUEST_MS 30000 /* a command or barrier without outcome: exit 4, may yet happen  \
-                                   */
+#define OPERATOR_REQUEST_MS                                                                        \
+    30000 /* a command or barrier without outcome: exit 4, may yet happen                          \
+           */
 #define OPERATOR_WATCH_HEARTBEAT_MS 5000 /* a watch without events says [] so often */
 #define OPERATOR_OVERRIDE_FOR_MAX_MS UINT64_C(31622400000) /* 366 days */
 #define OPERATOR_WATCH_BATCH_MAX 256                       /* events a reply */
@@ -40,12 +41,6 @@ typedef void (*operator_proposed_cb)(void *context, enum error_code error, enum 
                                      uint64_t index);
 typedef void (*operator_barrier_cb)(void *context, enum error_code error);
 
-/* What a receiver of messages said to a test. */
-struct receiver_answer {
-    char receiver[NAME_SIZE], words[REASON_SIZE];
-    const char *kind;
-    bool is_good;
-};
 typedef void (*operator_tried_cb)(void *context, const struct receiver_answer *answers,
                                   uint32_t count);
 

@@ -1,0 +1,215 @@
+/* A node that starts and finds no quorum. People get what its disk holds. Load balancers get the
+ * routing answers that it gave before, under the rules of invariant 20.
+ *
+ * The file of answers is written in the background, so it may lack the last change. The log closes
+ * that gap: the endpoints show a change only when its entry is on this node's disk, and stored
+ * answers are repeated only if the whole log leads to the same ones. */
+#include "endpoints/restart.h"
+
+#include <stdlib.h>
+
+#include "endpoints/routes.h"
+#include "base/allocate.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "replica/background_file.h"
+#include "replica/replica.h"
+
+/* Also without a change: the time in the file tells how long the node was away. */
+#define STORE_EVERY_MS 5000
+
+struct restart {
+    struct restart_options options;
+    struct background_file *file;
+    struct routes_time started;
+
+    /* from before the start */
+    struct buffer content;
+    struct routes_record before;
+    bool has_before;
+    struct state *loaded; /* NULL: not read, or the replica's own state is as new */
+    bool has_read, is_unreadable;
+    bool has_decided, repeats_routes; /* whether the endpoints repeat the stored answers */
+
+    /* since the start */
+    struct buffer newest, next;   /* answers by the newest state; room for the next ones */
+    uint64_t newest_log_index;    /* they hold since this entry at the latest */
+    bool is_stored;               /* the endpoints give them, and the file has got them */
+    uint64_t stored_ms;           /* CLOCK_BOOTTIME of the last write */
+    struct routes_time published; /* when the endpoints last got them */
+    uint64_t age_ms;              /* facts_age_ms at that time */
+};
+
+enum error_code restart_create(const struct restart_options *options, struct restart **ret_restart,
+                               struct error *error) {
+    struct restart *restart = allocate_zeroed(sizeof *restart);
+    restart->options = *options;
+    restart->started =
+        (struct routes_time){clock_wall_ms(options->clock), clock_boottime_ms(options->clock)};
+    buffer_init(&restart->content, ROUTES_FILE_MAX_BYTES);
+    buffer_init(&restart->newest, ROUTES_FILE_MAX_BYTES);
+    buffer_init(&restart->next, ROUTES_FILE_MAX_BYTES);
+    if (background_file_create(options->directory, ROUTES_FILE, &restart->content, &restart->file,
+                               error) != ERROR_OK) {
+        restart_destroy(restart);
+        return error->code;
+    }
+    restart->has_before =
+        routes_decode(restart->content.data, restart->content.size_bytes, &restart->before);
+    *ret_restart = restart;
+    return ERROR_OK;
+}
+
+/* --- what the disk holds --- */
+
+static const struct state *state_on_disk(struct restart *restart) {
+    const struct state *applied = replica_state(restart->options.replica);
+    struct error error;
+    if (!restart->has_read &&
+        replica_read_loaded(restart->options.replica, &restart->loaded, &error) != ERROR_OK) {
+        LOG_EVENT(LOG_NOT_READ, LOG_TEXT("why", error.message));
+        restart->is_unreadable = true;
+    }
+    restart->has_read = true;
+    bool is_newer =
+        restart->loaded != NULL && restart->loaded->applied_index > applied->applied_index;
+    return is_newer ? restart->loaded : applied;
+}
+
+/* Since the node last heard from a majority; without a record of that, since the last event.
+ * UINT64_MAX: not known. */
+static uint64_t disk_age_ms(const struct restart *restart, const struct facts *facts) {
+    const struct state *state = facts->state;
+    if (restart->has_before) {
+        return restart->before.age_ms + routes_away_ms(&restart->before, &restart->started) +
+               (facts->now_ms - restart->started.boottime_ms);
+    }
+    uint64_t last_ms = state->time_ms;
+    for (uint64_t i = 0; i < state->event_count && i < EVENT_MAX; i++) {
+        last_ms = state->events[i].wall_ms > last_ms ? state->events[i].wall_ms : last_ms;
+    }
+    return last_ms == 0 || last_ms > facts->wall_ms ? UINT64_MAX : facts->wall_ms - last_ms;
+}
+
+void restart_shown_facts(struct restart *restart, struct facts *ret) {
+    restart->options.facts(restart->options.context, ret);
+    if (!ret->was_caught_up) {
+        restart->options.disk_facts(restart->options.context, state_on_disk(restart), ret);
+        ret->is_from_disk = true;
+        ret->disk_age_ms = disk_age_ms(restart, ret);
+    }
+}
+
+/* --- routing answers --- */
+
+/* NULL: no memory. */
+static const char *answers_of(struct restart *restart, const struct state *state) {
+    buffer_clear(&restart->next);
+    routes_append_answers(state, &restart->next);
+    return restart->next.failed ? NULL : restart->next.data;
+}
+
+/* NULL: the stored answers may be repeated. */
+static const char *why_withheld(struct restart *restart, const struct facts *facts) {
+    const char *logged = answers_of(restart, facts->state);
+    if (!restart->has_decided && facts->quorum_contact_ms != 0) {
+        return "the node has heard from a leader, and hasn't caught up";
+    }
+    if (!restart->has_before) {
+        return "no answers are stored";
+    }
+    if (restart->is_unreadable || logged == NULL) {
+        return "the log can't be read";
+    }
+    return routes_why_withheld(&restart->before, &restart->started, logged);
+}
+
+void restart_endpoint_facts(struct restart *restart, uint64_t began_ms, struct facts *ret) {
+    restart->options.facts(restart->options.context, ret);
+    if (ret->was_caught_up) {
+        free(restart->loaded);
+        restart->loaded = NULL;
+        restart->repeats_routes = ret->repeats_routes = false;
+        return;
+    }
+    if (ret->now_ms - began_ms < ROUTES_ALONE_MS) {
+        return;
+    }
+    restart_shown_facts(restart, ret);
+    if (restart->has_decided && !restart->repeats_routes) {
+        return;
+    }
+    const char *why = why_withheld(restart, ret);
+    if (why != NULL) {
+        LOG_EVENT(ROUTES_WITHHELD, LOG_TEXT("why", why));
+    } else if (!restart->has_decided) {
+        LOG_EVENT(ROUTES_REPEATED, LOG_U64("age_ms", ret->disk_age_ms));
+    }
+    restart->has_decided = true;
+    restart->repeats_routes = ret->repeats_routes = why == NULL;
+}
+
+bool restart_repeats_routes(const struct restart *restart) {
+    return restart->repeats_routes;
+}
+
+static void store(struct restart *restart) {
+    struct routes_record record = {
+        .given = restart->published, .age_ms = restart->age_ms, .answers = restart->newest.data};
+    struct buffer content;
+    buffer_init(&content, ROUTES_FILE_MAX_BYTES);
+    routes_encode(&record, &content);
+    if (!content.failed) {
+        background_file_replace(restart->file, &content);
+    }
+    buffer_finish(&content);
+    restart->is_stored = true;
+    restart->stored_ms = record.given.boottime_ms;
+}
+
+bool restart_store_routes(struct restart *restart, const struct facts *facts) {
+    struct replica_status status;
+    if (!facts_give_routes(facts)) {
+        restart->is_stored = false;
+        return true;
+    }
+    const char *answers = answers_of(restart, facts->state);
+    if (answers == NULL) {
+        return false;
+    }
+    replica_read_status(restart->options.replica, &status);
+    if (restart->newest.data == NULL || !text_equal(answers, restart->newest.data)) {
+        struct buffer former = restart->newest;
+        restart->newest = restart->next;
+        restart->next = former;
+        restart->newest_log_index = status.applied_log_index;
+        restart->is_stored = false;
+    }
+    if (status.durable_log_index < restart->newest_log_index) {
+        return false;
+    }
+    restart->age_ms = facts_age_ms(facts);
+    restart->published = (struct routes_time){facts->wall_ms, facts->now_ms};
+    if (!restart->is_stored || facts->now_ms - restart->stored_ms >= STORE_EVERY_MS) {
+        store(restart);
+    }
+    return true;
+}
+
+void restart_store_last_routes(struct restart *restart) {
+    if (restart->is_stored) {
+        store(restart);
+    }
+}
+
+void restart_destroy(struct restart *restart) {
+    if (restart == NULL) {
+        return;
+    }
+    background_file_destroy(restart->file);
+    buffer_finish(&restart->content);
+    buffer_finish(&restart->newest);
+    buffer_finish(&restart->next);
+    free(restart->loaded);
+    free(restart);
+}

@@ -1,0 +1,262 @@
+/* Programs of runbooks on this node. The log says who starts one: the node, and its boot number. So
+ * a node that restarts, and reads its log again, starts none of them. It reports what became of
+ * them, and the leader commits a new start for a program that never began (invariant 26). */
+#include "executor/local_programs.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/shell_words.h"
+#include "base/text.h"
+#include "core/before_switch.h"
+#include "executor/runs.h"
+#include "program/program.h"
+
+/* A process that slept since then may not know that others gave the program up. */
+#define START_WITHIN_MS 10000
+#define STOP_WITHIN_MS 600000 /* after it was given up; later its timeout ends it */
+#define CHECK_EVERY_MS 2000
+#define CHECKED_MAX 64 /* programs whose result one check remembers */
+
+_Static_assert(RUN_TEXT_SIZE <= PROGRAM_COMMAND_SIZE && RUN_MAX <= PROGRAM_RUNNING_MAX,
+               "every run can start its program");
+
+static bool runs_here(const struct run *run, uint64_t node_id) {
+    const struct run_step *step = &run->steps[run->step];
+    return run_is_open(run) && step->what.kind == RUN_PROGRAM && step->node_id == node_id &&
+           step->phase == RUN_STEP_STARTED;
+}
+
+static struct report_program program_of(const struct run *run) {
+    return (struct report_program){.run = run->number,
+                                   .step = run->step,
+                                   .retry = run->steps[run->step].retries,
+                                   .phase = RUN_STEP_STARTED};
+}
+
+static bool is_attempt_of(const struct program_attempt *attempt, const struct run *run) {
+    const struct run_step *step = &run->steps[run->step];
+    return attempt->said.run == run->number && attempt->said.step == run->step &&
+           attempt->said.retry == step->retries && attempt->start_index == step->start_index;
+}
+
+/* The program has no record. That proves that it never began only if no record can be missing.
+ * is_untried: this process has not started it, and won't. */
+static void say_unrecorded(const struct local_programs *programs, const struct run_step *step,
+                           bool is_untried, struct report_program *ret) {
+    bool never_began = is_untried && step->start_index != 0 && !step->has_begun &&
+                       programs->records_since <= step->boot;
+    ret->phase = never_began ? RUN_STEP_WAITING : RUN_STEP_UNKNOWN;
+    (void)TEXT_COPY(ret->detail,
+                    never_began ? "it hasn't begun yet" : "its node knows of no start");
+}
+
+/* --- starting and stopping --- */
+
+static enum error_code launch(const struct local_programs *programs, const struct run *run,
+                              const char *id, struct error *error) {
+    const struct run_step *step = &run->steps[run->step];
+    const struct state *state = programs->state;
+    char command[RUN_TEXT_SIZE];
+    (void)run_step_text(run, run->step, command); /* apply has seen that it fits */
+    struct program_request request = {
+        .id = id,
+        .command = command,
+        .programs = programs->config->programs,
+        .data = programs->config->data,
+        .service = run->service,
+        .from = run->to[0] == '\0' ? step->region : run->from,
+        .to = run->to[0] == '\0' ? "" : step->region,
+        .epoch = state->services[state_find_service(state, run->service)].epoch,
+        .timeout_ms = (uint32_t)step->what.timeout_ms,
+    };
+    return program_start(&request, error);
+}
+
+/* *ret stays untouched while the disk doesn't say whether the program has begun. */
+static void start_program(const struct local_programs *programs, const struct run *run,
+                          struct program_attempt *ret) {
+    const struct run_step *step = &run->steps[run->step];
+    struct program_attempt attempt = {step->start_index, program_of(run)};
+    struct error error = {ERROR_OK, "its node learned of the step too late"};
+    struct program_report seen = {.state = PROGRAM_RUNNING};
+    char id[EID_SIZE];
+    run_step_eid(run, programs->state->incarnation, id);
+    bool is_late = clock_wall_ms(programs->clock) > step->started_wall_ms + START_WITHIN_MS;
+    if ((is_late || launch(programs, run, id, &error) != ERROR_OK) &&
+        program_look(programs->config->data, id, &seen, NULL) != ERROR_OK) {
+        return;
+    }
+    if (seen.state == PROGRAM_NONE && is_late && step->start_index != 0) {
+        say_unrecorded(programs, step, true, &attempt.said);
+    } else if (seen.state == PROGRAM_NONE) {
+        attempt.said.phase = RUN_STEP_FAILED;
+        (void)TEXT_COPY(attempt.said.detail, error.message);
+    }
+    *ret = attempt;
+}
+
+/* Programs that this node may still run, though nobody waits for them any more: their step was
+ * given up while the node was cut off. Long after that, their timeouts have ended them. */
+static void stop_old_ones(const struct local_programs *programs, const struct run *run) {
+    const struct state *state = programs->state;
+    uint64_t now_ms = clock_wall_ms(programs->clock);
+    for (uint32_t i = 0; i <= run->step; i++) {
+        const struct run_step *step = &run->steps[i];
+        bool is_recent = run_is_open(run) || now_ms < run->ended_wall_ms + STOP_WITHIN_MS;
+        if (step->what.kind != RUN_PROGRAM || !is_recent) {
+            continue;
+        }
+        bool is_settled = step->phase == RUN_STEP_WAITING || step->phase == RUN_STEP_STARTED ||
+                          step->phase == RUN_STEP_DONE;
+        for (uint32_t retry = 0; retry < step->retries + !is_settled; retry++) {
+            char id[EID_SIZE];
+            run_program_eid(run, i, retry, state->incarnation, id);
+            (void)program_stop(programs->config->data, id, NULL);
+        }
+    }
+}
+
+/* --- programs that this node lacks --- */
+
+/* Many steps run the same few programs. */
+struct checked {
+    uint32_t count;
+    bool lacks[CHECKED_MAX];
+    char names[CHECKED_MAX][URL_SIZE];
+};
+
+static bool lacks_program(const struct local_programs *programs, const char *command,
+                          struct checked *checked) {
+    char text[URL_SIZE];
+    char *words[PROGRAM_WORD_MAX];
+    size_t word_count = 0;
+    (void)TEXT_COPY(text, command);
+    if (!shell_words_split(text, words, PROGRAM_WORD_MAX, &word_count) || word_count == 0) {
+        return true;
+    }
+    for (uint32_t i = 0; i < checked->count; i++) {
+        if (text_equal(checked->names[i], words[0])) {
+            return checked->lacks[i];
+        }
+    }
+    bool lacks = program_check(programs->config->programs, command, NULL) != ERROR_OK;
+    if (checked->count < CHECKED_MAX) {
+        checked->lacks[checked->count] = lacks;
+        (void)TEXT_COPY(checked->names[checked->count], words[0]);
+        checked->count++;
+    }
+    return lacks;
+}
+
+static void check_programs(struct local_programs *programs, const struct state *state) {
+    uint64_t now_ms = clock_boottime_ms(programs->clock);
+    if (state->feature_level < 3 || (programs->checked_spec_index == state->spec_index &&
+                                     now_ms - programs->checked_ms < CHECK_EVERY_MS)) {
+        return;
+    }
+    struct checked checked = {.count = 0};
+    programs->checked_spec_index = state->spec_index;
+    programs->checked_ms = now_ms;
+    memset(programs->lacking, 0, sizeof programs->lacking);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        for (uint32_t r = 0; r < state->spec.services[s].runbook_count; r++) {
+            const struct spec_runbook *runbook = &state->spec.services[s].runbooks[r];
+            for (uint32_t i = 0; i < runbook->step_count; i++) {
+                bool lacks = runbook->steps[i].kind == RUN_PROGRAM &&
+                             lacks_program(programs, runbook->steps[i].text, &checked);
+                programs->lacking[s * RUNBOOK_MAX + r] |= (uint32_t)lacks << i;
+            }
+        }
+    }
+}
+
+void local_programs_run(struct local_programs *programs) {
+    const struct state *state = programs->state;
+    if (programs->records_since == 0) {
+        programs->records_since = program_records_since(programs->config->data, programs->boot);
+    }
+    check_programs(programs, state);
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        const struct run_step *step = &run->steps[run->step];
+        stop_old_ones(programs, run);
+        if (runs_here(run, programs->node_id) && step->boot == programs->boot && !step->has_begun &&
+            !is_attempt_of(&programs->attempts[i], run)) {
+            start_program(programs, run, &programs->attempts[i]);
+        }
+    }
+}
+
+/* --- reports --- */
+
+/* Fills in what the program's record on the disk says. Returns false if there is no record. */
+static bool read_record(const struct local_programs *programs, const struct run *run,
+                        struct report_program *ret) {
+    struct program_report report;
+    struct error error;
+    char id[EID_SIZE];
+    char words[PROGRAM_WORDS_SIZE];
+    char line[REASON_SIZE / 2];
+    run_step_eid(run, programs->state->incarnation, id);
+    if (program_look(programs->config->data, id, &report, &error) != ERROR_OK) {
+        (void)TEXT_COPY(ret->detail, error.message); /* that says nothing of the program */
+        return true;
+    }
+    (void)program_last_line(&report, line, sizeof line);
+    (void)snprintf(ret->detail, sizeof ret->detail, "%.120s%s%s", program_describe(&report, words),
+                   line[0] == '\0' ? "" : ": ", line);
+    if (report.state == PROGRAM_ENDED && report.end != PROGRAM_INTERRUPTED) {
+        ret->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
+    } else if (report.state != PROGRAM_RUNNING) {
+        ret->phase = RUN_STEP_UNKNOWN;
+    }
+    return report.state != PROGRAM_NONE;
+}
+
+/* The next run of `before_switch` waits for a stopped program of the last one. A disk that doesn't
+ * answer holds up nothing. */
+static void report_stopped_programs(const struct local_programs *programs, struct report *report) {
+    const struct state *state = programs->state;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct started_program *program = before_switch_stopped_program(state, s);
+        struct program_report seen;
+        char id[EID_SIZE];
+        if (program == NULL || program->node_id != report->node_id ||
+            report->program_count == REPORT_PROGRAM_MAX) {
+            continue;
+        }
+        program_eid(state->services[s].name, program, state->incarnation, id);
+        if (program_look(programs->config->data, id, &seen, NULL) == ERROR_OK &&
+            seen.state == PROGRAM_RUNNING) {
+            (void)program_stop(programs->config->data, id, NULL);
+            report->programs[report->program_count++] =
+                (struct report_program){.run = program->run,
+                                        .step = program->step,
+                                        .retry = program->retry,
+                                        .phase = RUN_STEP_STARTED};
+        }
+    }
+}
+
+void local_programs_report(const struct local_programs *programs, struct report *report) {
+    const struct state *state = programs->state;
+    memset(report->programs, 0, report->program_count * sizeof report->programs[0]);
+    report->program_count = 0;
+    memcpy(report->lacking_programs, programs->lacking, sizeof report->lacking_programs);
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        const struct run_step *step = &run->steps[run->step];
+        const struct program_attempt *attempt = &programs->attempts[i];
+        if (!runs_here(run, report->node_id)) {
+            continue;
+        }
+        struct report_program *program = &report->programs[report->program_count++];
+        *program = is_attempt_of(attempt, run) ? attempt->said : program_of(run);
+        if (program->phase == RUN_STEP_STARTED && !read_record(programs, run, program)) {
+            say_unrecorded(programs, step, step->boot < report->boot, program);
+        }
+        (void)text_clean(program->detail); /* perhaps cut within a character */
+    }
+    report_stopped_programs(programs, report);
+}

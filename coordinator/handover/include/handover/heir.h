@@ -1,0 +1,61 @@
+/* Chooses the heir: the node to which the leader hands leadership over. Also decides when a leader
+ * hands over by itself. It must, because nothing moves under a leader whose clock is wrong (the
+ * gate `clock`), or that can't reach a voter or a target.
+ *
+ * handover.c carries the choice out. The functions do no I/O, and name nodes by their
+ * index in state->nodes. */
+#ifndef HANDOVER_HEIR_H
+#define HANDOVER_HEIR_H
+
+#include "explain/facts.h"
+
+/* If the heir were further behind, the group would be without a leader while the heir caught up. */
+#define HEIR_BEHIND_MAX 1000 /* log entries */
+
+/* Returns how many of the leader's log entries the node lacks. */
+uint64_t heir_behind(const struct facts *facts, uint32_t node);
+/* Returns whether the leader knows that the node's clock is far from a majority's clocks. */
+bool heir_has_wrong_clock(const struct facts *facts, uint32_t node);
+
+/* Chooses the node that is least behind, among the voters that are up and whose clocks aren't known
+ * to be wrong. Returns NONE_INDEX if there is none. */
+uint32_t heir_choose(const struct facts *facts);
+
+/* How long the leader's clock must be wrong before it hands over. A report that arrives late can
+ * make a clock look wrong for a second. */
+#define HEIR_STEADY_MS 2000
+/* How long a hand-over waits for a request that is under way. After that, the next leader can just
+ * as well read the request's result from the target. */
+#define HEIR_ATTEMPT_MS 15000
+/* The wait between two attempts to hand over doubles each time, from the first value up to the
+ * second. For the clock, it starts afresh once this node has led with a right clock. */
+#define HEIR_FIRST_WAIT_MS 5000
+#define HEIR_LONGEST_WAIT_MS 600000
+
+/* What a node remembers between calls of heir_by_clock, or of heir_by_reach. It starts as all zero.
+ * The times are CLOCK_BOOTTIME. */
+struct heir_memory {
+    uint64_t since_ms; /* since when this leader has had a reason to hand over; 0 if it has none */
+    uint64_t again_ms; /* the earliest time for the next attempt */
+    uint64_t wait_ms;  /* the current wait between attempts */
+};
+
+/* Returns the node to which this leader should hand over now because its own clock is wrong, or
+ * NONE_INDEX. Call this every second. Each returned node counts as an attempt in `memory`. */
+uint32_t heir_by_clock(const struct facts *facts, struct heir_memory *memory);
+
+/* How long another node must have had more links or members than the leader. When a node dies or
+ * starts, the other nodes notice at different moments, up to PEERS_SILENCE_MAX_MS plus one report
+ * apart. The same goes for members of replica sets. */
+#define HEIR_LINKS_STEADY_MS 7000
+/* How long the leader must have failed to reach a target. A brief failure isn't worth a change of
+ * leader. */
+#define HEIR_ROUTE_STEADY_MS 8000
+
+/* Like heir_by_clock, but returns a node that has a right clock and reaches strictly more than this
+ * leader, and writes the reason. The wait between attempts starts afresh after HEIR_LONGEST_WAIT_MS
+ * without an attempt. */
+uint32_t heir_by_reach(const struct facts *facts, struct heir_memory *memory,
+                       char ret_reason[REASON_SIZE]);
+
+#endif

@@ -1,0 +1,73 @@
+/* A container ends with its first process, and the kernel kills the others. Two of them have work
+ * left when the daemon ends: the process that pages `stopped`, and the runners of programs. A
+ * general init such as tini exits with the daemon. This one waits for them. */
+#include "node.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "program/program.h"
+
+#define LINGER_MS 12000 /* a page may take 10 s, and a program has 10 s before its SIGKILL */
+#define LOOK_EVERY_US 50000
+
+/* Passes signals on and reaps orphans until the daemon ends. Returns its wait status. */
+static int serve(pid_t daemon, const sigset_t *signals) {
+    for (;;) {
+        siginfo_t info;
+        int status = 0;
+        int number = sigwaitinfo(signals, &info);
+        /* A terminal's Ctrl-C reaches the daemon too, and a second signal would cut it short. */
+        if (number > 0 && number != SIGCHLD && info.si_code != SI_KERNEL) {
+            (void)kill(daemon, number);
+        }
+        for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+            if (pid == daemon) {
+                return status;
+            }
+        }
+    }
+}
+
+static void linger(void) {
+    uint64_t end_ms = clock_boottime_ms(&clock_system) + LINGER_MS;
+    pid_t pid;
+    while ((pid = waitpid(-1, NULL, WNOHANG)) >= 0 && clock_boottime_ms(&clock_system) < end_ms) {
+        if (pid == 0) {
+            program_interrupt_children(); /* each time: a runner may have only just begun */
+            (void)usleep(LOOK_EVERY_US);
+        }
+    }
+}
+
+void container_init_fork_daemon(void) {
+    sigset_t signals, before;
+    (void)sigemptyset(&signals);
+    (void)sigaddset(&signals, SIGCHLD);
+    (void)sigaddset(&signals, SIGTERM);
+    (void)sigaddset(&signals, SIGINT);
+    (void)sigaddset(&signals, SIGHUP);
+    (void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, no child leaves a status */
+    (void)sigprocmask(SIG_BLOCK, &signals, &before);
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* where another init is process 1 */
+    pid_t daemon = fork();
+    if (daemon < 0) {
+        (void)fprintf(stderr, "noctuad: can't start the daemon's process: %s\n", strerror(errno));
+        exit(EXIT_FAILURE);
+    }
+    if (daemon == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        (void)sigprocmask(SIG_SETMASK, &before, NULL);
+        return;
+    }
+    int status = serve(daemon, &signals);
+    linger();
+    exit(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+}

@@ -1,0 +1,158 @@
+/* The report that every node sends to the leader. This file collects its parts from the modules,
+ * and on the leader it answers the reports that ask for leases.
+ *
+ * An older leader refuses a report with a field that it doesn't know, so newer fields stay empty
+ * until the group has reached their feature level. */
+#include "node.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "yaml/control.h"
+
+/* Adds the links that are down. The link to a node that `peers` lacks counts as down since the
+ * start.
+ */
+static void report_links(struct noctuad *node, const struct replica_status *status,
+                         struct report *report) {
+    const struct state *state = node->state;
+    uint64_t now_ms = clock_boottime_ms(node->clock);
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        uint64_t lost_ms = node->began_ms;
+        for (uint32_t p = 0; p < status->peer_count; p++) {
+            if (status->peers[p].id == state->nodes[n].id) {
+                uint64_t *since_ms = &node->link_lost_ms[p];
+                *since_ms = status->peers[p].up ? 0 : *since_ms == 0 ? now_ms : *since_ms;
+                lost_ms = *since_ms;
+            }
+        }
+        if (lost_ms != 0) {
+            report->lost_links[report->lost_link_count++] =
+                (struct lost_link){state->nodes[n].id, now_ms - lost_ms};
+        }
+    }
+}
+
+static void report_reach(struct noctuad *node, const struct replica_status *status,
+                         struct report *report) {
+    report->tells_reach = node->state->feature_level >= 3;
+    report->pages = report->tells_reach && config_has_alarm(&node->config);
+    report->lost_link_count = 0;
+    report->route_count = 0;
+    if (report->tells_reach) {
+        report_links(node, status, report);
+        route_watch_report(node->route_watch, report);
+        receiver_routes_report(node->receiver_routes, report);
+    }
+}
+
+/* Fills in which node reports, and how far it has come. */
+static void begin_report(struct noctuad *node, const struct replica_status *status,
+                         struct report *report) {
+    const struct state *state = node->state;
+    uint64_t sequence = report->sequence + 1;
+    if (report->spec_index != state->spec_index) {
+        report_clear(report); /* the new spec may have fewer services */
+    }
+    report->node_id = status->id;
+    report->boot = status->boot;
+    report->sequence = sequence;
+    /* The digest of a large state takes milliseconds, and the leader can compare digests only at
+     * equal indexes. So the state is digested when it rests, and not in the middle of a move. */
+    if (report->applied_index == state->applied_index) {
+        replica_digest(node->replica, &report->digest_index, report->digest);
+    }
+    report->applied_index = state->applied_index;
+    report->spec_index = state->spec_index;
+    report->service_count = state->spec.service_count;
+    report->region_count = state->spec.region_count;
+    report->wall_ms = clock_wall_ms(node->clock);
+    report->feature_level = node->feature_level;
+    (void)TEXT_COPY(report->region, node->config.region);
+    memcpy(report->storage, status->storage, sizeof report->storage);
+    (void)TEXT_COPY(report->version, NOCTUA_VERSION);
+}
+
+static void report_own_troubles(const struct noctuad *node, struct report *report) {
+    uint32_t level = node->state->feature_level;
+    int64_t days = tls_identity_days_left(node->identity, report->wall_ms);
+    report->certificate_days = days < 0 ? 0 : (uint32_t)days;
+    (void)TEXT_COPY(report->unread_secret, level >= 2 ? node->alarms.unread_secret : "");
+    report->unwritable_latches = level >= 2 ? latch_watch_unwritable(node->latch_watch) : 0;
+    report->disk_is_full = level >= 3 && replica_disk_is_full(node->replica);
+    report->abstains_without =
+        level >= 3 ? control_needed_regions(&node->config, &node->state->spec) : 0;
+}
+
+void node_send_report(struct noctuad *node) {
+    struct report *report = &node->report;
+    struct replica_status status;
+    replica_read_status(node->replica, &status);
+    begin_report(node, &status, report);
+    report_own_troubles(node, report);
+    lease_asks_report(&node->lease_asks, report);
+    report_reach(node, &status, report);
+    observer_report_sets(&node->observer, report);
+    local_programs_report(&node->programs, report);
+    observer_report(&node->observer, report);
+    replica_send_report(node->replica, report);
+}
+
+void node_spread_failures(struct noctuad *node) {
+    const struct report *report = &node->report;
+    struct replica_status status;
+    bool fails = false;
+    for (uint32_t i = 0; i < report->route_count; i++) {
+        const struct report_route *route = &report->routes[i];
+        fails = fails || (!route->works && route_is_of_target(route->kind));
+    }
+    replica_read_status(node->replica, &status);
+    if (fails && status.leads) {
+        replica_spread_report(node->replica, report);
+    }
+}
+
+/* --- granting leases (core/lease.h) --- */
+
+struct lease_request {
+    struct noctuad *node;
+    uint64_t from, boot, number;
+    uint64_t services, spec_index; /* bits of services in that spec */
+};
+
+/* The barrier has proved that this node still led after the request arrived. If nothing is granted,
+ * the other node asks again. */
+static void on_barrier(void *context, enum error_code error) {
+    const struct lease_request request = *(struct lease_request *)context;
+    struct noctuad *node = request.node;
+    free(context);
+    if (error != ERROR_OK || node->stopping || !node->leases.leads || request.services == 0 ||
+        request.spec_index != node->state->spec_index) {
+        return;
+    }
+    struct lease_answer answer = {.boot = request.boot, .number = request.number};
+    leases_grant(&node->leases, node->state, request.services, clock_boottime_ms(node->clock),
+                 &answer);
+    if (request.from == node->id) {
+        node_on_lease(node, &answer);
+    } else {
+        replica_send_lease(node->replica, request.from, &answer);
+    }
+}
+
+void node_grant_leases(struct noctuad *node, const struct report *report) {
+    if (report->lease_ask == 0 || !node->leases.leads ||
+        state_find_node(node->state, report->node_id) == NONE_INDEX) {
+        return;
+    }
+    struct lease_request *request = allocate_zeroed(sizeof *request);
+    *request = (struct lease_request){.node = node,
+                                      .from = report->node_id,
+                                      .boot = report->boot,
+                                      .number = report->lease_ask,
+                                      .services = report->lease_services,
+                                      .spec_index = report->spec_index};
+    replica_barrier(node->replica, on_barrier, request);
+}

@@ -1,0 +1,50 @@
+/* A node that was asked to end does so within END_MAX_S, whatever hangs.
+ *
+ * An orderly shutdown can't promise that. Closing a thread pool waits for a thread that hangs in a
+ * disk, a resolver or a library, and a loop that hangs never handles the signal. So the signal's
+ * own handler sets the kernel's alarm timer. A process that is cut short counts as killed: the next
+ * start goes on from what is on the disk. */
+#include "node.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/log.h"
+
+#define END_MAX_S 9 /* Docker kills after ten */
+#define LAST_LINE_S 1
+
+static void (*loop_handler)(int number);
+
+static void on_end_signal(int number) {
+    unsigned left_s = alarm(END_MAX_S);
+    if (left_s != 0) {
+        (void)alarm(left_s); /* the first signal counts */
+    }
+    loop_handler(number);
+}
+
+/* Logging isn't safe in a signal handler, because the interrupted code may hold the log's lock. In
+ * that case a second alarm, which has no handler any more, ends the process without the line. */
+static void on_late(int number) { /* NOLINT(bugprone-signal-handler,cert-sig30-c) */
+    (void)number;
+    (void)alarm(LAST_LINE_S);
+    LOG_EVENT(NODE_CUT_SHORT, LOG_U64("after_s", END_MAX_S));
+    log_flush();
+    _exit(EXIT_FAILURE);
+}
+
+void shutdown_set_deadline(void) {
+    static const int signals[] = {SIGTERM, SIGINT};
+    struct sigaction late = {.sa_handler = on_late, .sa_flags = (int)(SA_RESETHAND | SA_NODEFER)};
+    (void)sigaction(SIGALRM, &late, NULL);
+    for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
+        struct sigaction now;
+        if (sigaction(signals[i], NULL, &now) == 0 && now.sa_handler != SIG_DFL) {
+            loop_handler = now.sa_handler; /* libuv's, the same for all */
+            now.sa_handler = on_end_signal;
+            (void)sigaction(signals[i], &now, NULL);
+        }
+    }
+}

@@ -1,0 +1,218 @@
+/* A node's round of paging: the concerns that have an alarm (explain/concerns.h) become incidents
+ * (notify/incidents.h), and incidents end when this node can tell that they are over. */
+#include "notify/alarms.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
+#include "explain/concerns.h"
+
+#define READINESS_EVERY_MS 5000 /* at most; each look costs a rehearsal for each service */
+#define HAS_PROBED_MS 60000 /* so long after the start, the probes have an opinion if they can */
+#define RUNS_AGAIN_MS 12000 /* a full disk stops a node sooner, and a last word has ended */
+#define UPGRADE_MS 60000
+
+/* These need neither the group nor a state that has caught up. */
+#define OWN_ALARMS                                                                                 \
+    (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE))
+/* Until feature level 3 each of these was one incident for all services. */
+#define OLD_ALARMS (ALARM_BIT(ALARM_DOWN) - 1)
+
+struct look {
+    struct alarms *alarms;
+    const struct facts *facts;
+    uint64_t judged; /* the alarms that this round looks for, as bits */
+};
+
+static bool has_quorum(const struct facts *facts) {
+    return facts_age_ms(facts) < QUORUM_RECENT_MS;
+}
+
+static bool can_tell_of_all(const struct facts *facts, enum alarm alarm) {
+    bool can = concerns_can_tell(facts, alarm, NONE_INDEX);
+    for (uint32_t s = 0; can && s < facts->state->spec.service_count; s++) {
+        can = concerns_can_tell(facts, alarm, s);
+    }
+    return can;
+}
+
+/* --- the keys of the version before --- */
+
+static bool is_in_upgrade(const struct alarms *alarms, uint64_t now_ms) {
+    return alarms->upgrade_ms != 0 && now_ms - alarms->upgrade_ms < UPGRADE_MS;
+}
+
+/* Inherits the incident under the previous version's key. It has no cause under that key, so it
+ * ends in this round. */
+static void take_back_old_key(struct alarms *alarms, enum alarm alarm) {
+    const struct incident old = {{alarm, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
+    if ((alarms->old_keys & ALARM_BIT(alarm)) != 0) {
+        alarms->old_keys &= ~ALARM_BIT(alarm);
+        pager_inherit(alarms->pager, &old);
+    }
+}
+
+/* An old key may be open if its alarm holds when this node first can tell. During an upgrade, a new
+ * leader may also follow one of the old version. */
+static void note_old_keys(const struct look *look) {
+    const struct facts *facts = look->facts;
+    struct alarms *alarms = look->alarms;
+    uint32_t level = facts->state->feature_level;
+    /* A new group goes from level 1 straight to the newest. */
+    bool is_mixed = facts->was_caught_up && level == 2;
+    if (is_mixed || (alarms->upgrade_ms != 0 && (!facts->was_caught_up || level < 3))) {
+        alarms->upgrade_ms = facts->now_ms;
+    }
+    if (!is_in_upgrade(alarms, facts->now_ms)) {
+        return;
+    }
+    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
+        if (alarm_judge(alarm) == ALARM_BY_LEADER && !facts->leads) {
+            alarms->old_keys |= ALARM_BIT(alarm) & OLD_ALARMS;
+        } else if ((look->judged & ALARM_BIT(alarm)) != 0 && can_tell_of_all(facts, alarm)) {
+            alarms->old_keys &= ~ALARM_BIT(alarm);
+        }
+    }
+}
+
+/* --- what holds --- */
+
+static bool is_crowded(const struct state *state, uint32_t region) {
+    uint32_t count = 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        count += service_is_managed(&state->services[s]) && spec_may_serve(&state->spec, s, region);
+    }
+    return count > INCIDENTS_ALONE_MAX;
+}
+
+static void note_concern(void *context, const struct concern *concern) {
+    const struct look *look = context;
+    const struct state *state = look->facts->state;
+    bool of_service = concern->service != NONE_INDEX;
+    bool of_region = of_service && concern->region < state->spec.region_count;
+    char line[PAGER_DETAIL_SIZE];
+    concern_line(look->facts, concern, line, sizeof line);
+    const struct incident_cause cause = {
+        .alarm = concern->alarm,
+        .service = of_service ? state->services[concern->service].name : "",
+        .region = of_region ? state->spec.regions[concern->region].name : "",
+        .is_crowded = of_region && is_crowded(state, concern->region),
+        .page_after_ms = concern->page_after_ms,
+        .told_once = concern->told_once,
+        .news = concern->news,
+        .line = line,
+    };
+    incidents_note(&look->alarms->incidents, &cause, look->facts->now_ms);
+    if (of_service && is_in_upgrade(look->alarms, look->facts->now_ms)) {
+        take_back_old_key(look->alarms, concern->alarm);
+    }
+}
+
+static uint64_t choose_alarms(struct alarms *alarms, const struct facts *facts) {
+    uint64_t judged = OWN_ALARMS;
+    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
+        judged |= concerns_can_tell(facts, alarm, NONE_INDEX) ? ALARM_BIT(alarm) : 0;
+    }
+    uint64_t since_ms = facts->now_ms - alarms->readiness_ms;
+    if (since_ms >= READINESS_EVERY_MS || since_ms >= facts->page_after.not_ready_ms / 2) {
+        alarms->readiness_ms = facts->now_ms;
+    } else if ((judged & ALARM_BIT(ALARM_NOT_READY)) != 0) {
+        incidents_skip(&alarms->incidents, ALARM_NOT_READY);
+        judged &= ~ALARM_BIT(ALARM_NOT_READY);
+    }
+    return judged;
+}
+
+/* --- what is over --- */
+
+/* Decides whether an incident that has no cause on this node may end. All nodes use the same key,
+ * so an end from this node would also close an incident whose cause the other nodes still see. */
+static bool is_over(void *context, const struct incident_key *key) {
+    const struct look *look = context;
+    const struct facts *facts = look->facts;
+    uint64_t running_ms = facts->now_ms - look->alarms->incidents.began_ms;
+    if (alarm_judge(key->alarm) == ALARM_BY_ONE) {
+        return concerns_can_tell(facts, key->alarm, NONE_INDEX);
+    }
+    if (!facts->leads) {
+        enum leaders_word word =
+            incident_memory_leaders_word(&look->alarms->memory, key, facts->now_ms);
+        if (word == LEADER_SAYS_OPEN || alarm_judge(key->alarm) == ALARM_BY_LEADER) {
+            return word == LEADER_SAYS_OVER;
+        }
+        if (word == LEADER_IS_SILENT && running_ms < ALARMS_HEARS_LEADER_MS) {
+            return false;
+        }
+    }
+    if ((look->judged & ALARM_BIT(key->alarm)) == 0 ||
+        (!has_quorum(facts) && key->alarm != ALARM_DOWN)) {
+        return false;
+    }
+    if (key->alarm == ALARM_DOWN && has_quorum(facts) && running_ms >= HAS_PROBED_MS) {
+        return concerns_can_tell(facts, key->alarm, NONE_INDEX);
+    }
+    return text_starts_with(key->subject, INCIDENT_REGION_PREFIX)
+               ? can_tell_of_all(facts, key->alarm)
+               : concerns_can_tell(facts, key->alarm,
+                                   state_find_service(facts->state, key->subject));
+}
+
+static void end_stopped(struct alarms *alarms) {
+    const struct incident stopped = {
+        {ALARM_STOPPED, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
+    pager_inherit(alarms->pager, &stopped);
+    pager_end(alarms->pager, &stopped.key);
+}
+
+/* Ends the alarm `stopped`. The check is repeated, because a second process that was started by
+ * mistake pages too. */
+static void look_for_last_word(struct alarms *alarms, uint64_t now_ms) {
+    if (now_ms - alarms->last_word_ms >= RUNS_AGAIN_MS) {
+        alarms->last_word_ms = now_ms;
+        if (last_word_take(alarms->config)) {
+            end_stopped(alarms);
+        }
+    }
+}
+
+/* --- the round --- */
+
+void alarms_begin(struct alarms *alarms, uint64_t now_ms) {
+    alarms_configure(alarms);
+    incidents_init(&alarms->incidents, alarms->pager, now_ms);
+    last_word_prepare(alarms->config);
+    alarms->last_word_ms = now_ms;
+    alarms->old_keys = OLD_ALARMS;
+    if (!incident_memory_recall(alarms)) {
+        alarms->upgrade_ms = now_ms;
+        end_stopped(alarms); /* the version before kept no record of its last word */
+    }
+}
+
+void alarms_judge(struct alarms *alarms, const struct facts *facts) {
+    struct look look = {alarms, facts, choose_alarms(alarms, facts)};
+    incident_memory_inherit(alarms, facts);
+    concerns_of_alarms(facts, look.judged, note_concern, &look);
+    incidents_settle(&alarms->incidents, facts->now_ms, is_over, &look);
+    note_old_keys(&look);
+    look_for_last_word(alarms, facts->now_ms);
+    pager_send(alarms->pager);
+    incident_memory_keep(alarms, facts);
+    pager_set_well(alarms->pager, facts->caught_up && has_quorum(facts) && !facts->state->halted);
+}
+
+void alarms_fill_facts(const struct alarms *alarms, struct facts *facts) {
+    facts->group_alarms = incidents_alarms(&alarms->incidents, "");
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        facts->service_alarms[s] =
+            incidents_alarms(&alarms->incidents, facts->state->services[s].name);
+    }
+    facts->alarms_told = pager_is_told(alarms->pager);
+}
+
+void alarms_finish(struct alarms *alarms) {
+    incidents_finish(&alarms->incidents);
+    buffer_finish(&alarms->memory.saved);
+    buffer_finish(&alarms->memory.shared);
+    free(alarms->memory.heard.items);
+}

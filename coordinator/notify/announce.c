@@ -1,0 +1,196 @@
+/* Sends one message to every receiver of the spec and gathers their answers. People use this to
+ * test the receivers, and runbooks use it for their steps `notify`. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "notify/compose.h"
+#include "notify/messages.h"
+#include "replica/replica.h"
+
+#define RUN_TRIES_FOR_MS 10000
+
+/* Gathers what the receivers answer. The callback fires once, with the last answer. */
+struct announcement {
+    struct messages *messages;
+    struct receiver_answer answers[RECEIVER_MAX];
+    struct announced {
+        struct announcement *all;
+        struct receiver_answer *answer;
+    } each[RECEIVER_MAX];
+    uint32_t count;
+    uint32_t open; /* answers, and one more while receivers are added */
+    messages_answered_cb callback;
+    void *context;
+};
+
+static struct announcement *announcement_create(struct messages *messages,
+                                                messages_answered_cb callback, void *context) {
+    struct announcement *all = allocate_zeroed(sizeof *all);
+    *all = (struct announcement){
+        .messages = messages, .open = 1, .callback = callback, .context = context};
+    return all;
+}
+
+/* The receiver owes an answer from now on. */
+static struct announced *announcement_add(struct announcement *all,
+                                          const struct notify_receiver *receiver) {
+    struct announced *one = &all->each[all->count];
+    *one = (struct announced){all, &all->answers[all->count++]};
+    (void)TEXT_COPY(one->answer->receiver, receiver->name);
+    one->answer->kind = receiver_kind_text(receiver->kind);
+    all->open++;
+    return one;
+}
+
+static void announcement_release(struct announcement *all) {
+    if (--all->open == 0) {
+        all->callback(all->context, all->answers, all->count);
+        free(all);
+    }
+}
+
+static void on_answer(void *context, enum message_outcome outcome, const char *words) {
+    struct announced *one = context;
+    one->answer->is_good = outcome == MESSAGE_SENT;
+    (void)TEXT_COPY(one->answer->words, words);
+    announcement_release(one->all);
+}
+
+static void on_outcome(void *context, enum message_outcome outcome, const char *words) {
+    struct announced *one = context;
+    if (message_outcome_is_final(outcome)) {
+        messages_note_receiver(one->all->messages, one->answer->receiver,
+                               outcome == MESSAGE_SENT ? "" : words);
+        on_answer(one, outcome, words);
+    }
+}
+
+/* --- tests by people --- */
+
+bool messages_send_test(struct messages *messages, const char *service,
+                        messages_answered_cb callback, void *context) {
+    struct message message = {.test = true, .severity = SEVERITY_P3};
+    (void)TEXT_COPY(message.cluster, messages->config->cluster);
+    (void)TEXT_COPY(message.service, service);
+    (void)snprintf(message.id, sizeof message.id, "%s/%s/test.%" PRIu64, message.cluster, service,
+                   clock_wall_ms(messages->clock));
+    (void)snprintf(message.title, sizeof message.title, "%s: test",
+                   service[0] == '\0' ? message.cluster : service);
+    (void)snprintf(message.text, sizeof message.text,
+                   "This is a test of Noctua's messages. Nothing has happened, and nobody has to "
+                   "do anything.");
+    if (!messages_read_notify(messages)) {
+        return false;
+    }
+    struct announcement *all = announcement_create(messages, callback, context);
+    for (uint32_t i = 0; i < messages->notify->receiver_count; i++) {
+        const struct notify_receiver *receiver = &messages->notify->receivers[i];
+        struct announced *one = announcement_add(all, receiver);
+        if (!messenger_send(messages->messenger, receiver, &message, 0, on_outcome, one)) {
+            on_answer(one, MESSAGE_FAILED, "this node can't send now");
+        }
+    }
+    if (all->open == 1) { /* nothing was sent, and the callback must not fire inside this call */
+        free(all);
+        return false;
+    }
+    announcement_release(all);
+    return true;
+}
+
+/* --- steps of runbooks --- */
+
+struct run_message {
+    messages_told_cb on_told;
+    void *context;
+};
+
+/* "slack told; page: status 500" */
+static void on_all_told(void *context, const struct receiver_answer *answers, uint32_t count) {
+    struct run_message *told = context;
+    char words[REASON_SIZE] = "";
+    size_t length = 0;
+    for (uint32_t i = 0; i < count && length < sizeof words - 1; i++) {
+        (void)snprintf(words + length, sizeof words - length, "%s%.63s%s%.120s", i == 0 ? "" : "; ",
+                       answers[i].receiver, answers[i].is_good ? " told" : ": ",
+                       answers[i].is_good ? "" : answers[i].words);
+        length = strlen(words);
+    }
+    told->on_told(told->context, count == 0 ? "the spec has nobody to tell" : words);
+    free(told);
+}
+
+/* The beginning and the end of an incident are committed, so that later leaders go on from there.
+ */
+static uint32_t number_of_step(const struct subject *subject, const struct message *message) {
+    if (subject->state->feature_level < 3 || message_incident_of(subject->run).id == 0) {
+        return MESSAGE_NONE;
+    }
+    return message->kind == MESSAGE_INITIAL      ? MESSAGE_FIRST
+           : message->kind == MESSAGE_RESOLUTION ? MESSAGE_LAST
+                                                 : MESSAGE_NONE;
+}
+
+/* A receiver with a delay gets the incident's `initial` when the delay is over (messages.c), and
+ * the messages of steps from then on. */
+static bool is_held_back(const struct subject *subject, uint32_t delay_ms, uint32_t known) {
+    const struct run *run = subject->run;
+    return delay_ms > 0 &&
+           (message_incident_of(run).id != 0 ? known == MESSAGE_NONE
+                                             : subject->wall_ms < run->begun_wall_ms + delay_ms);
+}
+
+static void tell_step(struct announcement *all, const struct subject *subject,
+                      const struct message *message, const struct notify_receiver *receiver) {
+    const struct run *run = subject->run;
+    struct announced *one = announcement_add(all, receiver);
+    uint32_t known = message_told_of_run(run, receiver->name);
+    uint32_t number = number_of_step(subject, message);
+    struct command_told told = {.told = {.epoch = message_incident_of(run).id, .number = number},
+                                .run = run->number};
+    (void)TEXT_COPY(told.service, run->service);
+    (void)TEXT_COPY(told.told.receiver, receiver->name);
+    if (is_held_back(subject, receiver->delay_ms[message->severity], known)) {
+        on_answer(one, MESSAGE_DROPPED, "its delay isn't over");
+    } else if (number != MESSAGE_NONE && known >= number) {
+        on_answer(one, MESSAGE_SENT, "");
+    } else if (number != MESSAGE_NONE
+                   ? !outbox_send(all->messages, receiver, message, &told, on_answer, one)
+                   : !messenger_send(all->messages->messenger, receiver, message, RUN_TRIES_FOR_MS,
+                                     on_outcome, one)) {
+        on_answer(one, MESSAGE_FAILED, "this node can't send now");
+    }
+}
+
+bool messages_send_for_run(struct messages *messages, const struct run *run,
+                           messages_told_cb on_told, void *context) {
+    const struct notify *notify = messages_read_notify(messages) ? messages->notify : NULL;
+    struct subject subject = {.state = replica_state(messages->replica),
+                              .run = run,
+                              .wall_ms = clock_wall_ms(messages->clock)};
+    for (uint32_t i = 0; notify != NULL && i < notify->service_count; i++) {
+        if (text_equal(notify->services[i].name, run->service)) {
+            subject.own = &notify->services[i];
+        }
+    }
+    if (subject.own == NULL) {
+        return false;
+    }
+    struct run_message *told = allocate_zeroed(sizeof *told);
+    struct announcement *all = announcement_create(messages, on_all_told, told);
+    struct message message;
+    *told = (struct run_message){on_told, context};
+    subject.service = state_find_service(subject.state, run->service);
+    compose_step(&subject, &message);
+    for (uint32_t i = 0; i < notify->receiver_count; i++) {
+        if (message.severity <= notify->receivers[i].severity) {
+            tell_step(all, &subject, &message, &notify->receivers[i]);
+        }
+    }
+    announcement_release(all);
+    return true;
+}

@@ -1,0 +1,56 @@
+/* The file `incidents` in the data directory (incident_memory.c). It is written in place, so that a
+ * full disk is no obstacle, and never synced, so that no page waits for the disk. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "notify/alarms.h"
+
+static const char *path_of(const struct node_config *config, char path[PATH_MAX]) {
+    (void)snprintf(path, PATH_MAX, "%s/incidents", config->data);
+    return path;
+}
+
+enum error_code incident_file_read(const struct node_config *config, struct buffer *out,
+                                   struct error *error) {
+    char path[PATH_MAX];
+    char *bytes = NULL;
+    size_t size_bytes = 0;
+    enum error_code code =
+        file_read(path_of(config, path), INCIDENT_TEXT_MAX, &bytes, &size_bytes, error);
+    if (code == ERROR_OK) {
+        buffer_append(out, bytes, size_bytes);
+        file_forget(bytes, size_bytes);
+    }
+    return code;
+}
+
+enum error_code incident_file_write(const struct node_config *config, const struct buffer *text,
+                                    struct error *error) {
+    char path[PATH_MAX];
+    int fd = open(path_of(config, path), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        return error_set(error, ERROR_IO, "can't open %s: %s", path, strerror(errno));
+    }
+    errno = ENOSPC; /* a short write sets none */
+    bool written = write(fd, text->data, text->size_bytes) == (ssize_t)text->size_bytes &&
+                   ftruncate(fd, (off_t)text->size_bytes) == 0;
+    int why = errno;
+    (void)close(fd);
+    return written ? ERROR_OK
+                   : error_set(error, ERROR_IO, "can't write %s: %s", path, strerror(why));
+}
+
+enum error_code incident_file_create(const struct node_config *config, struct error *error) {
+    struct buffer text;
+    buffer_init(&text, 0);
+    codec_begin_incidents(&text);
+    codec_end_incidents(&text);
+    enum error_code code = incident_file_write(config, &text, error);
+    buffer_finish(&text);
+    return code;
+}

@@ -1,0 +1,389 @@
+/* Measures how long each cause of an alarm has lasted, groups the services of a failed region, and
+ * tells the pager when an incident begins and ends (see notify/incidents.h). */
+#include "notify/incidents.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/advice.h"
+#include "base/allocate.h"
+#include "base/text.h"
+
+#define OUTAGE_GAP_MS 10000 /* an outage goes on through so long a time without a concern */
+#define JUST_STARTED_MS 20000
+#define NAMES_MAX_BYTES 560 /* in a page's text; `services` has all names */
+
+enum watch_phase {
+    WATCH_WAITS,   /* for page_after_ms, or for more services of its region */
+    WATCH_ALONE,   /* has its own incident */
+    WATCH_GROUPED, /* is a part of its region's incident */
+};
+
+/* A service's outage as a whole, which may raise several alarms one after the other. */
+struct outage_memory {
+    LIST_ENTRY(outage_memory) link;
+    char service[NAME_SIZE];
+    uint64_t since_ms, noted_ms; /* when a cause was noted for the first and for the last time */
+    bool was_paged;              /* by any alarm */
+};
+
+/* One alarm of one service, for as long as it has a cause. */
+struct watch {
+    TAILQ_ENTRY(watch) link;
+    struct incident_key key;
+    enum watch_phase phase;
+    char region[NAME_SIZE];
+    bool is_noted, is_due; /* in this round */
+    bool is_crowded;
+    bool is_only_page;   /* of an outage that a person has decided about */
+    bool has_news;       /* in this round */
+    uint64_t news;       /* the highest that was paged */
+    uint64_t since_ms;   /* the cause holds */
+    uint64_t due_ms;     /* the alarm first became due; 0 if it has not */
+    uint64_t grouped_ms; /* its region's incident began */
+    uint64_t few_ms;     /* its region's incident has had few services since; 0: it has many */
+    char line[PAGER_DETAIL_SIZE];
+};
+
+void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t now_ms) {
+    incidents->pager = pager;
+    incidents->began_ms = now_ms;
+    TAILQ_INIT(&incidents->watches);
+    LIST_INIT(&incidents->outages);
+}
+
+static void forget_outages_before(struct incidents *incidents, uint64_t noted_ms) {
+    struct outage_memory *next = LIST_FIRST(&incidents->outages);
+    LIST_INIT(&incidents->outages);
+    for (struct outage_memory *outage = next; outage != NULL; outage = next) {
+        next = LIST_NEXT(outage, link);
+        if (outage->noted_ms < noted_ms) {
+            free(outage);
+        } else {
+            LIST_INSERT_HEAD(&incidents->outages, outage, link);
+        }
+    }
+}
+
+void incidents_finish(struct incidents *incidents) {
+    struct watch *next;
+    for (struct watch *watch = TAILQ_FIRST(&incidents->watches); watch != NULL; watch = next) {
+        next = TAILQ_NEXT(watch, link);
+        free(watch);
+    }
+    TAILQ_INIT(&incidents->watches);
+    forget_outages_before(incidents, UINT64_MAX);
+}
+
+static struct watch *find_watch(const struct incidents *incidents, enum alarm alarm,
+                                const char *service) {
+    struct watch *watch;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->key.alarm == alarm && text_equal(watch->key.subject, service)) {
+            break;
+        }
+    }
+    return watch;
+}
+
+static struct watch *note_watch(struct incidents *incidents, enum alarm alarm, const char *service,
+                                uint64_t now_ms) {
+    struct watch *watch = find_watch(incidents, alarm, service);
+    if (watch == NULL) {
+        watch = allocate_zeroed(sizeof *watch);
+        watch->key.alarm = alarm;
+        (void)TEXT_COPY(watch->key.subject, service);
+        watch->since_ms = now_ms;
+        TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
+    }
+    watch->is_noted = true;
+    return watch;
+}
+
+static struct outage_memory *find_outage(const struct incidents *incidents, const char *service) {
+    struct outage_memory *outage;
+    LIST_FOREACH(outage, &incidents->outages, link) {
+        if (text_equal(outage->service, service)) {
+            break;
+        }
+    }
+    return outage;
+}
+
+/* Records that the cause's service is in an outage now. */
+static struct outage_memory *note_outage(struct incidents *incidents,
+                                         const struct incident_cause *cause, uint64_t now_ms) {
+    struct outage_memory *outage = find_outage(incidents, cause->service);
+    if (outage == NULL) {
+        outage = allocate_zeroed(sizeof *outage);
+        (void)TEXT_COPY(outage->service, cause->service);
+        outage->since_ms = now_ms;
+        LIST_INSERT_HEAD(&incidents->outages, outage, link);
+    }
+    outage->noted_ms = now_ms;
+    /* If a person has already decided about an outage that a new process sees for the first time,
+     * the outage is older than the process, and an earlier process has paged it. */
+    bool is_inherited =
+        outage->since_ms == now_ms && now_ms - incidents->began_ms < JUST_STARTED_MS;
+    /* The alarm `errors` pages in place of `suspect`, so it counts as the outage's page. */
+    const struct watch *errors = find_watch(incidents, ALARM_ERRORS, cause->service);
+    if (cause->told_once && (is_inherited || (errors != NULL && errors->phase != WATCH_WAITS))) {
+        outage->was_paged = true;
+    }
+    return outage;
+}
+
+/* An outage about which a person has decided pages only once. Returns whether another alarm than
+ * the cause's own has been that page. */
+static bool is_silenced(const struct incidents *incidents, const struct outage_memory *outage,
+                        const struct incident_cause *cause) {
+    const struct watch *own = find_watch(incidents, cause->alarm, cause->service);
+    return cause->told_once && outage->was_paged && (own == NULL || !own->is_only_page);
+}
+
+void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
+                    uint64_t now_ms) {
+    if (cause->region[0] != '\0') {
+        const struct outage_memory *outage = note_outage(incidents, cause, now_ms);
+        if (is_silenced(incidents, outage, cause)) {
+            return;
+        }
+    }
+    struct watch *watch = note_watch(incidents, cause->alarm, cause->service, now_ms);
+    if (watch->phase == WATCH_ALONE && cause->news > watch->news) {
+        watch->has_news = watch->is_due = true;
+        watch->news = cause->news;
+        (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
+    }
+    if (watch->is_due) {
+        return;
+    }
+    watch->is_due = watch->phase != WATCH_WAITS ||
+                    now_ms - watch->since_ms >= cause->page_after_ms ||
+                    pager_is_open(incidents->pager, &watch->key);
+    if (!watch->is_due) {
+        return;
+    }
+    if (watch->phase == WATCH_GROUPED && !text_equal(watch->region, cause->region)) {
+        watch->phase = WATCH_WAITS;
+    }
+    if (watch->phase == WATCH_WAITS) {
+        watch->is_only_page = cause->told_once;
+        watch->news = cause->news;
+    }
+    watch->due_ms = watch->due_ms == 0 ? now_ms : watch->due_ms;
+    watch->is_crowded = cause->is_crowded;
+    (void)TEXT_COPY(watch->region, cause->region);
+    (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
+}
+
+void incidents_skip(struct incidents *incidents, enum alarm alarm) {
+    struct watch *watch;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        watch->is_noted = watch->is_noted || watch->key.alarm == alarm;
+    }
+}
+
+/* --- the incidents of regions --- */
+
+/* The services that have one alarm because of one region. */
+struct crowd {
+    struct incident_key key;
+    const char *region;
+    uint32_t grouped_count, waiting_count;
+    uint64_t grouped_ms;                /* when the incident began; valid with grouped_count */
+    uint64_t first_due_ms, last_due_ms; /* of those that wait */
+};
+
+static bool belongs(const struct watch *watch, const struct crowd *crowd) {
+    return watch->is_due && watch->phase != WATCH_ALONE && watch->key.alarm == crowd->key.alarm &&
+           text_equal(watch->region, crowd->region);
+}
+
+static struct crowd crowd_of(const struct incidents *incidents, const struct watch *one) {
+    struct crowd crowd = {
+        .key.alarm = one->key.alarm, .region = one->region, .first_due_ms = UINT64_MAX};
+    const struct watch *watch;
+    (void)snprintf(crowd.key.subject, sizeof crowd.key.subject, INCIDENT_REGION_PREFIX "%s",
+                   one->region);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (belongs(watch, &crowd) && watch->phase == WATCH_GROUPED) {
+            crowd.grouped_count++;
+            crowd.grouped_ms = watch->grouped_ms;
+        } else if (belongs(watch, &crowd)) {
+            crowd.waiting_count++;
+            crowd.first_due_ms =
+                watch->due_ms < crowd.first_due_ms ? watch->due_ms : crowd.first_due_ms;
+            crowd.last_due_ms =
+                watch->due_ms > crowd.last_due_ms ? watch->due_ms : crowd.last_due_ms;
+        }
+    }
+    return crowd;
+}
+
+/* Adds the waiting services to their region's incident, and pages with a text such as "us-east-1, 7
+ * services: a, b, ...; noctuactl status". */
+static void begin_together(struct incidents *incidents, const struct crowd *crowd,
+                           uint64_t now_ms) {
+    struct buffer names, detail;
+    struct watch *watch;
+    uint32_t count = crowd->grouped_count + crowd->waiting_count;
+    uint32_t named_count = 0;
+    buffer_init(&names, 0);
+    buffer_init(&detail, 0);
+    buffer_append_format(&detail, "%s, %u services:", crowd->region, count);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (!belongs(watch, crowd)) {
+            continue;
+        }
+        watch->phase = WATCH_GROUPED;
+        watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
+        buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
+        if (detail.size_bytes < NAMES_MAX_BYTES) {
+            buffer_append_format(&detail, "%s %s", named_count++ == 0 ? "" : ",",
+                                 watch->key.subject);
+        }
+    }
+    if (named_count < count) {
+        buffer_append_format(&detail, " and %u more", count - named_count);
+    }
+    buffer_append_format(&detail, "; %s", ADVICE(status));
+    pager_begin(incidents->pager, &crowd->key, detail.failed ? crowd->region : detail.data,
+                names.failed ? NULL : names.data);
+    buffer_finish(&names);
+    buffer_finish(&detail);
+}
+
+/* Gives a due watch its incident, unless more services of its region may follow. */
+static void assign_incident(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    if (watch->region[0] == '\0' || pager_is_open(incidents->pager, &watch->key)) {
+        watch->phase = WATCH_ALONE;
+        return;
+    }
+    struct crowd crowd = crowd_of(incidents, watch);
+    bool is_inherited = crowd.grouped_count == 0 && pager_is_open(incidents->pager, &crowd.key);
+    bool is_young =
+        crowd.grouped_count > 0 && crowd.first_due_ms < crowd.grouped_ms + INCIDENTS_JOIN_MS;
+    bool is_together = is_young || crowd.waiting_count > INCIDENTS_ALONE_MAX;
+    bool gathers = (watch->is_crowded || is_together) && !is_inherited &&
+                   now_ms - crowd.last_due_ms < INCIDENTS_GATHER_MS &&
+                   now_ms - crowd.first_due_ms < INCIDENTS_GATHER_MAX_MS;
+    if (gathers) {
+        return;
+    }
+    if (is_together || is_inherited) {
+        begin_together(incidents, &crowd, now_ms);
+    } else {
+        watch->phase = WATCH_ALONE;
+    }
+}
+
+/* When most services of a region's incident have recovered, the few that stay behind get their own
+ * incidents. */
+static void split_off_if_few_remain(const struct incidents *incidents, struct watch *watch,
+                                    uint64_t now_ms) {
+    if (crowd_of(incidents, watch).grouped_count > INCIDENTS_ALONE_MAX) {
+        watch->few_ms = 0;
+    } else if (watch->few_ms == 0) {
+        watch->few_ms = now_ms;
+    } else if (now_ms - watch->few_ms >= INCIDENTS_BEHIND_MS) {
+        watch->phase = WATCH_ALONE;
+    }
+}
+
+/* --- the end of a round --- */
+
+static void forget_what_is_gone(struct incidents *incidents, uint64_t now_ms) {
+    struct watch *next = TAILQ_FIRST(&incidents->watches);
+    TAILQ_INIT(&incidents->watches);
+    for (struct watch *watch = next; watch != NULL; watch = next) {
+        next = TAILQ_NEXT(watch, link);
+        /* A cause that ends while its region's services gather is paged all the same. */
+        watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0);
+        if (watch->is_noted || watch->is_due) {
+            TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
+        } else {
+            free(watch);
+        }
+    }
+    if (now_ms >= OUTAGE_GAP_MS) {
+        forget_outages_before(incidents, now_ms - OUTAGE_GAP_MS + 1);
+    }
+}
+
+static void page_if_ready(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    if (watch->phase == WATCH_WAITS) {
+        assign_incident(incidents, watch, now_ms);
+    } else if (watch->phase == WATCH_GROUPED) {
+        split_off_if_few_remain(incidents, watch, now_ms);
+    }
+    if (watch->has_news) {
+        pager_begin_again(incidents->pager, &watch->key, watch->line);
+        watch->has_news = false;
+    } else if (watch->phase == WATCH_ALONE) {
+        pager_begin(incidents->pager, &watch->key, watch->line, NULL);
+    }
+    struct outage_memory *outage = watch->phase == WATCH_WAITS || watch->region[0] == '\0'
+                                       ? NULL
+                                       : find_outage(incidents, watch->key.subject);
+    if (outage != NULL) {
+        outage->was_paged = true;
+    }
+}
+
+static bool has_cause(const struct incidents *incidents, const struct incident_key *key) {
+    if (!text_starts_with(key->subject, INCIDENT_REGION_PREFIX)) {
+        return find_watch(incidents, key->alarm, key->subject) != NULL;
+    }
+    const struct watch *watch;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->key.alarm == key->alarm && watch->phase == WATCH_GROUPED &&
+            text_equal(watch->region, key->subject + strlen(INCIDENT_REGION_PREFIX))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct ending {
+    const struct incidents *incidents;
+    bool (*is_over)(void *context, const struct incident_key *key);
+    void *context;
+};
+
+static void end_if_over(void *context, const struct incident *incident) {
+    const struct ending *ending = context;
+    if (incident->holds && !has_cause(ending->incidents, &incident->key) &&
+        ending->is_over(ending->context, &incident->key)) {
+        pager_end(ending->incidents->pager, &incident->key);
+    }
+}
+
+void incidents_settle(struct incidents *incidents, uint64_t now_ms,
+                      bool (*is_over)(void *context, const struct incident_key *key),
+                      void *context) {
+    struct ending ending = {incidents, is_over, context};
+    struct watch *watch;
+    forget_what_is_gone(incidents, now_ms);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->is_due) {
+            page_if_ready(incidents, watch, now_ms);
+        }
+    }
+    pager_each(incidents->pager, end_if_over, &ending);
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        watch->is_noted = watch->is_due = false;
+    }
+}
+
+uint64_t incidents_alarms(const struct incidents *incidents, const char *service) {
+    const struct watch *watch;
+    uint64_t alarms = 0;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->phase != WATCH_WAITS && text_equal(watch->key.subject, service)) {
+            alarms |= ALARM_BIT(watch->key.alarm);
+        }
+    }
+    return alarms;
+}

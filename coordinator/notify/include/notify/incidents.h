@@ -1,0 +1,61 @@
+/* Turns concerns into incidents: one incident for each alarm and service. When a region takes more
+ * than INCIDENTS_ALONE_MAX services down at once, they share one incident.
+ *
+ * In each round, alarms.c names every cause that holds now with incidents_note, and then calls
+ * incidents_settle. This file measures how long a cause has lasted. Whether something is wrong is
+ * decided in explain/concerns.h. */
+#ifndef NOTIFY_INCIDENTS_H
+#define NOTIFY_INCIDENTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+#include "notify/pager.h"
+
+#define INCIDENTS_ALONE_MAX 5
+/* Checks find a region's services down one after the other. Each waits so long for the next. */
+#define INCIDENTS_GATHER_MS 3000
+#define INCIDENTS_GATHER_MAX_MS 8000
+/* A service that fails later than this has an outage of its own. */
+#define INCIDENTS_JOIN_MS 30000
+/* The last few services of a region's incident get their own incidents after this time. */
+#define INCIDENTS_BEHIND_MS 20000
+
+/* A concern that pages. */
+struct incident_cause {
+    enum alarm alarm;
+    const char *service; /* "": the group */
+    const char *region;  /* that is down, or that a move leaves; "": none */
+    bool is_crowded;     /* more than INCIDENTS_ALONE_MAX services may run in that region */
+    uint32_t page_after_ms;
+    bool told_once; /* with a region: pages only if nobody was paged for the outage yet */
+    uint64_t news;  /* as in struct concern */
+    const char *line;
+};
+
+struct incidents {
+    struct pager *pager;
+    uint64_t began_ms;
+    TAILQ_HEAD(, watch) watches;
+    LIST_HEAD(, outage_memory) outages;
+};
+
+void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t now_ms);
+void incidents_finish(struct incidents *incidents);
+
+/* If several causes have the same alarm and service, the first that is due gives the text. */
+void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
+                    uint64_t now_ms);
+/* Says that this round doesn't look at the alarm, so that its causes of the last round stay. */
+void incidents_skip(struct incidents *incidents, enum alarm alarm);
+/* Begins the incidents that are due. An open incident without a cause ends if `is_over` agrees. */
+void incidents_settle(struct incidents *incidents, uint64_t now_ms,
+                      bool (*is_over)(void *context, const struct incident_key *key),
+                      void *context);
+
+/* Returns the alarms that hold and were paged for the service, or for the group if `service` is "",
+ * as bits. */
+uint64_t incidents_alarms(const struct incidents *incidents, const char *service);
+
+#endif

@@ -1,0 +1,71 @@
+/* Decides which messages about moves and runs go out (docs/topics/messages.md). Only the leader
+ * sends them. It derives what is due from the committed state (core/message.h), and commits what
+ * each receiver has got, so that the next leader can go on from there. compose.c writes the texts,
+ * and messenger.c delivers them. */
+#ifndef NOTIFY_MESSAGES_H
+#define NOTIFY_MESSAGES_H
+
+#include "explain/facts.h"
+#include "notify/messenger.h"
+#include "poller/poller.h"
+
+struct replica;
+
+struct messages {
+    /* The owner sets these three before messages_open. */
+    const struct node_config *config;
+    const struct clock *clock;
+    struct replica *replica;
+
+    struct messenger *messenger;
+    struct outgoing *outbox;    /* the messages that are being sent or committed */
+    struct notify *notify;      /* the spec's key `notify`, or NULL if it wasn't read yet */
+    uint64_t notify_spec_index; /* the spec from which it was read */
+    struct receiver_trouble troubles[RECEIVER_MAX];
+    uint32_t trouble_count;
+    bool is_closing;
+};
+
+enum error_code messages_open(struct messages *messages, uv_loop_t *loop, struct error *error);
+/* Sends the messages that are due. Call it twice a second. If `leads` is false, drops the messages
+ * that are under way. */
+void messages_send_due(struct messages *messages, bool leads);
+void messages_close(struct messages *messages, void (*on_closed)(void *context), void *context);
+
+/* --- announce.c: one message to every receiver --- */
+
+typedef void (*messages_answered_cb)(void *context, const struct receiver_answer *answers,
+                                     uint32_t count);
+/* Sends a test message. Returns false, and never calls back, if no receiver can be tried. */
+bool messages_send_test(struct messages *messages, const char *service,
+                        messages_answered_cb callback, void *context);
+
+typedef void (*messages_told_cb)(void *context, const char *words);
+/* Sends the message of the run's current step. on_told fires once, perhaps inside this call.
+ * Returns false, and never calls back, if the spec has no messages for the run's service. */
+bool messages_send_for_run(struct messages *messages, const struct run *run,
+                           messages_told_cb on_told, void *context);
+
+/* --- receiver_routes.c: whether this node can reach the receivers of pages and messages --- */
+
+struct receiver_routes;
+
+enum error_code receiver_routes_create(const struct poller_options *options,
+                                       struct messages *messages, struct receiver_routes **ret,
+                                       struct error *error);
+/* Adds the routes that fail to the report. */
+void receiver_routes_report(struct receiver_routes *routes, struct report *report);
+
+/* --- for the other files of this module --- */
+
+/* Brings messages->notify up to the committed spec. Returns false if there is no spec. */
+bool messages_read_notify(struct messages *messages);
+/* Records what is wrong with a receiver, or that it works if `words` is "". */
+void messages_note_receiver(struct messages *messages, const char *name, const char *words);
+/* Tries to deliver the message for an hour, and commits `told` afterwards. on_first, which may be
+ * NULL, gets only the first outcome. Returns false, and never calls back, if it can't be sent. */
+bool outbox_send(struct messages *messages, const struct notify_receiver *receiver,
+                 const struct message *message, const struct command_told *told,
+                 message_cb on_first, void *context);
+
+#endif

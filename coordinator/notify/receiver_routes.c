@@ -1,0 +1,160 @@
+/* The poller that tests this node's routes to the receivers of pages and of messages
+ * (notify/receiver_test.h). The results go into the node's report. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "core/state.h"
+#include "notify/alarms.h"
+#include "notify/messages.h"
+#include "notify/receiver_test.h"
+#include "poller/route.h"
+
+enum { OF_PAGERDUTY, OF_WEBHOOK, OF_NOTIFY, PLACE_COUNT = OF_NOTIFY + RECEIVER_MAX };
+
+struct receiver_route {
+    struct route route; /* id 0: there is no receiver in this place */
+    const struct poller *poller;
+    uint64_t tested_id; /* of the receiver that the running test is about */
+    bool is_testing;
+};
+
+struct receiver_routes {
+    struct poller poller;
+    struct messages *messages;
+    struct http_client *http;
+    struct receiver_route places[PLACE_COUNT];
+};
+
+static void on_tested(void *context, const struct http_response *response) {
+    struct receiver_route *place = context;
+    const struct error *error = &response->error;
+    place->is_testing = false;
+    if (place->tested_id == place->route.id && error->code != ERROR_CANCELLED) {
+        route_end_test(&place->route, error->code == ERROR_OK ? NULL : error->message,
+                       poller_now_ms(place->poller), place->poller->options.every_ms);
+    }
+}
+
+/* Another receiver in the same place begins anew. address NULL: the place is empty. */
+static void assign(struct receiver_route *place, enum route_kind kind, const char *name,
+                   const char *address, uint64_t services) {
+    uint64_t id = address == NULL ? 0 : route_id_add(route_id_add(ROUTE_ID_START, name), address);
+    if (place->route.id != id) {
+        place->route = (struct route){.id = id, .kind = kind, .region = NONE_INDEX};
+        (void)TEXT_COPY(place->route.name, name);
+    }
+    place->route.services = services;
+}
+
+/* The services of whose failovers the receiver is told. */
+static uint64_t services_of(const struct receiver_routes *routes,
+                            const struct notify_receiver *receiver) {
+    const struct state *state = poller_state(&routes->poller);
+    uint64_t services = 0;
+    for (uint32_t i = 0; i < routes->messages->notify->service_count; i++) {
+        const struct notify_service *own = &routes->messages->notify->services[i];
+        uint32_t service = state_find_service(state, own->name);
+        if (service != NONE_INDEX && own->severity <= receiver->severity) {
+            services |= UINT64_C(1) << service;
+        }
+    }
+    return services;
+}
+
+static void assign_places(struct receiver_routes *routes) {
+    const struct node_config *config = routes->messages->config;
+    uint64_t spec_index = poller_state(&routes->poller)->spec_index;
+    assign(&routes->places[OF_PAGERDUTY], ROUTE_PAGES, "alarm.pagerduty",
+           text_equal(config->alarm.pagerduty, "none") ? NULL : config->alarm.pagerduty_url,
+           UINT64_MAX);
+    assign(&routes->places[OF_WEBHOOK], ROUTE_PAGES, "alarm.url",
+           text_equal(config->alarm.url, "none") ? NULL : config->alarm.url, UINT64_MAX);
+    if (routes->poller.spec_index == spec_index || !messages_read_notify(routes->messages)) {
+        return;
+    }
+    routes->poller.spec_index = spec_index;
+    for (uint32_t i = 0; i < RECEIVER_MAX; i++) {
+        const struct notify_receiver *receiver = &routes->messages->notify->receivers[i];
+        struct receiver_route *place = &routes->places[OF_NOTIFY + i];
+        bool exists = i < routes->messages->notify->receiver_count;
+        char name[ROUTE_NAME_SIZE];
+        (void)snprintf(name, sizeof name, "receiver %s", receiver->name);
+        assign(place, ROUTE_MESSAGES, name, exists ? receiver_kind_text(receiver->kind) : NULL,
+               exists ? services_of(routes, receiver) : 0);
+        place->route.due_ms = 0; /* its address may be another one */
+    }
+}
+
+/* A secret that can't be read is in the report already (unread_secret), and leaves no URL. */
+static void test_pages(struct receiver_routes *routes, struct receiver_route *place,
+                       bool of_pagerduty) {
+    static const struct http_response nothing_to_test = {.error.code = ERROR_OK};
+    struct pager_receivers receivers;
+    struct unread_secret unread[ALARM_SECRET_MAX];
+    (void)alarm_receivers_read(routes->messages->config, &receivers, unread);
+    const char *url = !of_pagerduty                        ? receivers.webhook_url
+                      : receivers.pagerduty_key[0] != '\0' ? receivers.pagerduty_url
+                                                           : "";
+    if (url[0] == '\0') {
+        on_tested(place, &nothing_to_test);
+    } else {
+        receiver_test_url(routes->http, url, on_tested, place);
+    }
+    explicit_bzero(&receivers, sizeof receivers);
+}
+
+static void test_due_receivers(struct poller *poller) {
+    struct receiver_routes *routes = (struct receiver_routes *)poller;
+    uint64_t now_ms = poller_now_ms(&routes->poller);
+    assign_places(routes);
+    for (uint32_t i = 0; i < PLACE_COUNT; i++) {
+        struct receiver_route *place = &routes->places[i];
+        if (place->route.id == 0 || place->is_testing || !route_is_due(&place->route, now_ms)) {
+            continue;
+        }
+        place->is_testing = true;
+        place->tested_id = place->route.id;
+        route_begin_test(&place->route, now_ms);
+        if (i < OF_NOTIFY) {
+            test_pages(routes, place, i == OF_PAGERDUTY);
+        } else {
+            receiver_test(routes->http, &routes->messages->notify->receivers[i - OF_NOTIFY],
+                          routes->messages->config->secrets, on_tested, place);
+        }
+    }
+}
+
+void receiver_routes_report(struct receiver_routes *routes, struct report *report) {
+    assign_places(routes);
+    for (uint32_t i = 0; i < PLACE_COUNT; i++) {
+        route_report_failure(&routes->places[i].route, poller_now_ms(&routes->poller), report);
+    }
+}
+
+/* Nobody waits for this: the loop runs until the client has closed. */
+static void on_client_closed(void *context) {
+    (void)context;
+}
+
+static void close_client(struct poller *poller) {
+    http_client_close(((struct receiver_routes *)poller)->http, on_client_closed, NULL);
+}
+
+enum error_code receiver_routes_create(const struct poller_options *options,
+                                       struct messages *messages, struct receiver_routes **ret,
+                                       struct error *error) {
+    static const struct poller_ops ops = {.poll = test_due_receivers, .close = close_client};
+    struct http_client *http = NULL;
+    if (http_client_create(options->loop, options->clock, NULL, &http, error) != ERROR_OK) {
+        return error->code;
+    }
+    struct receiver_routes *routes = poller_create(sizeof *routes, &ops, options);
+    routes->messages = messages;
+    routes->http = http;
+    for (uint32_t i = 0; i < PLACE_COUNT; i++) {
+        routes->places[i].poller = &routes->poller;
+    }
+    *ret = routes;
+    return ERROR_OK;
+}

@@ -1,0 +1,111 @@
+/* The scaffolding that all periodic readings share: the timer, the check that an answer still
+ * counts, the reset after a change of leader or spec, and the closing. main/round.c has the table
+ * of all pollers and their schedules.
+ *
+ * A reading embeds `struct poller` as the first member of its own structure, in the way that
+ * libuv's handles embed uv_handle_t, and supplies its logic as `struct poller_ops`.
+ *
+ * A poller's life is poller_create, poller_begin, poller_close and poller_destroy. Its memory
+ * outlives the loop, so closing needn't count or wait for the requests that are under way. Their
+ * callbacks must return early if `is_closing` is set, because the state may be gone by then. */
+#ifndef POLLER_POLLER_H
+#define POLLER_POLLER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "base/clock.h"
+#include "core/proposer.h"
+
+struct poller;
+
+/* Converts a pointer to a reading's own structure. */
+#define POLLER(reading) ((struct poller *)(reading))
+
+/* All functions but `poll` may be NULL. */
+struct poller_ops {
+    /* Starts the requests that are due. */
+    void (*poll)(struct poller *poller);
+    /* Forgets all findings, because this node has gained or lost the leadership, or because
+     * poller_follow_spec has found a new spec. */
+    void (*reset)(struct poller *poller);
+    /* Looks whether the entry that was just applied calls for an early reading. */
+    void (*on_applied)(struct poller *poller);
+    /* Cancels requests and closes the reading's own clients. */
+    void (*close)(struct poller *poller);
+    /* Frees what the reading has allocated, after the loop has ended. */
+    void (*finish)(struct poller *poller);
+};
+
+struct poller_options {
+    uv_loop_t *loop;
+    const struct clock *clock;
+    struct proposer proposer;
+    uint64_t every_ms; /* how often each thing is read: `inspect.every` of the configuration */
+};
+
+/* Where and when `poll` is called. */
+struct poller_schedule {
+    enum { POLL_ON_LEADER, POLL_ON_EVERY_NODE } where;
+    enum {
+        POLL_SELF_PACED,  /* after first_ms, and then when the reading asks by poller_continue_in */
+        POLL_TICKING,     /* after first_ms, and then every tick_ms */
+        POLL_WITH_REPORT, /* without a timer: by poller_run, before each second's report */
+    } pace;
+    uint32_t first_ms; /* counted from the start, and again from each change of leadership */
+    uint32_t tick_ms;
+    uint32_t least_feature_level;
+};
+
+struct poller {
+    const struct poller_ops *ops;
+    struct poller_options options;
+    struct poller_schedule schedule;
+    uv_timer_t timer;
+    uint64_t term;       /* the Raft term of the last change of leadership */
+    uint64_t spec_index; /* the spec to which the findings belong */
+    bool leads, is_closing;
+    bool is_busy;  /* between poller_begin_request and poller_end_request */
+    bool is_stale; /* that request began before the last change of leadership */
+};
+
+/* --- for the owner --- */
+
+void poller_begin(struct poller *poller, const struct poller_schedule *schedule);
+/* Tells the poller that this node has gained or lost the leadership. */
+void poller_lead(struct poller *poller, bool leads, uint64_t term);
+/* Tells the poller that a log entry was applied. */
+void poller_on_applied(struct poller *poller);
+/* Calls `poll` now, unless the schedule excludes this node or the poller is busy. */
+void poller_run(struct poller *poller);
+void poller_close(struct poller *poller);
+/* Call this only when the timer has closed and every request has ended. */
+void poller_destroy(struct poller *poller);
+
+/* --- for the reading --- */
+
+/* Returns `size_bytes` of zeroed memory that begin with the poller. */
+void *poller_create(size_t size_bytes, const struct poller_ops *ops,
+                    const struct poller_options *options);
+const struct state *poller_state(const struct poller *poller);
+/* Returns CLOCK_BOOTTIME. */
+uint64_t poller_now_ms(const struct poller *poller);
+/* Sets the time of the next `poll`. Does nothing on a node where the poller doesn't run. */
+void poller_continue_in(struct poller *poller, uint64_t delay_ms);
+
+/* Returns whether the findings belong to the applied spec. */
+bool poller_has_current_spec(const struct poller *poller);
+/* Resets the reading if its findings belong to another spec than the applied one. */
+void poller_follow_spec(struct poller *poller);
+
+/* For a reading that makes one request at a time. `poll` isn't called until the request has ended,
+ * so the request's callback must call poller_continue_in. */
+void poller_begin_request(struct poller *poller);
+/* Returns false if the poller is closing. The caller must then return at once. */
+bool poller_end_request(struct poller *poller);
+/* Returns whether the leadership and the spec are still those under which the request began. */
+bool poller_answer_counts(const struct poller *poller);
+
+#endif

@@ -1,0 +1,113 @@
+/* Keeps the results of the tests of one route, and words them for the report (poller/route.h). */
+#include "poller/route.h"
+
+#include <stdio.h>
+
+#include "base/log.h"
+#include "base/text.h"
+
+#define DOUBLINGS_MAX 12 /* then the retry is later than the longest `inspect.every` */
+
+/* FNV-1a, with the text's NUL as a separator. */
+uint64_t route_id_add(uint64_t id, const char *text) {
+    do {
+        id = (id ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
+    } while (*text++ != '\0');
+    return id == ROUTE_OTHERS ? 1 : id;
+}
+
+void route_begin_test(struct route *route, uint64_t now_ms) {
+    route->is_busy = true;
+    route->began_ms = now_ms;
+}
+
+static void note_failure(struct route *route, const char *cause, uint64_t now_ms) {
+    if (route->failing_since_ms == 0) {
+        route->failing_since_ms = route->began_ms;
+    }
+    route->failed_ms = now_ms;
+    (void)snprintf(route->cause, sizeof route->cause, "%s", cause);
+    (void)text_make_line(text_clean(route->cause));
+    bool lasts = route->failures >= 2 || now_ms - route->failing_since_ms >= ROUTE_SILENT_MS;
+    if (lasts && !route->is_reported) {
+        route->is_reported = true;
+        LOG_EVENT(ROUTE_FAILS, LOG_TEXT("route", route->name), LOG_TEXT("why", route->cause));
+    }
+}
+
+void route_note_working(struct route *route, uint64_t now_ms, uint64_t every_ms) {
+    if (route->is_reported) {
+        LOG_EVENT(ROUTE_WORKS, LOG_TEXT("route", route->name));
+    }
+    route->is_reported = false;
+    route->failures = 0;
+    route->failing_since_ms = 0;
+    route->began_ms = now_ms; /* a test that hangs since before says nothing against it */
+    route->due_ms = now_ms + every_ms;
+}
+
+void route_end_test(struct route *route, const char *cause, uint64_t now_ms, uint64_t every_ms) {
+    route->is_busy = false;
+    if (cause == NULL) {
+        route_note_working(route, now_ms, every_ms);
+        return;
+    }
+    uint64_t retry_ms = (uint64_t)ROUTE_RETRY_MS << route->failures;
+    route->failures += route->failures < DOUBLINGS_MAX;
+    route->due_ms = route->began_ms + (retry_ms < every_ms ? retry_ms : every_ms);
+    note_failure(route, cause, now_ms);
+}
+
+void route_note_silence(struct route *route, uint64_t now_ms) {
+    char cause[32];
+    if (route->is_busy && now_ms - route->began_ms >= ROUTE_SILENT_MS) {
+        (void)snprintf(cause, sizeof cause, "no answer within %ds", ROUTE_SILENT_MS / 1000);
+        note_failure(route, cause, now_ms);
+    }
+}
+
+/* A new entry for the route; NULL: its kind is full, and *ret_last is the last entry of it. */
+static struct report_route *add_entry(const struct route *route, struct report *report,
+                                      struct report_route **ret_last) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < report->route_count; i++) {
+        if (report->routes[i].kind == route->kind) {
+            *ret_last = &report->routes[i];
+            count++;
+        }
+    }
+    if (count == ROUTES_OF_KIND_MAX) {
+        return NULL;
+    }
+    struct report_route *entry = &report->routes[report->route_count++];
+    *entry = (struct report_route){
+        .id = route->id, .kind = route->kind, .services = route->services, .region = route->region};
+    (void)TEXT_COPY(entry->name, route->name);
+    return entry;
+}
+
+void route_report_failure(const struct route *route, uint64_t now_ms, struct report *report) {
+    struct report_route *last = NULL;
+    struct report_route *entry = route->is_reported ? add_entry(route, report, &last) : NULL;
+    if (entry != NULL) {
+        entry->since_ms = now_ms - route->failing_since_ms;
+        entry->last_ms = now_ms - route->failed_ms;
+        (void)TEXT_COPY(entry->cause, route->cause);
+    } else if (last != NULL) {
+        last->id = ROUTE_OTHERS;
+        last->services |= route->services;
+        last->region = last->region == route->region ? last->region : NONE_INDEX;
+        (void)snprintf(last->name, sizeof last->name, "%.100s and others", route->name);
+        (void)TEXT_COPY(last->cause, route->cause);
+    }
+}
+
+void route_report_success(const struct route *route, uint64_t worked_ms, uint64_t now_ms,
+                          struct report *report) {
+    struct report_route *last = NULL;
+    struct report_route *entry = add_entry(route, report, &last);
+    if (entry != NULL) {
+        entry->works = true;
+        entry->since_ms = now_ms - worked_ms;
+    }
+}

@@ -1,0 +1,228 @@
+/* `first_start: bootstrap`. A lost volume looks like a first start, so the node asks every peer,
+ * in two rounds (docs/internals/protocol.md):
+ *
+ *   1. An empty node makes its directory while it is linked to every peer, and no peer has run.
+ *   2. The node runs once every peer has made its directory, or one peer has run.
+ *
+ * Without round 2, two fast nodes would start the group, and the third could not tell its own first
+ * start from a lost volume.
+ *
+ * The HELLO of the links is both question and answer, so every release answers. A node that has run
+ * has a boot number; a node that asks has boot number 0. No link to a node that has run comes up:
+ * that node remembers nothing of the question. */
+#include "replica/first_start.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "net/peers.h"
+
+#define LOOK_EVERY_MS 100
+#define TELL_EVERY_MS 30000
+
+static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
+
+struct round {
+    const struct replica_options *options;
+    void (*on_wait)(void);
+    struct peers *peers;
+    const char *has_run; /* the name of such a peer, or NULL */
+    uv_timer_t timer;
+    uv_signal_t signals[ARRAY_LENGTH(signals)];
+    struct peers_peer members[NODE_MAX]; /* in the order of options->peers */
+    uint64_t told_ms;
+    uint32_t made;         /* bits of the members that have made their directories */
+    uint32_t told_missing; /* bits, as last logged */
+    uint8_t members_digest[PEERS_STORAGE_UUID_BYTES];
+    bool is_made; /* this node's directory: round 2 */
+    bool is_cancelled;
+};
+
+static uint32_t place_of(const struct round *round, uint64_t id) {
+    uint32_t place = 0;
+    while (round->members[place].numeric_id != id) { /* the links know no other node */
+        place++;
+    }
+    return place;
+}
+
+/* This node has no storage and no log yet, so two fields of the HELLO have another meaning here:
+ * `storage_uuid` carries a digest of the list of peers, and `last_log_index` says whether the data
+ * directory has been made. */
+static void fill_hello(struct peer_hello *hello, void *context) {
+    const struct round *round = context;
+    memcpy(hello->storage_uuid, round->members_digest, sizeof hello->storage_uuid);
+    hello->last_log_index = round->is_made ? 1 : 0;
+    hello->feature_level = round->options->feature_level;
+    (void)TEXT_COPY(hello->version, NOCTUA_VERSION);
+}
+
+static enum peers_refusal check_hello(const struct peer_hello *hello, struct error *reason,
+                                      void *context) {
+    struct round *round = context;
+    const char *self = round->options->node;
+    uint32_t place = place_of(round, hello->numeric_id);
+    if (hello->boot != 0) {
+        round->has_run = round->members[place].id;
+        (void)error_set(reason, ERROR_REFUSED, "node %s %s", self,
+                        round->is_made ? "is about to start" : "has an empty data directory");
+        return PEERS_REFUSAL_OTHER;
+    }
+    /* Logs that begin with different members could elect two leaders. */
+    if (memcmp(hello->storage_uuid, round->members_digest, sizeof hello->storage_uuid) != 0) {
+        (void)error_set(reason, ERROR_REFUSED,
+                        "nodes %s and %s have different names in `peers`: give every node the "
+                        "same list",
+                        self, hello->node);
+        return PEERS_REFUSAL_OTHER;
+    }
+    round->made |= (uint32_t)(hello->last_log_index > 0) << place;
+    return PEERS_REFUSAL_NONE;
+}
+
+/* A peer that is dialled may refuse before it says HELLO. Only a running node has these reasons. */
+static void on_refused(uint64_t id, enum peers_refusal refusal, const char *reason, void *context) {
+    struct round *round = context;
+    (void)reason;
+    if (refusal == PEERS_REFUSAL_STORAGE || refusal == PEERS_REFUSAL_LOG_BEHIND ||
+        refusal == PEERS_REFUSAL_INCARNATION || refusal == PEERS_REFUSAL_VERSION) {
+        round->has_run = round->members[place_of(round, id)].id;
+    }
+}
+
+static void on_message(uint64_t id, enum peers_message type, const uint8_t *payload,
+                       size_t size_bytes, void *context) {
+    (void)id;
+    (void)type;
+    (void)payload;
+    (void)size_bytes;
+    (void)context;
+}
+
+/* In round 1, an answer counts only while its link is up: the peer may have run since. */
+static uint32_t missing_members(const struct round *round) {
+    uint32_t missing = 0;
+    for (uint32_t i = 0; i < round->options->peer_count; i++) {
+        struct peers_link link;
+        if (peers_link(round->peers, round->members[i].numeric_id, &link)) {
+            bool has_answered = round->is_made ? (round->made >> i & 1) != 0 : link.up;
+            missing |= (uint32_t)!has_answered << i;
+        }
+    }
+    return missing;
+}
+
+static void tell_missing(struct round *round, uint32_t missing) {
+    uint64_t now_ms = clock_boottime_ms(round->options->clock);
+    if (missing == round->told_missing && now_ms - round->told_ms < TELL_EVERY_MS) {
+        return;
+    }
+    round->told_missing = missing;
+    round->told_ms = now_ms;
+    char names[NODE_MAX * NAME_SIZE] = "";
+    size_t length = 0;
+    for (uint32_t i = 0; i < NODE_MAX; i++) {
+        if ((missing >> i & 1) != 0) {
+            length += (size_t)snprintf(names + length, sizeof names - length, "%s%s",
+                                       length == 0 ? "" : ",", round->members[i].id);
+        }
+    }
+    LOG_EVENT(FIRST_START, LOG_TEXT("waits_for", names),
+              LOG_TEXT("why", round->is_made
+                                  ? "the group starts when every peer has made its data directory"
+                                  : "a new group is made only when every peer answers that it is "
+                                    "empty too"));
+    round->on_wait();
+}
+
+static void end_round(struct round *round) {
+    uv_close((uv_handle_t *)&round->timer, NULL);
+    for (size_t i = 0; i < ARRAY_LENGTH(signals); i++) {
+        uv_close((uv_handle_t *)&round->signals[i], NULL);
+    }
+    peers_close(round->peers, NULL, NULL);
+}
+
+static void on_look(uv_timer_t *timer) {
+    struct round *round = timer->data;
+    uint32_t missing = missing_members(round);
+    if (round->has_run != NULL || missing == 0) {
+        end_round(round);
+    } else {
+        tell_missing(round, missing);
+    }
+}
+
+/* SIGHUP is handled only so that it doesn't end the process. */
+static void on_signal(uv_signal_t *signal, int number) {
+    struct round *round = signal->data;
+    if (number != SIGHUP) {
+        LOG_EVENT(NODE_STOPPING, LOG_U64("signal", (uint64_t)number));
+        round->is_cancelled = true;
+        end_round(round);
+    }
+}
+
+static enum error_code open_links(struct round *round, struct error *error) {
+    const struct replica_options *own = round->options;
+    uint64_t digest = 0;
+    for (uint32_t i = 0; i < own->peer_count; i++) {
+        const struct replica_peer *peer = &own->peers[i];
+        round->members[i] = (struct peers_peer){
+            .id = peer->name, .numeric_id = peer->id, .host = peer->host, .port = peer->port};
+        digest ^= round->members[i].numeric_id; /* the ids are hashes of the names */
+    }
+    for (size_t i = 0; i < sizeof digest; i++) {
+        round->members_digest[i] = (uint8_t)(digest >> (8 * i));
+    }
+    struct peers_options options = {
+        .id = own->node,
+        .numeric_id = replica_node_id(own->cluster, own->node),
+        .cluster = own->cluster,
+        .listen_host = own->listen_host,
+        .listen_port = own->listen_port,
+        .identity = own->identity,
+        .peers = round->members,
+        .peer_count = own->peer_count,
+        .callbacks = {.fill_hello = fill_hello,
+                      .check_hello = check_hello,
+                      .on_refused = on_refused,
+                      .on_message = on_message},
+        .context = round,
+    };
+    return peers_create(own->loop, own->clock, own->entropy, &options, &round->peers, error);
+}
+
+/* Each round has links of its own, so that no peer keeps the HELLO of the round before. */
+enum error_code first_start_ask_peers(const struct replica_options *options, bool is_made,
+                                      void (*on_wait)(void), struct error *error) {
+    struct round round = {.options = options, .on_wait = on_wait, .is_made = is_made};
+    enum error_code code = open_links(&round, error);
+    if (code != ERROR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(signals); i++) {
+        (void)uv_signal_init(options->loop, &round.signals[i]);
+        round.signals[i].data = &round;
+        (void)uv_signal_start(&round.signals[i], on_signal, signals[i]);
+    }
+    (void)uv_timer_init(options->loop, &round.timer);
+    round.timer.data = &round;
+    (void)uv_timer_start(&round.timer, on_look, 0, LOOK_EVERY_MS);
+    peers_start(round.peers);
+    (void)uv_run(options->loop, UV_RUN_DEFAULT);
+    if (round.is_cancelled) {
+        return error_set(error, ERROR_CANCELLED, "stopped by a signal");
+    }
+    if (round.has_run != NULL && !is_made) {
+        return error_set(error, ERROR_REFUSED,
+                         "%.60s is empty, but node %s has the group's data. If this node's disk is "
+                         "lost, replace the node under a new name. A new node needs "
+                         "`first_start: join`",
+                         options->directory, round.has_run);
+    }
+    return ERROR_OK;
+}

@@ -1,0 +1,17 @@
+/* Asks the peers whether a new group may be made (`first_start: bootstrap`). first_start.c
+ * describes the two rounds. */
+#ifndef REPLICA_FIRST_START_H
+#define REPLICA_FIRST_START_H
+
+#include "replica/replica.h"
+
+/* Runs options->loop until this round is over, which may take for ever. `is_made` says whether this
+ * node has made its data directory, and so chooses the second round. on_wait is called each time
+ * the log says which peers are missing.
+ *
+ * Returns ERROR_CANCELLED if a signal asked the node to end, and ERROR_REFUSED if the directory is
+ * empty although a peer has run. */
+enum error_code first_start_ask_peers(const struct replica_options *options, bool is_made,
+                                      void (*on_wait)(void), struct error *error);
+
+#endif

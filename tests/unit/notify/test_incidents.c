@@ -1,0 +1,396 @@
+/* From causes to what a webhook gets, on a clock that the test moves. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "test.h"
+#include <jansson.h>
+
+#include "base/text.h"
+#include "http/client.h"
+#include "notify/incidents.h"
+
+#define LOOK_MS 500
+#define CAUSE_MAX 80
+#define EAST "us-east-1"
+
+static struct scene {
+    uv_loop_t loop;
+    uint64_t now_ms;
+    struct pager *pager;
+    struct incidents incidents;
+    struct incident_cause causes[CAUSE_MAX];
+    char names[CAUSE_MAX][NAME_SIZE];
+    size_t cause_count;
+    bool can_tell;
+    struct http_response answer; /* to every request */
+    struct {
+        http_response_cb on_response;
+        void *context;
+    } calls[CAUSE_MAX];
+    size_t call_count;
+    char got[4096]; /* "+down/shop -down/shop " */
+    json_t *last;   /* beginning */
+} scene;
+
+/* --- http/client.h --- */
+
+enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
+                                   struct http_client **ret_http, struct error *error) {
+    (void)loop, (void)clock, (void)ca_file, (void)error;
+    *ret_http = NULL;
+    return ERROR_OK;
+}
+
+void http_client_send(struct http_client *http, const struct http_request *request,
+                      http_response_cb on_response, void *context) {
+    (void)http;
+    json_t *body = json_loadb(request->body, request->body_size_bytes, 0, NULL);
+    bool begins = text_equal(json_string_value(json_object_get(body, "action")), "trigger");
+    size_t used = strlen(scene.got);
+    if (scene.answer.sent) {
+        (void)snprintf(scene.got + used, sizeof scene.got - used, "%c%s ", begins ? '+' : '-',
+                       json_string_value(json_object_get(body, "key")) + strlen("test/"));
+    }
+    json_decref(begins ? scene.last : body);
+    scene.last = begins ? body : scene.last;
+    scene.calls[scene.call_count].on_response = on_response;
+    scene.calls[scene.call_count++].context = context;
+}
+
+void http_client_close(struct http_client *http, void (*on_closed)(void *context), void *context) {
+    (void)http;
+    on_closed(context);
+}
+
+/* --- the scene --- */
+
+static uint64_t read_clock(void *context) {
+    (void)context;
+    return scene.now_ms;
+}
+
+static bool is_over(void *context, const struct incident_key *key) {
+    (void)context, (void)key;
+    return scene.can_tell;
+}
+
+static void configure(const char *url) {
+    struct pager_receivers receivers = {.heartbeat_ms = 0};
+    (void)TEXT_COPY(receivers.webhook_url, url);
+    pager_configure(scene.pager, &receivers);
+}
+
+static void pass(uint64_t ms) {
+    for (uint64_t end_ms = scene.now_ms + ms; scene.now_ms < end_ms; scene.now_ms += LOOK_MS) {
+        for (size_t i = 0; i < scene.cause_count; i++) {
+            if (scene.causes[i].alarm != ALARM_NONE) {
+                incidents_note(&scene.incidents, &scene.causes[i], scene.now_ms);
+            }
+        }
+        incidents_settle(&scene.incidents, scene.now_ms, is_over, NULL);
+        pager_send(scene.pager);
+        for (size_t i = 0; i < scene.call_count; i++) {
+            scene.calls[i].on_response(scene.calls[i].context, &scene.answer);
+        }
+        scene.call_count = 0;
+    }
+}
+
+static int set_up(void **state) {
+    static const struct clock clock = {read_clock, read_clock, NULL};
+    (void)state;
+    scene =
+        (struct scene){.now_ms = 1000, .can_tell = true, .answer = {.sent = true, .status = 202}};
+    assert_int_equal(uv_loop_init(&scene.loop), 0);
+    assert_int_equal(pager_create(&scene.loop, &clock, "test", "n1", &scene.pager, NULL), ERROR_OK);
+    configure("http://127.0.0.1/hook");
+    incidents_init(&scene.incidents, scene.pager, scene.now_ms);
+    return 0;
+}
+
+static int tear_down(void **state) {
+    (void)state;
+    incidents_finish(&scene.incidents);
+    pager_close(scene.pager, NULL, NULL);
+    (void)uv_run(&scene.loop, UV_RUN_DEFAULT);
+    json_decref(scene.last);
+    return uv_loop_close(&scene.loop);
+}
+
+static struct incident_cause *add(enum alarm alarm, const char *service) {
+    char *name = scene.names[scene.cause_count];
+    struct incident_cause *cause = &scene.causes[scene.cause_count++];
+    assert_true(text_copy(name, NAME_SIZE, service));
+    *cause = (struct incident_cause){.alarm = alarm, .service = name, .region = EAST, .line = name};
+    return cause;
+}
+
+/* Services s<first> and on, in a region with many. */
+static void add_many(enum alarm alarm, unsigned first, unsigned count) {
+    for (unsigned i = first; i < first + count; i++) {
+        char name[NAME_SIZE];
+        (void)snprintf(name, sizeof name, "s%u", i);
+        add(alarm, name)->is_crowded = true;
+    }
+}
+
+/* What the webhook has got since the last call. */
+#define assert_got(wanted) (assert_string_equal(scene.got, wanted), scene.got[0] = '\0')
+
+static const char *last_text(const char *key) {
+    return json_string_value(json_object_get(scene.last, key));
+}
+
+static size_t last_service_count(void) {
+    return json_array_size(json_object_get(scene.last, "services"));
+}
+
+static void inherit(enum alarm alarm, const char *subject, enum incident_known known) {
+    struct incident incident = {.key.alarm = alarm, .holds = true, .known = {known, known}};
+    assert_true(TEXT_COPY(incident.key.subject, subject));
+    pager_inherit(scene.pager, &incident);
+}
+
+/* --- one service --- */
+
+TEST(a_second_outage_has_its_own_incident, set_up, tear_down) {
+    struct incident_cause *staging = add(ALARM_APPROVAL_WANTED, "staging");
+    pass(60000);
+    assert_got("+approval_wanted/staging ");
+    add(ALARM_APPROVAL_WANTED, "shop");
+    pass(LOOK_MS);
+    assert_got("+approval_wanted/shop ");
+    assert_string_equal(last_text("service"), "shop");
+    staging->alarm = ALARM_NONE;
+    pass(60000);
+    assert_got("-approval_wanted/staging ");
+    assert_int_equal(incidents_alarms(&scene.incidents, "shop"), ALARM_BIT(ALARM_APPROVAL_WANTED));
+    assert_int_equal(incidents_alarms(&scene.incidents, "staging"), 0);
+}
+
+TEST(a_cause_pages_after_its_time_without_a_break, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_NOT_READY, "shop");
+    cause->page_after_ms = 10000;
+    pass(9000);
+    cause->alarm = ALARM_NONE;
+    pass(LOOK_MS);
+    cause->alarm = ALARM_NOT_READY;
+    pass(9000);
+    assert_got("");
+    incidents_skip(&scene.incidents, ALARM_NOT_READY);
+    incidents_settle(&scene.incidents, scene.now_ms, is_over, NULL);
+    pass(2000);
+    assert_got("+not_ready/shop ");
+}
+
+TEST(a_vetoed_outage_that_was_paged_pages_no_more, set_up, tear_down) {
+    pass(60000);
+    struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
+    pass(2000);
+    cause->alarm = ALARM_DOWN;
+    cause->told_once = true;
+    pass(600000);
+    assert_got("+suspect/shop -suspect/shop ");
+    cause->told_once = false; /* the veto has run out */
+    pass(LOOK_MS);
+    assert_got("+down/shop ");
+}
+
+TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
+    pass(60000);
+    add(ALARM_DOWN, "shop")->told_once = true;
+    pass(600000);
+    assert_got("+down/shop ");
+}
+
+/* The node saw errors when the window opened, so it never paged `suspect`. */
+TEST(a_vetoed_outage_that_paged_errors_pages_no_more, set_up, tear_down) {
+    pass(60000);
+    struct incident_cause *down = add(ALARM_DOWN, "shop");
+    down->told_once = true;
+    down->page_after_ms = 30000;
+    struct incident_cause *errors = add(ALARM_ERRORS, "shop");
+    errors->region = "";
+    errors->page_after_ms = 3000;
+    pass(10000);
+    scene.cause_count = 1;
+    pass(600000);
+    assert_got("+errors/shop -errors/shop ");
+    down->told_once = false; /* the veto has run out */
+    pass(31000);
+    assert_got("+down/shop ");
+}
+
+TEST(errors_that_were_not_paged_silence_nothing, set_up, tear_down) {
+    pass(60000);
+    struct incident_cause *down = add(ALARM_DOWN, "shop");
+    down->told_once = true;
+    down->page_after_ms = 30000;
+    struct incident_cause *errors = add(ALARM_ERRORS, "shop");
+    errors->region = "";
+    errors->page_after_ms = 3000;
+    pass(2000);
+    scene.cause_count = 1;
+    pass(600000);
+    assert_got("+down/shop ");
+}
+
+TEST(a_restart_does_not_page_a_vetoed_outage_again, set_up, tear_down) {
+    add(ALARM_DOWN, "shop")->told_once = true;
+    pass(600000);
+    assert_got("");
+}
+
+/* --- a region --- */
+
+TEST(five_services_have_five_incidents, set_up, tear_down) {
+    add_many(ALARM_BLOCKED, 1, 5);
+    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    assert_got("+blocked/s1 +blocked/s2 +blocked/s3 +blocked/s4 +blocked/s5 ");
+}
+
+TEST(six_services_one_after_the_other_have_one, set_up, tear_down) {
+    for (unsigned i = 1; i <= 6; i++) {
+        add_many(ALARM_SUSPECT, i, 1);
+        pass(1000);
+    }
+    pass(INCIDENTS_GATHER_MS);
+    assert_got("+suspect/region:" EAST " ");
+    assert_non_null(strstr(last_text("summary"), EAST ", 6 services: s1, s2, s3, s4, s5, s6; "));
+    assert_string_equal(last_text("region"), EAST);
+    add_many(ALARM_SUSPECT, 7, 1);
+    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    assert_got("+suspect/region:" EAST " ");
+    assert_int_equal(last_service_count(), 7);
+    scene.cause_count = 0;
+    pass(60000);
+    assert_got("-suspect/region:" EAST " ");
+}
+
+TEST(a_later_outage_is_not_hidden_in_the_regions, set_up, tear_down) {
+    add_many(ALARM_APPROVAL_WANTED, 1, 6);
+    pass(600000);
+    add(ALARM_APPROVAL_WANTED, "shop")->is_crowded = true;
+    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    assert_got("+approval_wanted/region:" EAST " +approval_wanted/shop ");
+}
+
+TEST(a_service_that_stays_behind_gets_its_own, set_up, tear_down) {
+    add_many(ALARM_APPROVAL_WANTED, 1, 8);
+    pass(60000);
+    scene.cause_count = 1;
+    pass(INCIDENTS_BEHIND_MS);
+    assert_got("+approval_wanted/region:" EAST " ");
+    pass(LOOK_MS);
+    assert_non_null(strstr(scene.got, "+approval_wanted/s1 "));
+    assert_non_null(strstr(scene.got, "-approval_wanted/region:" EAST " "));
+}
+
+TEST(a_short_move_among_many_services_is_paged, set_up, tear_down) {
+    add_many(ALARM_MOVING, 1, 1);
+    pass(LOOK_MS);
+    scene.cause_count = 0;
+    pass(60000);
+    assert_got("+moving/s1 -moving/s1 ");
+}
+
+TEST(the_longest_names_are_all_listed, set_up, tear_down) {
+    for (unsigned i = 0; i < 64; i++) {
+        char name[NAME_SIZE];
+        (void)snprintf(name, sizeof name, "%063u", i);
+        add(ALARM_SUSPECT, name);
+    }
+    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    assert_int_equal(last_service_count(), 64);
+    assert_non_null(strstr(last_text("summary"), " more; noctuactl status"));
+}
+
+/* --- restarts and receivers --- */
+
+TEST(an_inherited_incident_ends_once_the_node_can_tell, set_up, tear_down) {
+    inherit(ALARM_FOREIGN_CHANGE, "shop", INCIDENT_TOLD);
+    inherit(ALARM_CAPACITY, "shop", INCIDENT_UNTOLD);
+    scene.can_tell = false;
+    pass(60000);
+    assert_got("");
+    scene.can_tell = true;
+    pass(60000);
+    assert_got("-foreign_change/shop ");
+}
+
+TEST(an_inherited_incident_that_holds_is_not_repeated_at_once, set_up, tear_down) {
+    inherit(ALARM_NOT_READY, "shop", INCIDENT_TOLD);
+    inherit(ALARM_BLOCKED, "region:" EAST, INCIDENT_TOLD);
+    add(ALARM_NOT_READY, "shop")->page_after_ms = 900000;
+    add_many(ALARM_BLOCKED, 1, 6);
+    pass(10000);
+    assert_got("");
+    pass(60000);
+    assert_got("+not_ready/shop +blocked/region:" EAST " ");
+}
+
+TEST(an_end_follows_only_a_beginning_that_may_have_arrived, set_up, tear_down) {
+    const struct http_response accepted = scene.answer;
+    for (int sent = 0; sent < 2; sent++) {
+        scene.answer = (struct http_response){.error.code = ERROR_TIMEOUT, .sent = sent};
+        add(ALARM_DOWN, "shop");
+        pass(LOOK_MS);
+        scene.answer = accepted;
+        scene.cause_count = 0;
+        pass(60000);
+        assert_got(sent ? "+down/shop -down/shop " : "");
+        assert_true(pager_is_told(scene.pager));
+    }
+}
+
+TEST(a_new_receiver_gets_what_is_open, set_up, tear_down) {
+    add(ALARM_DOWN, "shop");
+    pass(LOOK_MS);
+    configure("http://127.0.0.1/hook");
+    pass(60000);
+    assert_got("+down/shop ");
+    configure("http://127.0.0.1/other");
+    pass(60000);
+    assert_got("+down/shop ");
+}
+
+/* --- the list of open incidents --- */
+
+static enum error_code decode(const char *text, struct incident_list *ret) {
+    return codec_decode_incidents(text, strlen(text), ret, NULL);
+}
+
+TEST(a_list_leaves_out_the_alarms_of_later_versions) {
+    struct incident_list list;
+    assert_int_equal(decode("noctua-incidents 1\nlater a holds told told\n"
+                            "suspect region:r ends maybe untold\nno_quorum - holds untold told\n"
+                            "end\nof a longer list",
+                            &list),
+                     ERROR_OK);
+    assert_int_equal(list.count, 2);
+    assert_true(
+        incident_key_equal(&list.items[0].key, &(struct incident_key){ALARM_SUSPECT, "region:r"}));
+    assert_false(list.items[0].holds);
+    assert_int_equal(list.items[0].known[INCIDENT_PAGERDUTY], INCIDENT_MAYBE_TOLD);
+    assert_string_equal(list.items[1].key.subject, "");
+    assert_int_equal(list.items[1].known[INCIDENT_WEBHOOK], INCIDENT_TOLD);
+    free(list.items);
+}
+
+TEST(a_damaged_list_is_refused) {
+    static const char *const texts[] = {
+        "",
+        "noctua-incidents 2\nend\n",
+        "noctua-incidents 1\ndown a holds told told\n",
+        "noctua-incidents 1\ndown a holds told\nend\n",
+        "noctua-incidents 1\ndown a holds told told told\nend\n",
+        "noctua-incidents 1\ndown a/b holds told told\nend\n",
+        "noctua-incidents 1\ndown a open told told\nend\n",
+        "noctua-incidents 1\ndown a holds told yes\nend\n",
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
+        struct incident_list list;
+        assert_int_equal(decode(texts[i], &list), ERROR_CORRUPT);
+    }
+}
