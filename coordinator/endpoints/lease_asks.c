@@ -5,8 +5,9 @@
 #include "base/text.h"
 #include "endpoints/publisher.h"
 
-/* Only what is polled is asked for: a region that is dead or cut off has no pollers here, so its
- * last grant runs out while the suspicion is being confirmed, and the move needn't wait for it. */
+/* A node asks only for the leases that applications poll. No application of a dead or isolated
+ * region polls here, so that region's last grant runs out while the suspicion is being confirmed,
+ * and the move needn't wait for it. */
 static bool is_wanted(const struct lease_asks *asks, uint32_t service, uint64_t now_ms,
                       bool switched) {
     const struct state *state = asks->state;

@@ -15,7 +15,7 @@
 #include "replica/background_file.h"
 #include "replica/replica.h"
 
-/* Also without a change: the time in the file tells how long the node was away. */
+/* The file is also written without a change, because its time shows how long the node was away. */
 #define STORE_EVERY_MS 5000
 
 struct restart {
@@ -76,8 +76,8 @@ static const struct state *state_on_disk(struct restart *restart) {
     return is_newer ? restart->loaded : applied;
 }
 
-/* Since the node last heard from a majority; without a record of that, since the last event.
- * UINT64_MAX: not known. */
+/* Returns the time since the node last heard from a majority or, without a record of that, since
+ * the last event. Returns UINT64_MAX if neither is known. */
 static uint64_t disk_age_ms(const struct restart *restart, const struct facts *facts) {
     const struct state *state = facts->state;
     if (restart->has_before) {
@@ -102,14 +102,14 @@ void restart_shown_facts(struct restart *restart, struct facts *ret) {
 
 /* --- routing answers --- */
 
-/* NULL: no memory. */
+/* Returns the routing answers of a state as text, or NULL if memory is short. */
 static const char *answers_of(struct restart *restart, const struct state *state) {
     buffer_clear(&restart->next);
     routes_append_answers(state, &restart->next);
     return restart->next.failed ? NULL : restart->next.data;
 }
 
-/* NULL: the stored answers may be repeated. */
+/* Returns why the stored answers must not be repeated, or NULL if they may be. */
 static const char *why_withheld(struct restart *restart, const struct facts *facts) {
     const char *logged = answers_of(restart, facts->state);
     if (!restart->has_decided && facts->quorum_contact_ms != 0) {

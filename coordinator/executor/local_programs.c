@@ -1,6 +1,7 @@
-/* Programs of runbooks on this node. The log says who starts one: the node, and its boot number. So
- * a node that restarts, and reads its log again, starts none of them. It reports what became of
- * them, and the leader commits a new start for a program that never began (invariant 26). */
+/* Runs the programs of runbooks on this node. The log names the node and the boot number that may
+ * start each program. So a node that restarts and applies its log again starts none of them. It
+ * reports what became of them, and the leader commits a new start for a program that never began
+ * (invariant 26). */
 #include "executor/local_programs.h"
 
 #include <stdio.h>
@@ -12,7 +13,8 @@
 #include "executor/runs.h"
 #include "program/program.h"
 
-/* A process that slept since then may not know that others gave the program up. */
+/* A program must start this soon after its step. A process that has slept for longer may not know
+ * that the leader has given the program up. */
 #define START_WITHIN_MS 10000
 #define STOP_WITHIN_MS 600000 /* after it was given up; later its timeout ends it */
 #define CHECK_EVERY_MS 2000
@@ -40,8 +42,8 @@ static bool is_attempt_of(const struct program_attempt *attempt, const struct ru
            attempt->said.retry == step->retries && attempt->start_index == step->start_index;
 }
 
-/* The program has no record. That proves that it never began only if no record can be missing.
- * is_untried: this process has not started it, and won't. */
+/* Reports a program that has no record. This proves that the program never began only if no record
+ * can be missing. `is_untried` means that this process hasn't started the program, and won't. */
 static void say_unrecorded(const struct local_programs *programs, const struct run_step *step,
                            bool is_untried, struct report_program *ret) {
     bool never_began = is_untried && step->start_index != 0 && !step->has_begun &&
@@ -73,7 +75,8 @@ static enum error_code launch(const struct local_programs *programs, const struc
     return program_start(&request, error);
 }
 
-/* *ret stays untouched while the disk doesn't say whether the program has begun. */
+/* Starts the step's program. If the disk doesn't say whether it has begun, *ret stays untouched,
+ * and the next round tries again. */
 static void start_program(const struct local_programs *programs, const struct run *run,
                           struct program_attempt *ret) {
     const struct run_step *step = &run->steps[run->step];
@@ -96,8 +99,9 @@ static void start_program(const struct local_programs *programs, const struct ru
     *ret = attempt;
 }
 
-/* Programs that this node may still run, though nobody waits for them any more: their step was
- * given up while the node was cut off. Long after that, their timeouts have ended them. */
+/* Stops the programs that this node may still run although their step was given up, for example
+ * while the node was cut off. Runs that ended long ago are skipped, because their programs have
+ * timed out. */
 static void stop_old_ones(const struct local_programs *programs, const struct run *run) {
     const struct state *state = programs->state;
     uint64_t now_ms = clock_wall_ms(programs->clock);
@@ -200,7 +204,7 @@ static bool read_record(const struct local_programs *programs, const struct run 
     char line[REASON_SIZE / 2];
     run_step_eid(run, programs->state->incarnation, id);
     if (program_look(programs->config->data, id, &report, &error) != ERROR_OK) {
-        (void)TEXT_COPY(ret->detail, error.message); /* that says nothing of the program */
+        (void)TEXT_COPY(ret->detail, error.message); /* the phase stays as it is */
         return true;
     }
     (void)program_last_line(&report, line, sizeof line);

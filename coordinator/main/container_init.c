@@ -41,7 +41,7 @@ static void linger(void) {
     pid_t pid;
     while ((pid = waitpid(-1, NULL, WNOHANG)) >= 0 && clock_boottime_ms(&clock_system) < end_ms) {
         if (pid == 0) {
-            program_interrupt_children(); /* each time: a runner may have only just begun */
+            program_interrupt_children(); /* repeated, because a runner may have only just begun */
             (void)usleep(LOOK_EVERY_US);
         }
     }
@@ -54,9 +54,9 @@ void container_init_fork_daemon(void) {
     (void)sigaddset(&signals, SIGTERM);
     (void)sigaddset(&signals, SIGINT);
     (void)sigaddset(&signals, SIGHUP);
-    (void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, no child leaves a status */
+    (void)signal(SIGCHLD, SIG_DFL); /* while SIGCHLD is ignored, no child leaves a status */
     (void)sigprocmask(SIG_BLOCK, &signals, &before);
-    (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* where another init is process 1 */
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* needed if another init is process 1 */
     pid_t daemon = fork();
     if (daemon < 0) {
         (void)fprintf(stderr, "noctuad: can't start the daemon's process: %s\n", strerror(errno));

@@ -124,7 +124,8 @@ static bool read_config(const char *path, bool quiet, struct node_config *ret) {
     return code == ERROR_OK;
 }
 
-/* Root makes it for the user that the directory belongs to: the daemon's. */
+/* If root makes the data directory's files, they must belong to the directory's owner, who runs the
+ * daemon. */
 static bool become_owner(const char *directory) {
     struct stat status;
     if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
@@ -195,7 +196,8 @@ static void warn_of_control(const struct node_config *config, const char *path) 
     free(findings);
 }
 
-/* Only warnings: a variable may be set where the daemon runs, and not here. */
+/* These are only warnings, because a variable may be set for the daemon although it isn't set here.
+ */
 static void warn_of_secrets(const struct node_config *config, const char *path) {
     struct pager_receivers receivers;
     struct unread_secret unread[ALARM_SECRET_MAX];
@@ -207,8 +209,8 @@ static void warn_of_secrets(const struct node_config *config, const char *path) 
     explicit_bzero(&receivers, sizeof receivers);
 }
 
-/* What the file alone doesn't show: the certificates it names, and the directories. Changes
- * nothing, so it can be asked beside a running node. */
+/* Checks what the configuration refers to: its secrets, certificates and directories. This changes
+ * nothing, so it may run beside a running node. */
 static int check(const struct node_config *config, const char *path) {
     struct error error = {ERROR_OK, ""};
     warn_of_control(config, path);
@@ -302,8 +304,9 @@ int main(int argc, char **argv) {
         return program_run(argc, argv);
     }
     pem_never_ask();
-    /* Or malloc learns from the first free of a spec (25 MiB, mostly never touched) to keep such
-     * memory, and every later one is zeroed by hand: 25 MiB more resident, for ever. */
+    /* A spec takes 25 MiB, most of which is never touched. Without a fixed threshold, malloc keeps
+     * that memory after the first spec is freed, and zeroes it for each later one. That would make
+     * 25 MiB more resident for good. */
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 20);
     argp_err_exit_status = 2;
     (void)argp_parse(&parser, argc, argv, 0, NULL, &arguments);

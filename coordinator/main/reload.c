@@ -1,5 +1,5 @@
-/* SIGHUP: everything that can be read again is read and checked first, and only taken over as a
- * whole. What needs a restart is named, and waits for one. */
+/* Reloads the configuration and the certificates at SIGHUP. Everything is read and checked first,
+ * and then taken over as a whole. A changed key that needs a restart is only named in the log. */
 #include "node.h"
 
 #include <stdio.h>
@@ -73,7 +73,7 @@ void node_on_reload_signal(uv_signal_t *signal, int number) {
     (void)number;
     supervisor_notify("RELOADING=1");
     bool good = next != NULL && read_config(node, next, &error);
-    /* The certificate directory itself is changed by a restart only. */
+    /* The certificates are read from the old directory, because a new one needs a restart. */
     if (good && node_load_identity(&node->config, &identity, &error) == ERROR_OK) {
         take_over(node, next, identity);
     } else {

@@ -12,7 +12,7 @@
 
 #include "base/log.h"
 
-#define END_MAX_S 9 /* Docker kills after ten */
+#define END_MAX_S 9 /* Docker kills a container after 10 s */
 #define LAST_LINE_S 1
 
 static void (*loop_handler)(int number);
@@ -20,7 +20,7 @@ static void (*loop_handler)(int number);
 static void on_end_signal(int number) {
     unsigned left_s = alarm(END_MAX_S);
     if (left_s != 0) {
-        (void)alarm(left_s); /* the first signal counts */
+        (void)alarm(left_s); /* a later signal doesn't extend the deadline */
     }
     loop_handler(number);
 }
@@ -42,7 +42,7 @@ void shutdown_set_deadline(void) {
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
         struct sigaction now;
         if (sigaction(signals[i], NULL, &now) == 0 && now.sa_handler != SIG_DFL) {
-            loop_handler = now.sa_handler; /* libuv's, the same for all */
+            loop_handler = now.sa_handler; /* libuv has one handler for all signals */
             now.sa_handler = on_end_signal;
             (void)sigaction(signals[i], &now, NULL);
         }

@@ -37,7 +37,7 @@ void supervisor_notify(const char *state) {
     struct timespec now;
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     uint64_t now_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-    /* A reload is told with its time (Type=notify-reload); elsewhere it is not looked at. */
+    /* systemd needs the time with RELOADING=1 (Type=notify-reload), and ignores it otherwise. */
     (void)snprintf(text, sizeof text, "%s\nMONOTONIC_USEC=%" PRIu64 "\n", state, now_us);
     (void)sendto(fd, text, strlen(text), MSG_NOSIGNAL, (const struct sockaddr *)&address,
                  (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length));

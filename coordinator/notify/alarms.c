@@ -7,12 +7,12 @@
 #include "base/text.h"
 #include "explain/concerns.h"
 
-#define READINESS_EVERY_MS 5000 /* at most; each look costs a rehearsal for each service */
+#define READINESS_EVERY_MS 5000 /* judging `not_ready` rehearses a move of every service */
 #define HAS_PROBED_MS 60000 /* so long after the start, the probes have an opinion if they can */
-#define RUNS_AGAIN_MS 12000 /* a full disk stops a node sooner, and a last word has ended */
+#define RUNS_AGAIN_MS 12000 /* by then a full disk has stopped the node again, if it will */
 #define UPGRADE_MS 60000
 
-/* These need neither the group nor a state that has caught up. */
+/* A node can judge these alarms without a quorum, and before it has caught up. */
 #define OWN_ALARMS                                                                                 \
     (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE))
 /* Until feature level 3 each of these was one incident for all services. */
@@ -52,8 +52,9 @@ static void take_back_old_key(struct alarms *alarms, enum alarm alarm) {
     }
 }
 
-/* An old key may be open if its alarm holds when this node first can tell. During an upgrade, a new
- * leader may also follow one of the old version. */
+/* Tracks which keys of the previous version may still be open at the receivers. A key may be open
+ * if its alarm holds at the first moment when this node can judge it. During an upgrade, a new
+ * leader may also succeed a leader of the previous version, whose keys it must then end. */
 static void note_old_keys(const struct look *look) {
     const struct facts *facts = look->facts;
     struct alarms *alarms = look->alarms;

@@ -22,7 +22,7 @@ struct announcement {
         struct receiver_answer *answer;
     } each[RECEIVER_MAX];
     uint32_t count;
-    uint32_t open; /* answers, and one more while receivers are added */
+    uint32_t open; /* answers still to come, plus one while receivers are being added */
     messages_answered_cb callback;
     void *context;
 };
@@ -109,7 +109,7 @@ struct run_message {
     void *context;
 };
 
-/* "slack told; page: status 500" */
+/* Sums the answers up for the step's detail, as in "slack told; page: status 500". */
 static void on_all_told(void *context, const struct receiver_answer *answers, uint32_t count) {
     struct run_message *told = context;
     char words[REASON_SIZE] = "";

@@ -36,7 +36,7 @@ enum error_code incident_file_write(const struct node_config *config, const stru
     if (fd < 0) {
         return error_set(error, ERROR_IO, "can't open %s: %s", path, strerror(errno));
     }
-    errno = ENOSPC; /* a short write sets none */
+    errno = ENOSPC; /* a short write doesn't set errno */
     bool written = write(fd, text->data, text->size_bytes) == (ssize_t)text->size_bytes &&
                    ftruncate(fd, (off_t)text->size_bytes) == 0;
     int why = errno;

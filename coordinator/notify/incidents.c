@@ -10,12 +10,12 @@
 #include "base/allocate.h"
 #include "base/text.h"
 
-#define OUTAGE_GAP_MS 10000 /* an outage goes on through so long a time without a concern */
+#define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
 #define NAMES_MAX_BYTES 560 /* in a page's text; `services` has all names */
 
 enum watch_phase {
-    WATCH_WAITS,   /* for page_after_ms, or for more services of its region */
+    WATCH_WAITS,   /* waits for page_after_ms, or for more services of its region */
     WATCH_ALONE,   /* has its own incident */
     WATCH_GROUPED, /* is a part of its region's incident */
 };
@@ -36,13 +36,13 @@ struct watch {
     char region[NAME_SIZE];
     bool is_noted, is_due; /* in this round */
     bool is_crowded;
-    bool is_only_page;   /* of an outage that a person has decided about */
+    bool is_only_page;   /* this is the one page of an outage that a person has decided about */
     bool has_news;       /* in this round */
-    uint64_t news;       /* the highest that was paged */
-    uint64_t since_ms;   /* the cause holds */
+    uint64_t news;       /* the highest `news` of a cause that was paged */
+    uint64_t since_ms;   /* since when the cause has held */
     uint64_t due_ms;     /* the alarm first became due; 0 if it has not */
-    uint64_t grouped_ms; /* its region's incident began */
-    uint64_t few_ms;     /* its region's incident has had few services since; 0: it has many */
+    uint64_t grouped_ms; /* when its region's incident began */
+    uint64_t few_ms;     /* since when that incident has had few services; 0 if it has many */
     char line[PAGER_DETAIL_SIZE];
 };
 
@@ -193,7 +193,7 @@ struct crowd {
     const char *region;
     uint32_t grouped_count, waiting_count;
     uint64_t grouped_ms;                /* when the incident began; valid with grouped_count */
-    uint64_t first_due_ms, last_due_ms; /* of those that wait */
+    uint64_t first_due_ms, last_due_ms; /* of the services that wait */
 };
 
 static bool belongs(const struct watch *watch, const struct crowd *crowd) {

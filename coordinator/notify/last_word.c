@@ -39,7 +39,8 @@ static const char *path_of(const struct node_config *config, enum place place,
     return path;
 }
 
-/* -1: there is no such file, or the file is somebody else's and must not silence a page. */
+/* Returns -1 if there is no such file, or if the file is somebody else's and so must not silence a
+ * page. */
 static int open_mark(const struct node_config *config, enum place place, int flags) {
     char path[PATH_MAX];
     struct stat status;
@@ -52,7 +53,7 @@ static int open_mark(const struct node_config *config, enum place place, int fla
     return fd;
 }
 
-/* 0: it can't be read. */
+/* Returns 0 if the mark can't be read. */
 static char read_mark(const struct node_config *config, enum place place) {
     char mark = 0;
     int fd = open_mark(config, place, O_RDONLY);
@@ -129,7 +130,7 @@ struct last_word {
     const struct node_config *config;
     const char *why;
     struct pager *pager;
-    uv_work_t work; /* on the mark: the disk may hang, and the page must go out all the same */
+    uv_work_t work; /* handles the mark, so that the page goes out even if the disk hangs */
     bool is_marked, was_told, is_begun;
     uint64_t began_ms;
 };

@@ -36,7 +36,8 @@ static void on_tested(void *context, const struct http_response *response) {
     }
 }
 
-/* Another receiver in the same place begins anew. address NULL: the place is empty. */
+/* Puts a receiver into a slot, or empties the slot if `address` is NULL. If the slot held another
+ * receiver, the results of its tests are forgotten. */
 static void assign(struct receiver_route *place, enum route_kind kind, const char *name,
                    const char *address, uint64_t services) {
     uint64_t id = address == NULL ? 0 : route_id_add(route_id_add(ROUTE_ID_START, name), address);
@@ -47,7 +48,7 @@ static void assign(struct receiver_route *place, enum route_kind kind, const cha
     place->route.services = services;
 }
 
-/* The services of whose failovers the receiver is told. */
+/* Returns the services whose failovers the receiver is told of, as bits. */
 static uint64_t services_of(const struct receiver_routes *routes,
                             const struct notify_receiver *receiver) {
     const struct state *state = poller_state(&routes->poller);
@@ -82,7 +83,7 @@ static void assign_places(struct receiver_routes *routes) {
         (void)snprintf(name, sizeof name, "receiver %s", receiver->name);
         assign(place, ROUTE_MESSAGES, name, exists ? receiver_kind_text(receiver->kind) : NULL,
                exists ? services_of(routes, receiver) : 0);
-        place->route.due_ms = 0; /* its address may be another one */
+        place->route.due_ms = 0; /* the new spec may have changed its address */
     }
 }
 

@@ -52,7 +52,8 @@ static void note_trouble(struct place *place, const struct error *error) {
     (void)text_make_line(text_clean(place->trouble));
 }
 
-/* A failed listing leaves the last whole one in place, so it ends no page about a late backup. */
+/* After a failure, the last complete listing stays. So a failure never ends an alarm about a late
+ * backup. */
 static void on_listed(void *context, const struct error *error, const struct s3_listing *listing,
                       uint64_t wall_ms) {
     struct place *place = context;

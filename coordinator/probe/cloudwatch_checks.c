@@ -56,7 +56,8 @@ static void on_answer(void *context, enum cloudwatch_answer answer) {
     alarm->is_asking = false;
     result->code = codes[answer];
     result->finish_ms = poller_now_ms(&alarm->checks->poller);
-    /* Credentials may take long to fail. The result would then be shown as a stall of this node. */
+    /* Fetching credentials may fail only after the check's timeout. Limit the duration, or the
+     * result would be shown as a stall of this node. */
     if (probe_result_kind(result->code) == PROBE_KIND_VOID && result->finish_ms > limit_ms) {
         result->finish_ms = limit_ms;
     }

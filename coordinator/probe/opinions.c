@@ -58,8 +58,8 @@ static bool failure_stands(const struct observer *observer, const struct probe_o
            clock_boottime_ms(observer->clock) <= opinion->evidence_until_ms;
 }
 
-/* A node that is cut off from everything outside can't tell, and neither can one whose probes are
- * about other checks. Its probes go on meanwhile. */
+/* A node masks its opinions as unknown while it reaches none of its `control` hosts, or while its
+ * probes belong to another spec. The probes go on meanwhile. */
 static void note_mask(struct observer *observer, uint64_t now_ms) {
     bool is_masked =
         !probe_control_reaches(observer->control) || !observer_has_current_spec(observer);
@@ -102,7 +102,8 @@ static void fill_errors(const struct observer *observer, uint32_t service,
     ret->errors_check = place == NONE_INDEX ? CHECK_MAX : place;
 }
 
-/* Each node compares its own shares, so its own losses on the way count on both sides. */
+/* Marks the regions whose share of failed probes is much lower than the active region's. Each node
+ * compares its own measurements, so the losses of its own network count on both sides. */
 static void compare_regions(const struct state *state, uint32_t service,
                             struct report_opinion opinions[REGION_MAX]) {
     uint32_t active = state->services[service].active;
@@ -122,7 +123,7 @@ static void compare_regions(const struct state *state, uint32_t service,
     }
 }
 
-/* What the probes have found, without the evidence that a decision needs. */
+/* Fills in what the probes have found, but not the evidence that a decision needs. */
 static void fill_finding(const struct observer *observer, const struct probe_opinion *opinion,
                          struct report_opinion *ret) {
     uint64_t now_ms = clock_boottime_ms(observer->clock);

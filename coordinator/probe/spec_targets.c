@@ -31,7 +31,8 @@ static void secret_path(const struct observer *observer, const char *name, char 
     int length = relative ? snprintf(path, size, "%s/%s", observer->config->secrets, name)
                           : snprintf(path, size, "%s", name);
     if (length < 0 || (size_t)length >= size) {
-        /* No such file: the probe says that it can't be done here, which is no vote. */
+        /* With a missing file, the probe reports that it can't run on this node, and casts no vote.
+         */
         (void)snprintf(path, size, "/nonexistent");
     }
 }
@@ -191,7 +192,7 @@ void observer_configure(struct observer *observer) {
         return;
     }
     warn_of_control(observer, observer->state);
-    configure_sets(observer); /* first: it knows which regions have members */
+    configure_sets(observer); /* first, because the checks depend on which regions have members */
     observer_configure_checks(observer);
 }
 

@@ -5,7 +5,7 @@
 
 #include "explain/facts.h"
 
-/* A step of an open execution on a zone, for as long as it doesn't get on. */
+/* A step of an open execution, for as long as it makes no progress. */
 struct waiting_step {
     uint64_t epoch; /* 0: there is none */
     uint32_t step;

@@ -14,7 +14,8 @@
 #include "notify/pager.h"
 
 #define INCIDENTS_ALONE_MAX 5
-/* Checks find a region's services down one after the other. Each waits so long for the next. */
+/* The checks find a region's services down one after the other, so each service waits this long for
+ * the next before it pages. */
 #define INCIDENTS_GATHER_MS 3000
 #define INCIDENTS_GATHER_MAX_MS 8000
 /* A service that fails later than this has an outage of its own. */
@@ -26,7 +27,7 @@
 struct incident_cause {
     enum alarm alarm;
     const char *service; /* "": the group */
-    const char *region;  /* that is down, or that a move leaves; "": none */
+    const char *region;  /* the region that is down, or that a move leaves; "" if none */
     bool is_crowded;     /* more than INCIDENTS_ALONE_MAX services may run in that region */
     uint32_t page_after_ms;
     bool told_once; /* with a region: pages only if nobody was paged for the outage yet */
