@@ -2,7 +2,6 @@ probe_dep = declare_dependency(
   link_with: static_library(
     'probe',
     'backup_watch.c',
-    'certificate.c',
     'check.c',
     'cloudwatch_checks.c',
     'control.c',
