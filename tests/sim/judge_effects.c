@@ -1,6 +1,7 @@
 #include "judge_private.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"

@@ -33,7 +33,7 @@ struct sim_transport {
     void *closed_context;
 };
 
-struct message {
+struct sent_message {
     struct sim_node *from, *to;
     uint64_t session, to_life;
     enum peers_message type;
@@ -295,7 +295,7 @@ static void on_connect(void *context) {
 /* --- messages --- */
 
 static void on_message(void *context) {
-    struct message *message = context;
+    struct sent_message *message = context;
     struct sim_node *node = message->to;
     struct end *end = &node->transport->ends[message->from->place];
     if (is_listening(node) && end->up && end->session == message->session) {
@@ -346,11 +346,11 @@ static void transport_send(struct replica_transport *replica, uint64_t peer,
     for (size_t i = 0; i < count; i++) {
         size_bytes += buffers[i].len;
     }
-    struct message *message = malloc(sizeof *message + size_bytes);
+    struct sent_message *message = malloc(sizeof *message + size_bytes);
     if (message == NULL) {
         abort();
     }
-    *message = (struct message){node, other, end->session, other->life, type, size_bytes};
+    *message = (struct sent_message){node, other, end->session, other->life, type, size_bytes};
     size_t at = 0;
     for (size_t i = 0; i < count; i++) {
         memcpy(message->bytes + at, buffers[i].base, buffers[i].len);
