@@ -174,8 +174,7 @@ static void warn_of_control(const struct observer *observer, const struct state 
     }
 }
 
-static void configure_sets(struct observer *observer) {
-    const struct state *state = observer->state;
+static void configure_sets(struct observer *observer, const struct state *state) {
     uint32_t active[SERVICE_MAX] = {0};
     struct error error = {ERROR_OK, ""};
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -187,16 +186,7 @@ static void configure_sets(struct observer *observer) {
     }
 }
 
-void observer_configure(struct observer *observer) {
-    if (is_configured(observer, observer->state)) {
-        return;
-    }
-    warn_of_control(observer, observer->state);
-    configure_sets(observer); /* first, because the checks depend on which regions have members */
-    observer_configure_checks(observer);
-}
-
-void observer_configure_checks(struct observer *observer) {
+static void configure_checks(struct observer *observer) {
     const struct state *state = observer->state;
     observer->is_from_disk = false;
     free(observer->disk_report);
@@ -229,8 +219,28 @@ void observer_configure_checks(struct observer *observer) {
     }
 }
 
+void observer_configure(struct observer *observer) {
+    if (is_configured(observer, observer->state)) {
+        return;
+    }
+    warn_of_control(observer, observer->state);
+    configure_sets(observer, observer->state); /* first: the checks depend on its members */
+    configure_checks(observer);
+}
+
+void observer_configure_checks(struct observer *observer) {
+    if (observer->is_from_disk) {
+        /* The watchers of the sets go by the disk too, and can't be configured from their own
+         * callback. So the probes must not return to the applied state here. */
+        observer->disk_targets_are_stale = true;
+    } else {
+        configure_checks(observer);
+    }
+}
+
 void observer_probe_by_disk(struct observer *observer, const struct state *on_disk) {
-    if (observer->is_from_disk || is_configured(observer, on_disk)) {
+    if (observer->is_from_disk ? !observer->disk_targets_are_stale
+                               : is_configured(observer, on_disk)) {
         return;
     }
     uint32_t count = fill_targets(observer, on_disk, NULL);
@@ -249,7 +259,13 @@ void observer_probe_by_disk(struct observer *observer, const struct state *on_di
     }
     struct error error;
     observer->spec_index = OBSERVER_NO_SPEC;
-    observer->is_from_disk =
-        probe_engine_configure(observer->engine, targets, kept, &error) == ERROR_OK;
+    if (probe_engine_configure(observer->engine, targets, kept, &error) == ERROR_OK) {
+        observer->is_from_disk = true;
+        observer->disk_targets_are_stale = false;
+        if (is_applied_spec) {
+            configure_sets(observer, on_disk);
+            cloudwatch_checks_configure(observer->cloudwatch, observer->engine, targets, kept);
+        }
+    }
     free(targets);
 }

@@ -56,3 +56,10 @@ foreach name : ['mongo', 'mongo_roster']
     suite: 'unit',
   )
 endforeach
+
+# The test plays the engine and the sources that feed it.
+test(
+  'probe-disk-targets',
+  executable('test-probe-disk-targets', 'test_disk_targets.c', dependencies: probe_test_deps),
+  suite: 'unit',
+)

@@ -40,6 +40,7 @@ struct observer {
     uint32_t cold[SERVICE_MAX]; /* capacity_probed_regions() */
     uint64_t failed_spec_index; /* the last spec for which that failed, so that it is logged once */
     bool is_from_disk;          /* observer_probe_by_disk has configured the probes */
+    bool disk_targets_are_stale; /* its next call must configure them again */
 
     /* opinions.c */
     struct seen_window windows[SERVICE_MAX];
@@ -65,7 +66,8 @@ static inline bool observer_has_current_spec(const struct observer *observer) {
 
 /* Brings the probes in line with the spec, the active regions and the feature level. */
 void observer_configure(struct observer *observer);
-/* Configures the checks again, because other regions than before have members of a replica set. */
+/* Configures the checks again, because other regions than before have members of a replica set.
+ * While the probes go by the disk, the next call of observer_probe_by_disk does that. */
 void observer_configure_checks(struct observer *observer);
 /* A node that starts without a quorum applies nothing after its snapshot, so its log may hold a
  * newer spec or another active region. This configures the probes by that state until the next
