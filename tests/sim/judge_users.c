@@ -6,6 +6,7 @@
 #include "core/debts.h"
 #include "judge_private.h"
 #include "set.h"
+#include "target.h"
 
 #define LOOK_US (500 * SIM_MS)
 #define MONTH_LOOK_US (5 * SIM_SECOND)
@@ -14,6 +15,7 @@
 #define REQUEST_US (30 * SIM_SECOND) /* a request that was lost, and the pause before the next */
 #define SET_US (60 * SIM_SECOND)     /* elections, as in last_failure.c */
 #define INSPECTION_US (15 * SIM_SECOND + REQUEST_US) /* `inspect.every`, and a read */
+#define LATCH_READ_US (15 * SIM_SECOND)              /* three tries at a bucket that is silent */
 #define YIELD_US (75 * SIM_SECOND)                   /* a minute from the inspector's next turn */
 
 #define SERVED_OR_HELPED "users are served, or people are asked for help (30)"
@@ -120,6 +122,7 @@ void judge_users_note_edit(struct sim *sim, uint32_t zone, const char *service,
             sim->users.services[s].edited[zone] = world_region_at(address);
             sim->users.services[s].was_unreadable[zone] = false;
             sim->users.services[s].readable_us[zone] = 0;
+            sim->users.services[s].was_latch_silent[zone] = false;
         }
     }
 }
@@ -133,7 +136,9 @@ static void note_reading(const struct look *look, uint64_t look_us) {
     bool yields = since(look, sim->users.at_rest_us) < YIELD_US && !moves &&
                   sim->users.at_rest_us != sim->now_us;
     bool is_unreadable = yields || sim->truth.provider_failed_us == sim->now_us;
+    bool is_latch_silent = spec_has_latch(look->spec) && !judge_is_up(look->sim, LATCH_REGION);
     for (uint32_t z = 0; z < sim->zone_count; z++) {
+        kept->was_latch_silent[z] |= is_latch_silent;
         kept->was_unreadable[z] |= is_unreadable;
         kept->readable_us[z] += is_unreadable || moves ? 0 : look_us;
     }
@@ -150,8 +155,11 @@ static void judge_silence(const struct look *look) {
         return;
     }
     bool is_open = execution_is_open(&look->service->execution);
-    bool is_unread =
-        kept->was_unreadable[look->zone] && kept->readable_us[look->zone] < INSPECTION_US;
+    /* The leader reads one target at a time, so each silent latch delays the zones. */
+    uint64_t latches_us =
+        kept->was_latch_silent[look->zone] ? look->state->spec.service_count * LATCH_READ_US : 0;
+    bool is_unread = kept->was_unreadable[look->zone] &&
+                     kept->readable_us[look->zone] < INSPECTION_US + latches_us;
     if (look->region != look->service->active && !(is_open && kept->move.has_switched) &&
         kept->edited[look->zone] == look->region && is_unread) {
         judge_users_excuse(sim, look->s, EXCUSE_ZONE_UNREAD);

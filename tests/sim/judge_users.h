@@ -113,6 +113,7 @@ struct users_service {
      */
     uint64_t readable_us[WORLD_ZONE_MAX];
     bool was_unreadable[WORLD_ZONE_MAX];
+    bool was_latch_silent[WORLD_ZONE_MAX]; /* the region of the latch's bucket was down meanwhile */
     uint32_t in_doubt; /* bits of the regions in which Noctua holds that a store may be writable */
     bool is_left_to_people; /* a person, or a target's refusal, has ended its last move halfway */
     bool is_store_paged;
