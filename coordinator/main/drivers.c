@@ -1,10 +1,33 @@
-#include "drivers.h"
+/* Creates one driver for each kind of target, and keeps their credentials fresh. */
+#include "node.h"
 
 #include "base/text.h"
 #include "aws/client.h"
 #include "driver/capacity.h"
 #include "driver/latch.h"
+#include "driver/mongo.h"
 #include "driver/route53.h"
+
+static const struct address_book *find_addresses(void *context, const char *service) {
+    const struct noctuad *node = context;
+    return probe_mongo_addresses(node->observer.sets, service);
+}
+
+static enum error_code create_mongo_driver(struct noctuad *node, struct error *error) {
+    if (mongo_client_create(node->loop, 0, &node->mongo, error) != ERROR_OK) {
+        return error->code;
+    }
+    struct mongo_driver_options options = {
+        .loop = node->loop,
+        .clock = node->clock,
+        .client = node->mongo,
+        .find_addresses = find_addresses,
+        .context = node,
+        .cluster = node->config.cluster,
+        .secrets = node->config.secrets,
+    };
+    return mongo_driver_create(&options, &node->drivers[KIND_MONGO], error);
+}
 
 enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
     const struct credentials_options credentials = {
@@ -41,7 +64,7 @@ enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
     }
 #include "core/target_kinds.def"
 #undef CAPACITY_KINDS_ONLY
-    return code; /* that of replica sets comes with those who watch them: watching.c */
+    return code == ERROR_OK ? create_mongo_driver(node, error) : code;
 }
 
 static void prepare_zones(struct noctuad *node, const struct spec_service *service) {
@@ -69,9 +92,10 @@ static void prepare_capacity(struct noctuad *node, const struct spec *spec, uint
     }
 }
 
-/* On every node: whoever leads next must not need STS, or EKS, in the middle of an outage. */
+/* Every node does this, so that the next leader doesn't need STS or EKS in the middle of an outage.
+ */
 void node_prepare_drivers(struct noctuad *node) {
-    const struct spec *spec = &replica_state(node->replica)->spec;
+    const struct spec *spec = &node->state->spec;
     for (uint32_t s = 0; s < spec->service_count; s++) {
         prepare_zones(node, &spec->services[s]);
         prepare_capacity(node, spec, s);

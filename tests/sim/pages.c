@@ -6,10 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "main/incident_file.h"
-#include "main/incidents.h"
-#include "main/last_word.h"
-#include "main/receivers.h"
+#include "main/node.h"
 #include "world.h"
 
 #define KEY_MAX 128
@@ -205,7 +202,7 @@ uint64_t pages_of_outage(const struct sim_pages *pages, const char *service, uin
 
 static bool is_held_by(const struct sim_node *node, const char *service, enum alarm alarm) {
     return node_state(node) != NULL &&
-           (incidents_alarms(node->daemon->incidents, service) & ALARM_BIT(alarm)) != 0;
+           (incidents_alarms(&node->daemon->alarms.incidents, service) & ALARM_BIT(alarm)) != 0;
 }
 
 bool pages_is_held(const struct sim *sim, const char *service, enum alarm alarm) {
@@ -318,15 +315,15 @@ void pages_judge_ends(struct sim_pages *pages) {
     }
 }
 
-/* --- main's receivers.c, incident_file.c and last_word.c --- */
+/* --- notify's alarm_receivers.c, incident_file.c and last_word.c --- */
 
-void node_configure_alarms(struct noctuad *node) {
+void alarms_configure(struct alarms *alarms) {
     static const struct pager_receivers receivers = {.webhook_url = PAGES_URL};
-    pager_configure(node->pager, &receivers);
+    pager_configure(alarms->pager, &receivers);
 }
 
-enum error_code node_read_incidents(const struct node_config *config, struct buffer *out,
-                                    struct error *error) {
+enum error_code incident_file_read(const struct node_config *config, struct buffer *out,
+                                   struct error *error) {
     const char *text = disk_own()->incidents;
     (void)config, (void)error;
     if (text[0] == '\0') { /* a new directory */
@@ -338,8 +335,8 @@ enum error_code node_read_incidents(const struct node_config *config, struct buf
     return ERROR_OK;
 }
 
-enum error_code node_write_incidents(const struct node_config *config, const struct buffer *text,
-                                     struct error *error) {
+enum error_code incident_file_write(const struct node_config *config, const struct buffer *text,
+                                    struct error *error) {
     (void)config, (void)error;
     if (!TEXT_COPY(disk_own()->incidents, text->data)) {
         abort();
@@ -347,11 +344,11 @@ enum error_code node_write_incidents(const struct node_config *config, const str
     return ERROR_OK;
 }
 
-void node_prepare_last_word(const struct node_config *config) {
+void last_word_prepare(const struct node_config *config) {
     (void)config;
 }
 
-bool node_take_last_word(const struct node_config *config) {
+bool last_word_take(const struct node_config *config) {
     (void)config;
     return false;
 }

@@ -1,5 +1,5 @@
 /* A node's tests of its routes: how many there are, when they come, and what its report says. */
-#include "executor/route.h"
+#include "executor/latch_watch.h"
 #include "executor/route_watch.h"
 
 #include "executor_test.h"
@@ -83,7 +83,7 @@ static void answer_last(void) {
 static void pass_s(uint32_t seconds) {
     for (uint32_t i = 0; i < seconds; i++) {
         node.group.now_ms += 1000;
-        route_watch_run(node.watch);
+        poller_run(POLLER(node.watch));
         while (!node.hangs && node.asked_count > 0) {
             answer_last();
         }
@@ -111,13 +111,14 @@ static void begin(struct spec *spec) {
     free(spec);
     node.clock = (struct clock){.boottime_ms = boottime_ms};
     node.driver.ops = &played_ops;
-    struct route_watch_options options = {.clock = &node.clock,
-                                          .drivers = SCENE_DRIVERS(&node),
-                                          .state = state_of,
-                                          .every_ms = EVERY_MS};
+    const struct poller_options options = {
+        .clock = &node.clock, .proposer = {.state = state_of}, .every_ms = EVERY_MS};
+    struct driver *drivers[TARGET_KIND_COUNT] = SCENE_DRIVERS(&node);
     node.latch.ops = &played_latch;
-    options.drivers[KIND_LATCH] = &node.latch;
-    node.watch = route_watch_create(&options);
+    drivers[KIND_LATCH] = &node.latch;
+    node.watch = route_watch_create(&options, drivers);
+    poller_begin(POLLER(node.watch),
+                 &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
     assert_non_null(node.watch);
     route_watch_drivers(node.watch, node.watched);
 }
@@ -127,7 +128,7 @@ static int end(void **state) {
     while (node.asked_count > 0) {
         answer_last();
     }
-    route_watch_destroy(node.watch);
+    poller_destroy(POLLER(node.watch));
     group_close(&node.group);
     return 0;
 }
@@ -216,6 +217,48 @@ TEST(test_a_latch_that_may_not_be_written, WATCHED) {
     assert_int_equal(node.report.route_count, 1);
     assert_int_equal(node.report.routes[0].kind, ROUTE_LATCH);
     assert_string_equal(node.report.routes[0].cause, "AccessDenied");
+}
+
+/* Runs a follower's latch watch through all services once. Returns the latches it can't write. */
+static uint64_t watch_latches_once(void) {
+    const struct poller_options options = {
+        .clock = &node.clock, .proposer = {.state = state_of}, .every_ms = EVERY_MS};
+    struct latch_watch *latches =
+        latch_watch_create(&options, SCENE_DRIVER_LIST(&node), node.watch);
+    poller_begin(POLLER(latches),
+                 &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
+    for (uint32_t s = 0; s < node.group.state->spec.service_count; s++) {
+        poller_run(POLLER(latches));
+        while (node.asked_count > 0) {
+            answer_last();
+        }
+    }
+    uint64_t unwritable = latch_watch_unwritable(latches);
+    poller_destroy(POLLER(latches));
+    return unwritable;
+}
+
+/* The two latches share a bucket, and so a route. The right to write may differ by object. */
+TEST(test_each_latch_is_tested_once, WATCHED) {
+    struct spec *spec = spec_of_services(2, false);
+    spec_add_latch(spec);
+    spec->services[1].latch = spec->services[0].latch;
+    begin(spec);
+    node.may_not_write = true;
+    pass_s(1);
+    assert_int_equal(node.looks, 1);
+    assert_int_equal(watch_latches_once(), 3);
+    assert_int_equal(node.looks, 2);
+}
+
+/* Below feature level 3 the route watch doesn't run. */
+TEST(test_a_latch_is_tested_without_the_route_watch, WATCHED) {
+    struct spec *spec = spec_example();
+    spec_add_latch(spec);
+    begin(spec);
+    node.may_not_write = true;
+    assert_int_equal(watch_latches_once(), 1);
+    assert_int_equal(node.looks, 1);
 }
 
 /* Every service learns of its failure, also beyond the room in a report. */

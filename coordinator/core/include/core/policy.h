@@ -48,7 +48,7 @@ struct report_opinion {
     enum opinion_value value;
     /* For the opinion "down": the node's applied log index when the first and the last of the
      * `fall` failed probes started. From feature level 4 on, last_index is the current applied
-     * index for as long as the last failure still stands as evidence (main/reporting.c). */
+     * index for as long as the last failure still stands as evidence (probe/opinions.c). */
     uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the worst check has failed */
     char worst_check[NAME_SIZE];
