@@ -18,7 +18,6 @@
 struct latch_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    const struct route_watch *routes;
     uint32_t service; /* whose turn it is */
     struct driver_target target;
     char asked[NAME_SIZE]; /* of the round: the service */
@@ -67,14 +66,6 @@ static void on_checks(void *context, const struct error *error, const struct lat
     end_turn(watch);
 }
 
-static void read_checks_if_leader(struct latch_watch *watch) {
-    if (watch->poller.leads) {
-        latch_read_checks(watch->drivers[KIND_LATCH], &watch->target, on_checks, watch);
-    } else {
-        end_turn(watch);
-    }
-}
-
 static void on_writable(void *context, const struct error *error, const struct driver_seen *seen) {
     struct latch_watch *watch = context;
     if (watch->poller.is_closing) {
@@ -84,7 +75,11 @@ static void on_writable(void *context, const struct error *error, const struct d
     struct latch_reading *reading = place_for(watch, watch->asked);
     reading->write_ms = poller_now_ms(&watch->poller);
     (void)TEXT_COPY(reading->write, error != NULL ? error->message : seen->words);
-    read_checks_if_leader(watch);
+    if (!watch->poller.leads) {
+        end_turn(watch);
+        return;
+    }
+    latch_read_checks(watch->drivers[KIND_LATCH], &watch->target, on_checks, watch);
 }
 
 static void read_next_latch(struct poller *poller) {
@@ -105,12 +100,8 @@ static void read_next_latch(struct poller *poller) {
     poller_begin_request(poller);
     (void)TEXT_COPY(watch->asked, state->services[watch->service].name);
     target_of_latch(state, watch->service, state->services[watch->service].active, &watch->target);
-    if (route_watch_find_latch_test(watch->routes, watch->service) != NULL) {
-        read_checks_if_leader(watch);
-    } else {
-        driver_look(watch->drivers[KIND_LATCH], &watch->target, DRIVER_WRITABLE, "", on_writable,
-                    watch);
-    }
+    driver_look(watch->drivers[KIND_LATCH], &watch->target, DRIVER_WRITABLE, "", on_writable,
+                watch);
 }
 
 /* --- one look at everything --- */
@@ -273,35 +264,20 @@ static void forget_readings(struct poller *poller) {
 }
 
 struct latch_watch *latch_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT],
-                                       const struct route_watch *routes) {
+                                       struct driver *const drivers[TARGET_KIND_COUNT]) {
     static const struct poller_ops ops = {.poll = read_next_latch, .reset = forget_readings};
     struct latch_watch *watch = poller_create(sizeof *watch, &ops, options);
     memcpy(watch->drivers, drivers, sizeof watch->drivers);
-    watch->routes = routes;
     return watch;
-}
-
-const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
-                                    uint64_t *ret_tested_ms) {
-    const struct route *route = route_watch_find_latch_test(watch->routes, service);
-    if (route != NULL) {
-        *ret_tested_ms = route->began_ms;
-        return route->failures > 0 ? route->cause : "";
-    }
-    const struct latch_reading *own =
-        latch_watch_find(watch, poller_state(&watch->poller)->services[service].name);
-    *ret_tested_ms = own == NULL ? 0 : own->write_ms;
-    return own == NULL ? "" : own->write;
 }
 
 uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
     const struct state *state = poller_state(&watch->poller);
     uint64_t bits = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        uint64_t tested_ms;
-        bool is_denied = spec_has_latch(&state->spec.services[s]) &&
-                         latch_watch_write_error(watch, s, &tested_ms)[0] != '\0';
+        const struct latch_reading *reading = latch_watch_find(watch, state->services[s].name);
+        bool is_denied = spec_has_latch(&state->spec.services[s]) && reading != NULL &&
+                         reading->write[0] != '\0';
         bits |= is_denied ? UINT64_C(1) << s : 0;
     }
     return bits;

@@ -352,17 +352,6 @@ void route_watch_hear(struct route_watch *watch, const struct report *report, bo
     }
 }
 
-const struct route *route_watch_find_latch_test(const struct route_watch *watch, uint32_t service) {
-    for (uint32_t i = 0; poller_has_current_spec(&watch->poller) && i < watch->list.count; i++) {
-        const struct target_route *listed = &watch->list.routes[i];
-        bool has_result = listed->route.due_ms != 0 || listed->route.failures > 0;
-        if (listed->kind == KIND_LATCH && listed->service == service && has_result) {
-            return &listed->route;
-        }
-    }
-    return NULL;
-}
-
 void route_watch_report(struct route_watch *watch, struct report *report) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (!update_list(watch, poller_state(&watch->poller))) {

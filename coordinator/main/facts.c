@@ -82,7 +82,8 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
     const struct noctuad *node = context;
     const struct spec_service *spec = &node->state->spec.services[service];
     const struct latch_reading *reading = latch_watch_find(node->latch_watch, spec->name);
-    *ret = (struct latch_facts){.are_pairs = true, .is_armed = true, .checks = "", .silence = ""};
+    *ret = (struct latch_facts){
+        .are_pairs = true, .is_armed = true, .write = "", .checks = "", .silence = ""};
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         const struct inspection *found =
             inspector_find(node->inspector, spec->name, spec->zones[z].id);
@@ -92,8 +93,9 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
                                          text_equal(found->check_id, reading->move_id));
         ret->is_armed = ret->is_armed && follows && found->is_armed;
     }
-    ret->write = latch_watch_write_error(node->latch_watch, service, &ret->write_ms);
     if (reading != NULL) {
+        ret->write_ms = reading->write_ms;
+        ret->write = reading->write;
         ret->checks_ms = reading->checks_ms;
         ret->checks = reading->checks;
         ret->silence = reading->silence;

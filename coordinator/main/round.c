@@ -31,8 +31,7 @@ void node_begin_pollers(struct noctuad *node) {
         {POLLER(node->inspector), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
         /* How many copies of each service run in each region. */
         {POLLER(node->capacity_watch), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
-        /* The latches' health checks, and the right to write a latch that no route's test covers.
-         */
+        /* The right to write each latch, and on the leader the latch's health checks. */
         {POLLER(node->latch_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED, .first_ms = 2000}},
         /* The answers of name servers, and the health checks of record sets. */

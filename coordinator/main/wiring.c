@@ -341,7 +341,7 @@ static enum error_code start_pollers(struct noctuad *node, struct error *error) 
     route_watch_drivers(node->route_watch, watched);
     node->inspector = inspector_create(&options, watched);
     node->capacity_watch = capacity_watch_create(&options, watched);
-    node->latch_watch = latch_watch_create(&options, node->drivers, node->route_watch);
+    node->latch_watch = latch_watch_create(&options, node->drivers);
     node->dns_watch = dns_watch_create(&options, node->drivers[KIND_ROUTE53]);
     node->observer.cloudwatch = cloudwatch_checks_create(&options, node->aws, node->entropy);
     node->backup_watch = backup_watch_create(&options, node->aws);

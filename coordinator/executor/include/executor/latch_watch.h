@@ -1,9 +1,7 @@
-/* Watches the latches. Every node must know whether it may write each latch's object. The route
- * watch tests that for one latch of each bucket, and this poller tests the others. The leader also
- * reads whether Route 53's checkers can read the object; the inspector reads the object and the
- * records. These findings are shown to people, and never hold up a move.
- *
- * latch_watch_look reads everything about one latch, for `dns prepare`. */
+/* What a node knows of latches: whether it may write the object. And what the leader knows: beside
+ * the object and the records, which the inspector reads, whether this node may write the object,
+ * and whether Route 53's checkers can read it. All of that is told, and stands in the way of no
+ * move. And the look at everything that prepares a latch. */
 #ifndef EXECUTOR_LATCH_WATCH_H
 #define EXECUTOR_LATCH_WATCH_H
 
@@ -13,7 +11,7 @@
 #include "base/buffer.h"
 #include "core/state.h"
 #include "driver/latch.h"
-#include "executor/route_watch.h"
+#include "poller/poller.h"
 
 /* Of one service. */
 struct latch_reading {
@@ -44,15 +42,10 @@ struct latch_watch;
 
 /* Creates the poller (poller/poller.h). The caller closes the drivers. */
 struct latch_watch *latch_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT],
-                                       const struct route_watch *routes);
+                                       struct driver *const drivers[TARGET_KIND_COUNT]);
 /* Bits of places in the spec: services whose object this node couldn't write when it last tried. */
 uint64_t latch_watch_unwritable(const struct latch_watch *watch);
-/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet.
- * *ret_tested_ms becomes the CLOCK_BOOTTIME of the last test, or 0 if there was none. */
-const char *latch_watch_write_error(const struct latch_watch *watch, uint32_t service,
-                                    uint64_t *ret_tested_ms);
-/* Returns this poller's own findings, or NULL if it has none yet. */
+/* NULL: nothing yet. */
 const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
 
 /* Fires once, never from inside the call. error: what couldn't be read, and look NULL. Nothing

@@ -11,7 +11,6 @@
 #include "core/policy.h"
 #include "driver/driver.h"
 #include "poller/poller.h"
-#include "poller/route.h"
 
 /* Times the number of nodes: from one test of a zone to the next on a node. So the group asks
  * Route 53 at most four times a second, and once a second while a service moves. */
@@ -32,10 +31,6 @@ void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KI
 
 /* Another node's report: a follower's on the leader, or the leader's on a follower. */
 void route_watch_hear(struct route_watch *watch, const struct report *report, bool of_leader);
-/* Returns the route whose test tries to write the latch of this service, or NULL if there is none
- * or it has no result yet. Services that share a bucket and a role share a route, and its test
- * writes the latch of only one of them. */
-const struct route *route_watch_find_latch_test(const struct route_watch *watch, uint32_t service);
 /* Adds to report->routes. */
 void route_watch_report(struct route_watch *watch, struct report *report);
 
