@@ -8,6 +8,7 @@ sim_sources = files(
   'clusters.c',
   'disk.c',
   'disk_copy.c',
+  'disk_io.c',
   'faults.c',
   'faults_draw.c',
   'fiber.c',
