@@ -351,8 +351,9 @@ static uint32_t count_there(const struct evacuation *evacuation) {
     return count;
 }
 
+/* Older nodes don't say where users may be, so every move must also have come to its end. */
 bool evacuation_is_empty(const struct evacuation *evacuation) {
-    return count_there(evacuation) == 0;
+    return count_there(evacuation) == 0 && evacuation_count(evacuation, EVACUEE_SWITCHED) == 0;
 }
 
 bool evacuation_is_over(const struct evacuation *evacuation) {

@@ -179,12 +179,9 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 
 bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
-    /* Nobody probes a cold standby at rest, so it never counts as dead, though it can't serve. */
-    bool is_at_rest = capacity_is_cold(state, service, region) &&
-                      (capacity_probed_regions(state, service) >> region & 1) == 0;
     return follows_standings(execution) &&
            !standing_is_alive(standing_of(state, service, execution->to)) &&
-           standing_of(state, service, region) != STANDING_DEAD && !is_at_rest;
+           standing_of(state, service, region) != STANDING_DEAD;
 }
 
 /* --- when the destination is dead --- */

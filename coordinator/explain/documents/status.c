@@ -221,17 +221,27 @@ static json_t *verdict_of_active(const struct state *state, uint32_t service) {
     return document_text(opinion_text(votes_verdict(&votes)));
 }
 
+/* Whether the open operation has switched, and has not yet changed the records of every zone. */
+static bool records_lag(const struct service *s) {
+    bool lag = false;
+    for (uint32_t i = 0; i < s->execution.step_count; i++) {
+        const struct step *step = &s->execution.steps[i];
+        lag = lag || (step->kind == STEP_DNS && !step_is_latch(step) && step->phase != STEP_DONE &&
+                      step->phase != STEP_RELEASED);
+    }
+    return lag && execution_is_open(&s->execution) && s->execution.to == s->active;
+}
+
 /* Returns the regions to which some of the service's records may point. During a move, the zones
  * change one by one. After a move that stopped or gave way, the state doesn't tell which zone names
  * which region, so every region of the service counts. */
 static json_t *regions_with_users(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    bool moves = execution_is_moving(&s->execution);
-    bool is_unknown = s->half_moved || (moves && s->execution.turn == TURN_TAKEOVER);
+    bool is_unknown = s->half_moved || (s->execution.turn == TURN_TAKEOVER &&
+                                        (execution_is_moving(&s->execution) || records_lag(s)));
     json_t *regions = json_array();
     for (uint32_t r = 0; s->adopted && r < state->spec.region_count; r++) {
-        bool is_being_left = moves && s->execution.to == s->active && r == s->execution.from;
-        if (r == s->active || is_being_left ||
+        if (r == s->active || (records_lag(s) && r == s->execution.from) ||
             (is_unknown && spec_may_serve(&state->spec, service, r))) {
             document_append(regions, document_region(state, r));
         }

@@ -506,3 +506,15 @@ TEST(test_a_first_look_finds_users_who_were_left_behind) {
     assert_false(is_empty_with("moving", "running", EAST, "STOPPED"));
     assert_false(is_empty_with("half-moved", "ended", EAST, "HALF MOVED"));
 }
+
+TEST(test_with_older_nodes_a_move_must_end_before_the_region_is_empty) {
+    struct evacuation evacuation;
+    json_t *status =
+        json_pack("{s:[{s:s, s:s, s:{s:s, s:s, s:s}}]}", "services", "name", "shop", "active", WEST,
+                  "move", "kind", "failover", "phase", "running", "from", EAST);
+    evacuation_init(&evacuation, EAST);
+    assert_true(evacuation_take_status(&evacuation, status));
+    assert_false(evacuation_is_empty(&evacuation));
+    evacuation_finish(&evacuation);
+    json_decref(status);
+}

@@ -61,19 +61,18 @@ TEST(test_records_stay_in_a_living_region_while_the_destination_is_down, THREE_R
     assert_arrives(scene);
 }
 
-/* Nobody probes a cold standby at rest, so it would never count as dead. */
-TEST(test_records_leave_a_cold_standby, THREE_REGIONS) {
+/* Nobody probes a cold standby at rest, but it may well run: a move never scales a region down. */
+TEST(test_records_stay_in_a_cold_standby, THREE_REGIONS) {
     struct scene *scene = *state;
     switch_from_dead_east(scene);
     play_vote(&scene->group, WEST, OPINION_DOWN);
-    assert_true(move_keeps_users_in(scene->group.state, 0, NORTH));
     struct spec *spec = &scene->group.state->spec;
     (void)spec_add_capacity(spec, "app");
     spec->services[0].capacity[0].standby = 0;
     spec->services[0].capacity[0].has_standby = true;
     spec->services[0].checks[0].standby = STANDBY_SKIP;
     assert_true(capacity_is_cold(scene->group.state, 0, NORTH));
-    assert_false(move_keeps_users_in(scene->group.state, 0, NORTH));
+    assert_true(move_keeps_users_in(scene->group.state, 0, NORTH));
 }
 
 TEST(test_records_leave_a_third_region_that_is_dead, THREE_REGIONS) {

@@ -505,7 +505,14 @@ TEST(test_the_status_says_where_users_may_be, SHOWN) {
     group_service(&group)->users_behind = 0; /* the first of several zones has changed */
     expect_users_in(2);
     expect_text("services.0.users_may_be_in.0", "us-east-1");
-    group_service(&group)->execution.turn = TURN_TAKEOVER;
+    struct execution *move = &group_service(&group)->execution;
+    struct step *dns = &move->steps[execution_find_step(move, STEP_DNS) - move->steps];
+    dns->phase = STEP_REFUSED; /* the move stays open while it raises capacity */
+    expect_users_in(2);
+    dns->phase = STEP_DONE;
+    expect_users_in(1);
+    dns->phase = STEP_WAITING;
+    move->turn = TURN_TAKEOVER;
     expect_users_in(3);
     group_service(&group)->execution.phase = EXECUTION_ENDED;
     expect_users_in(1);
