@@ -1,5 +1,5 @@
-/* The one way out to a target: ATTEMPT is proposed, and the request leaves once, when that entry
- * is applied in this term. */
+/* Proposes ATTEMPT, and sends the request once, after that entry is applied in this term (see
+ * attempt.h). */
 #include "attempt.h"
 
 #include <stdio.h>
@@ -19,15 +19,17 @@ static void on_attempt_proposed(void *context, enum error_code error, enum core_
         task_on_proposed(context, error, answer, index);
         return;
     }
-    /* Applied, in our term, by a leader that has passed its barrier. If anything of that has
-     * changed, or the stopwatch says that we were away: the next leader, or round, reads first. */
+    /* The entry is applied. Send only if this node still leads in the same term, the step is still
+     * attempted, and the stopwatch shows no long stall. Otherwise the next round, or the next
+     * leader, reads the target first. */
     bool late = executor_now(task->executor) > task->proposed_ms + SEND_DEADLINE_MS;
     if (!task_locate(task, &service) || task_step(task, service)->phase != STEP_ATTEMPTED) {
         task_end(task, 0);
         return;
     }
     if (late && step_is(task_step(task, service)->kind, CLASS_ONCE)) {
-        /* It was the only attempt. Nobody needs to wait for what didn't leave. */
+        /* This step gets only one attempt. End it now, so that nobody waits for a request that was
+         * never sent. */
         task_propose_outcome(task, service, STEP_UNKNOWN,
                              "nothing was sent: committing the attempt took too long");
         return;
@@ -43,17 +45,17 @@ static void on_attempt_proposed(void *context, enum error_code error, enum core_
 bool task_is_crowded_out(const struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct spec_zone *zone = step_zone(executor_state(executor), service, task->step);
-    uint32_t all = 0;
-    uint32_t of_zone = 0;
+    uint32_t total_count = 0;
+    uint32_t same_zone_count = 0;
     for (uint32_t i = 0; zone != NULL && i < executor->task_count; i++) {
         const struct task *other = &executor->tasks[i];
         if (other->busy && other->proposed == COMMAND_ATTEMPT && other->zone[0] != '\0' &&
             executor_now(executor) - other->proposed_ms < SEND_DEADLINE_MS) {
-            all++;
-            of_zone += text_equal(other->zone, zone->id);
+            total_count++;
+            same_zone_count += text_equal(other->zone, zone->id);
         }
     }
-    return all >= ATTEMPTS_AT_ONCE || of_zone >= ATTEMPTS_OF_ZONE_AT_ONCE;
+    return total_count >= ATTEMPTS_AT_ONCE || same_zone_count >= ATTEMPTS_OF_ZONE_AT_ONCE;
 }
 
 bool task_keeps_records(struct task *task, uint32_t service, const struct blob *records) {

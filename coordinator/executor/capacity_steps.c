@@ -1,8 +1,10 @@
-/* Raising capacity, lowering it, and waiting for it. Nothing here holds a failover up for longer
- * than the spec says: whoever can't raise the copies says so, and users come. Only a cold standby
- * must also pass its checks, and is waited for even when its API is silent. */
+/* Scales replicas up and down, and waits for them (see capacity_steps.h). Nothing here delays a
+ * failover for longer than the spec allows: if the replicas can't be scaled up, the step records
+ * why, and the users are moved anyway. A cold standby is the exception. It must also pass its
+ * checks, and the move waits for it even when its API doesn't answer. */
 #include "capacity_steps.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,42 +18,53 @@
 #include "target.h"
 #include "test_point.h"
 
-#define LOOK_SOON_MS 250 /* most copies come within seconds */
+/* Read every LOOK_SOON_MS for the first SOON_MS, because most replicas start within seconds. */
+#define LOOK_SOON_MS 250
 #define LOOK_LATER_MS 1000
 #define SOON_MS 10000
-#define TROUBLE_AGAIN_MS 2000 /* half of it at least */
-#define SILENT_MS 10000       /* an API that answers nothing for so long is waited for no longer */
-#define STUCK_MS 5000 /* a platform tells of a refused copy before it counts those that start */
-#define UNDONE_AGAIN_MS 30000 /* somebody set the number back: raised again after that ... */
-#define RAISE_AGAIN_MAX 3     /* ... so often */
-#define FAILED_AGAIN_MS 30000 /* at last: each time is an entry in the log */
-#define RAISE_FOR_MS 900000   /* beyond `ready_within`: then it is left to people */
-#define WAKE_AGAIN_MS 20000   /* a target that has backed off: somebody may have raised a quota */
+#define TROUBLE_AGAIN_MS 2000 /* the shortest back-off; jitter may halve it */
+#define SILENT_MS 10000       /* a failover stops waiting for an API that is silent for this long */
+/* Replicas count as stuck only after this time, because a platform shows a refused replica before
+ * it counts the replicas that do start. */
+#define STUCK_MS 5000
+#define UNDONE_AGAIN_MS                                                                            \
+    30000                     /* if somebody set the number back, raise it again after this time   \
+                               */
+#define RAISE_AGAIN_MAX 3     /* how often the number is raised again */
+#define FAILED_AGAIN_MS 30000 /* the longest pause after failures; each attempt is a log entry */
+/* This long after `ready_within`, the step gives up and leaves the scaling to people. */
+#define RAISE_FOR_MS 900000
+/* How often a target that has backed off is told to retry, in case somebody has raised a quota. */
+#define WAKE_AGAIN_MS 20000
+/* How long a lowered number may take to become visible. */
 #define LOWER_SHOWS_MS 60000
 
 static const struct spec_capacity *capacity_of(const struct task *task, uint32_t service) {
-    uint32_t place = task_step(task, service)->zone - PLACE_OF_CAPACITY;
-    return &executor_state(task->executor)->spec.services[service].capacity[place];
+    assert(task_step(task, service)->zone >= PLACE_OF_CAPACITY);
+    uint32_t capacity = task_step(task, service)->zone - PLACE_OF_CAPACITY;
+    return &executor_state(task->executor)->spec.services[service].capacity[capacity];
 }
 
+/* Returns how long this leader has worked on the step. The first call starts the stopwatch. */
 static uint64_t tried_ms(struct task *task) {
     uint64_t now_ms = executor_now(task->executor);
     task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
     return now_ms - task->first_ms;
 }
 
-static void look_again(struct task *task) {
+static void schedule_next_read(struct task *task) {
     task_end(task, tried_ms(task) < SOON_MS ? LOOK_SOON_MS : LOOK_LATER_MS);
 }
 
-/* A busy API server asks for a second (Retry-After). */
-static void end_in_trouble(struct task *task, const char *trouble) {
+/* Backs off for at least a second, which is what a busy API server asks for (Retry-After). */
+static void end_round_with_back_off(struct task *task, const char *trouble) {
     task->delay_ms = task->delay_ms < TROUBLE_AGAIN_MS ? TROUBLE_AGAIN_MS : task->delay_ms;
     task_end_in_trouble(task, trouble);
 }
 
-/* "6 of 12 ready: exceeded quota ..." */
-static void describe(const struct driver_copies *copies, uint32_t wanted, char *text, size_t size) {
+/* Writes a text such as "6 of 12 ready: exceeded quota ...". */
+static void describe_copies(const struct driver_copies *copies, uint32_t wanted, char *text,
+                            size_t size) {
     char ready[16] = "?";
     if (!copies->lacks_ready) {
         (void)snprintf(ready, sizeof ready, "%" PRIu32, copies->ready);
@@ -60,23 +73,26 @@ static void describe(const struct driver_copies *copies, uint32_t wanted, char *
                    copies->obstacle[0] == '\0' ? "" : ": ", copies->obstacle);
 }
 
-/* What was sent may still land, and harms nobody. */
-static void give_up(struct task *task, uint32_t service, const char *why) {
+/* Ends the step without success. A request that was sent may still take effect, which is
+ * harmless. */
+static void give_up_step(struct task *task, uint32_t service, const char *why) {
     bool sent = task_step(task, service)->attempts > 0;
     task_propose_outcome(task, service, sent ? STEP_UNKNOWN : STEP_REFUSED, why);
 }
 
-/* 2 s, 4 s, 8 s ...: that it can be read says nothing of the next change. */
+/* Returns the pause after a failed change: 2 s, 4 s, 8 s and so on. A successful read doesn't reset
+ * the pause, because it doesn't show that the next change will succeed. */
 static uint64_t failed_again_ms(const struct task *task) {
     return task->refusals < 5 ? UINT64_C(1000) << task->refusals : FAILED_AGAIN_MS;
 }
 
-/* The number is lower than it was asked for: not landed yet, or set back by somebody. */
+/* Handles a target whose number of replicas is lower than the step asked for. Either the request
+ * hasn't taken effect yet, or somebody has set the number back. */
 static void raise_again(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     const struct step *step = task_step(task, service);
     uint64_t since_ms = executor_now(task->executor) - task->acted_ms;
     if (task->refusals > 0 && since_ms < failed_again_ms(task)) {
-        look_again(task); /* somebody may raise it by hand */
+        schedule_next_read(task); /* keep reading, because somebody may raise the number by hand */
         return;
     }
     task->wakes = false;
@@ -84,52 +100,53 @@ static void raise_again(struct task *task, uint32_t service, const struct capaci
         task_attempt(task, service, task_change_capacity);
         return;
     }
-    /* A controller may be so quick that no look ever sees the raised number. */
+    /* A controller may set the number back so quickly that no read ever sees the raised number. */
     bool is_set_back = task->was_raised || task->raises > 1;
-    const char *who = seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager;
+    const char *manager = seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager;
     if (since_ms < (is_set_back ? UNDONE_AGAIN_MS : TASK_ACT_AGAIN_MS)) {
         if (is_set_back) {
-            (void)snprintf(task->trouble, sizeof task->trouble, "set back by %.60s: %.180s", who,
-                           seen->words);
+            (void)snprintf(task->trouble, sizeof task->trouble, "set back by %.60s: %.180s",
+                           manager, seen->words);
         } else {
             (void)TEXT_COPY(task->trouble, seen->words);
         }
-        look_again(task);
+        schedule_next_read(task);
     } else if (task->raises > RAISE_AGAIN_MAX) {
         char why[REASON_SIZE];
         (void)snprintf(why, sizeof why,
-                       "%.60s sets the number back to %" PRIu32 ", and wins: raise it there", who,
-                       seen->copies.asked);
-        give_up(task, service, why);
+                       "%.60s sets the number back to %" PRIu32 ", and wins: raise it there",
+                       manager, seen->copies.asked);
+        give_up_step(task, service, why);
     } else {
         task_attempt(task, service, task_change_capacity);
     }
 }
 
-/* Enough is asked for, and not all of it is ready. */
+/* Handles a target that has the right number, but whose replicas aren't all ready yet. */
 static void await_copies(struct task *task, uint32_t service, const struct capacity_seen *seen) {
     task->was_raised = true;
     if (seen->needs_waking && executor_now(task->executor) - task->acted_ms >= WAKE_AGAIN_MS) {
         task->wakes = true;
         task_attempt(task, service, task_change_capacity);
     } else {
-        look_again(task);
+        schedule_next_read(task);
     }
 }
 
-static void judge_raised(struct task *task, uint32_t service, const struct capacity_seen *seen) {
+static void continue_scaling_up(struct task *task, uint32_t service,
+                                const struct capacity_seen *seen) {
     const struct step *step = task_step(task, service);
     char words[REASON_SIZE];
-    describe(&seen->copies, step->number, words, sizeof words);
+    describe_copies(&seen->copies, step->number, words, sizeof words);
     if (step->attempts == 0) {
-        /* Also where enough is asked for: it must be said so after any lowering that is under way.
-         */
+        /* Send the request even if the number is already high enough. An earlier request to lower
+         * the number may still be under way, and this request must supersede it. */
         task_attempt(task, service, task_change_capacity);
     } else if (seen->holds && seen->copies.ready >= step->number) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, words);
     } else if (tried_ms(task) > capacity_of(task, service)->ready_within_ms + RAISE_FOR_MS) {
-        give_up(task, service, task->refusals > 0 ? task->trouble : words);
+        give_up_step(task, service, task->refusals > 0 ? task->trouble : words);
     } else if (seen->holds) {
         (void)TEXT_COPY(task->trouble, words);
         await_copies(task, service, seen);
@@ -138,8 +155,9 @@ static void judge_raised(struct task *task, uint32_t service, const struct capac
     }
 }
 
-/* It was asked for once. */
-static void judge_lowered(struct task *task, uint32_t service, const struct capacity_seen *seen) {
+/* Continues the step `lower`, whose request is sent only once. */
+static void continue_scaling_down(struct task *task, uint32_t service,
+                                  const struct capacity_seen *seen) {
     if (seen->holds) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, seen->words);
@@ -147,7 +165,7 @@ static void judge_lowered(struct task *task, uint32_t service, const struct capa
         task_propose_outcome(task, service, STEP_UNKNOWN,
                              task->force_failed ? task->trouble : seen->words);
     } else {
-        look_again(task);
+        schedule_next_read(task);
     }
 }
 
@@ -156,7 +174,8 @@ static bool copies_are_alike(const struct driver_copies *a, const struct driver_
            text_equal(a->obstacle, b->obstacle);
 }
 
-static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
+static void on_capacity_read(void *context, const struct error *error,
+                             const struct capacity_seen *seen) {
     struct task *task = context;
     uint32_t service;
     if (!task_locate(task, &service) || step_is_ended(task_step(task, service)->phase)) {
@@ -171,9 +190,9 @@ static void on_look(void *context, const struct error *error, const struct capac
             lowers ? LOWER_SHOWS_MS : capacity_of(task, service)->ready_within_ms + RAISE_FOR_MS;
         task->is_refused = !silent;
         if (tried_ms(task) > limit_ms) {
-            give_up(task, service, error->message);
+            give_up_step(task, service, error->message);
         } else {
-            end_in_trouble(task, error->message);
+            end_round_with_back_off(task, error->message);
         }
         return;
     }
@@ -185,7 +204,8 @@ static void on_look(void *context, const struct error *error, const struct capac
     bool has_grown = seen->copies.ready > task->copies.ready;
     task->heard_ms = executor_now(task->executor);
     task->copies = seen->copies;
-    /* What is said of fewer copies, before the raise landed, says nothing of more. */
+    /* The flag `is_stuck` counts only once the raised number has taken effect. Before that, it
+     * describes the old number. */
     if (!seen->copies.is_stuck || !seen->holds || step->attempts == 0) {
         task->stuck_ms = 0;
     } else if (task->stuck_ms == 0 || has_grown) {
@@ -195,13 +215,13 @@ static void on_look(void *context, const struct error *error, const struct capac
     task->is_refused = task->is_refused && task->refusals > 0;
     task->delay_ms = 0;
     if (lowers) {
-        judge_lowered(task, service, seen);
+        continue_scaling_down(task, service, seen);
     } else {
-        judge_raised(task, service, seen);
+        continue_scaling_up(task, service, seen);
     }
 }
 
-static enum capacity_aim aim_of(const struct step *step) {
+static enum capacity_aim capacity_aim_of(const struct step *step) {
     return step->kind == STEP_LOWER ? CAPACITY_LOWERED : CAPACITY_RAISED;
 }
 
@@ -213,11 +233,11 @@ void task_look_at_capacity(struct task *task, uint32_t service) {
     task_begin(task);
     (void)target_of_step(state, service, task->step, &target);
     step_eid(state, service, task->step, eid);
-    capacity_look(task_driver(task, service), &target.capacity, aim_of(task_step(task, service)),
-                  eid, on_look, task);
+    capacity_look(task_driver(task, service), &target.capacity,
+                  capacity_aim_of(task_step(task, service)), eid, on_capacity_read, task);
 }
 
-static void on_changed(void *context, const struct driver_sent *sent) {
+static void on_capacity_changed(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     uint32_t service;
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
@@ -235,7 +255,7 @@ static void on_changed(void *context, const struct driver_sent *sent) {
     task->force_failed =
         known && task_locate(task, &service) && task_step(task, service)->kind == STEP_LOWER;
     task->refusals++;
-    end_in_trouble(task, sent->message);
+    end_round_with_back_off(task, sent->message);
 }
 
 void task_change_capacity(struct task *task, uint32_t service) {
@@ -246,8 +266,9 @@ void task_change_capacity(struct task *task, uint32_t service) {
     (void)target_of_step(state, service, task->step, &target);
     step_eid(state, service, task->step, eid);
     TEST_POINT("before-send");
-    capacity_act(task_driver(task, service), &target.capacity, aim_of(task_step(task, service)),
-                 eid, task_send_until_ms(task->proposed_ms, &target), on_changed, task);
+    capacity_act(task_driver(task, service), &target.capacity,
+                 capacity_aim_of(task_step(task, service)), eid,
+                 task_send_until_ms(task->proposed_ms, &target), on_capacity_changed, task);
     TEST_POINT("after-send");
 }
 
@@ -263,7 +284,8 @@ void executor_note_waits(struct executor *executor) {
     }
 }
 
-/* By this node's stopwatch, which needs no clock to be right. */
+/* Returns how long this node has seen the step wait. It uses the node's stopwatch, so no wall clock
+ * needs to be right. */
 static uint64_t time_seen_ms(struct task *task, uint32_t service) {
     uint64_t led_ms = tried_ms(task);
     const struct seen_wait *wait = &task->executor->waits[service];
@@ -272,12 +294,15 @@ static uint64_t time_seen_ms(struct task *task, uint32_t service) {
     return is_seen ? executor_now(task->executor) - wait->since_ms : led_ms;
 }
 
-/* A node may have started since the wait began. Then the clocks tell more: the time since the wait
- * was committed, which a group without a quorum may have done long after somebody asked for the
- * move. Committed time and this leader's clock must both say so: a clock may be wrong, and
- * committed time jumps when a node with a wrong clock comes or goes. It stands while a switchover
- * prepares, and may have stood for days before the move. TICK_IN_WINDOW_MS is more than two clocks
- * that agree may differ. */
+/* Returns how long the step `capacity` has waited. This node may have started after the wait began,
+ * and then the wall clocks know more than its stopwatch. They count from the commit of the wait,
+ * which a group without a quorum may have done long after somebody asked for the move.
+ *
+ * Committed time and this leader's clock must both show that the time has passed, because a clock
+ * may be wrong, and committed time jumps when a node with a wrong clock joins or leaves. But
+ * committed time stands still while a switchover prepares, and may have stood still for days before
+ * the move. TICK_IN_WINDOW_MS is subtracted because it exceeds the difference between two clocks
+ * that agree. */
 static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct state *state = executor_state(executor);
@@ -301,8 +326,8 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     return now_ms > least_ms ? now_ms - from_ms - TICK_IN_WINDOW_MS : own_ms;
 }
 
-/* A refused request counts only while too few are asked for: copies that are asked for come without
- * Noctua. */
+/* Returns whether no more replicas can be expected. A refused request counts only while the
+ * target's number is too low, because with the right number the replicas start without Noctua. */
 static bool gets_no_more(const struct task *task, const struct step *step) {
     return (task->is_refused && task->copies.asked < step->number) ||
            (task->stuck_ms != 0 && task->heard_ms - task->stuck_ms >= STUCK_MS);
@@ -310,6 +335,8 @@ static bool gets_no_more(const struct task *task, const struct step *step) {
 
 enum supply { CAPACITY_ENOUGH, CAPACITY_RISES, CAPACITY_HOPELESS };
 
+/* Returns whether the step `scale` with index i has enough replicas, may still get them, or isn't
+ * worth waiting for. `waiting` is the task of the step `capacity`. */
 static enum supply supply_of(const struct task *waiting, uint32_t service, uint32_t i,
                              uint64_t waited_ms) {
     const struct state *state = executor_state(waiting->executor);
@@ -330,7 +357,7 @@ static enum supply supply_of(const struct task *waiting, uint32_t service, uint3
     uint64_t heard_ms = task == NULL || task->heard_ms == 0 ? waiting->first_ms : task->heard_ms;
     bool silent = executor_now(waiting->executor) - heard_ms >= SILENT_MS;
     bool refused = task != NULL && gets_no_more(task, step);
-    /* Nobody is in a hurry for a switchover, and an API may come back. */
+    /* A switchover isn't urgent, so it keeps waiting for a silent or refusing API. */
     return !prepares && (silent || refused) ? CAPACITY_HOPELESS : CAPACITY_RISES;
 }
 
@@ -340,7 +367,7 @@ static bool is_all_ready(const struct task *waiting, const struct step *step, ui
            (task != NULL && task->heard_ms != 0 && task->copies.ready >= step->number);
 }
 
-/* "app 6 of 12 ready", for each that isn't. */
+/* Appends a text such as "app: 6 of 12 ready" for the step `scale` with index i. */
 static void describe_missing(const struct task *waiting, uint32_t service, uint32_t i, char *text,
                              size_t size) {
     const struct state *state = executor_state(waiting->executor);
@@ -350,7 +377,7 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     size_t used = strlen(text);
     if (task != NULL && task->heard_ms != 0) {
         char copies[REASON_SIZE];
-        describe(&task->copies, step->number, copies, sizeof copies);
+        describe_copies(&task->copies, step->number, copies, sizeof copies);
         (void)snprintf(text + used, size - used, "%s%s: %.100s", used == 0 ? "" : "; ", name,
                        copies);
     } else {
@@ -362,12 +389,14 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     }
 }
 
-/* No more copies are waited for: the move goes on, or waits no longer than copies may take. */
+/* Called when the move waits for no more replicas. The step is done unless capacity_objection
+ * objects. With an objection, the step keeps waiting, and may be refused once `ready_within` has
+ * passed (`late`). */
 static void end_waiting(struct task *task, uint32_t service, bool late, const char *missing) {
     const struct state *state = executor_state(task->executor);
     const struct service *s = &state->services[service];
     const char *objection = capacity_objection(state, service);
-    /* A region that answers for a moment ends no failover. */
+    /* An automatic move isn't ended just because the active region answers for a moment. */
     bool may_end = !s->execution.automatic || steady_region_is(state, service, s->active);
     if (objection == NULL) {
         task->trouble[0] = '\0';
@@ -394,8 +423,9 @@ void task_await_capacity(struct task *task, uint32_t service) {
             continue;
         }
         enum supply supply = supply_of(task, service, i, waited_ms);
-        uint32_t place = execution->steps[i].zone - PLACE_OF_CAPACITY;
-        late = late && waited_ms >= state->spec.services[service].capacity[place].ready_within_ms;
+        uint32_t capacity = execution->steps[i].zone - PLACE_OF_CAPACITY;
+        late =
+            late && waited_ms >= state->spec.services[service].capacity[capacity].ready_within_ms;
         all_ready = all_ready && is_all_ready(task, &execution->steps[i], i);
         rising += supply == CAPACITY_RISES;
         hopeless += supply == CAPACITY_HOPELESS;

@@ -2,6 +2,7 @@
  * (see executor/capacity_watch.h). */
 #include "executor/capacity_watch.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,32 +11,32 @@
 #include "core/capacity.h"
 #include "target.h"
 
-#define GAP_MS 100   /* between two readings: a region's API serves others as well */
-#define SOON_MS 5000 /* to the next round, if an answer lacked a number */
+#define GAP_MS 100   /* between two readings, because a region's API has other clients too */
+#define SOON_MS 5000 /* the pause before the next round if an answer had no ready count */
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 
-/* The busiest moment that this leader has seen. */
+/* The most ready replicas that this leader has seen since since_ms. */
 struct busiest {
     uint32_t copies;
-    uint64_t since_ms; /* CLOCK_BOOTTIME; 0: nothing was read yet */
+    uint64_t since_ms; /* CLOCK_BOOTTIME; 0 if nothing was read yet */
 };
 
 struct capacity_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    bool rests;                         /* between two rounds */
-    uint64_t pause_ms;                  /* after this round */
-    uint64_t changes;                   /* count_changes, at the last applied entry */
-    uint64_t asked_epoch;               /* for capacity_reading */
-    uint32_t service, capacity, region; /* whose turn it is */
+    bool is_between_rounds;             /* the poller is pausing between two rounds */
+    uint64_t pause_ms;                  /* the length of the pause after this round */
+    uint64_t changes;                   /* the result of count_changes at the last applied entry */
+    uint64_t asked_epoch;               /* capacity_reading.epoch for the request under way */
+    uint32_t service, capacity, region; /* indexes of the capacity that is being read */
     struct driver_target target;
     struct busiest busiest[SERVICE_MAX][CAPACITY_MAX];
     struct capacity_reading found[SERVICE_MAX][CAPACITY_MAX][REGION_MAX];
 };
 
 /* If the proposal was refused or lost, the next reading makes it again. */
-static void on_proposed(void *context, enum error_code error, enum core_error answer,
-                        uint64_t index) {
+static void on_peak_proposed(void *context, enum error_code error, enum core_error answer,
+                             uint64_t index) {
     (void)context, (void)error, (void)answer, (void)index;
 }
 
@@ -50,13 +51,13 @@ static void propose_peak(struct capacity_watch *watch, uint32_t copies) {
                                          .copies = copies < COPIES_MAX ? copies : COPIES_MAX,
                                          .spec_index = watch->poller.spec_index};
     const struct proposer *proposer = &watch->poller.options.proposer;
-    proposer->propose(proposer->context, &command, on_proposed, NULL);
+    proposer->propose(proposer->context, &command, on_peak_proposed, NULL);
 }
 
 /* Commits the peak plus 10 %, so that small changes cause no log entry. The peak is lowered only
  * after this leader has watched for 24 hours. Numbers from an outage or a move are ignored, because
  * they don't show what the service needs. */
-static void judge_peak(struct capacity_watch *watch, uint32_t ready) {
+static void update_peak(struct capacity_watch *watch, uint32_t ready) {
     const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watch->service];
     struct busiest *busiest = &watch->busiest[watch->service][watch->capacity];
@@ -81,16 +82,17 @@ static void judge_peak(struct capacity_watch *watch, uint32_t ready) {
     }
 }
 
-static void take_count(struct capacity_watch *watch, const struct driver_copies *copies) {
+static void note_ready_count(struct capacity_watch *watch, const struct driver_copies *copies) {
     if (copies->lacks_ready) {
         watch->pause_ms = watch->pause_ms < SOON_MS ? watch->pause_ms : SOON_MS;
     } else {
-        /* While pods are replaced, there are more of them than are asked for. */
-        judge_peak(watch, copies->ready < copies->asked ? copies->ready : copies->asked);
+        /* While pods are being replaced, more of them may be ready than were requested. */
+        update_peak(watch, copies->ready < copies->asked ? copies->ready : copies->asked);
     }
 }
 
-static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
+static void on_copies_read(void *context, const struct error *error,
+                           const struct capacity_seen *seen) {
     struct capacity_watch *watch = context;
     if (!poller_end_request(&watch->poller)) {
         return;
@@ -107,15 +109,16 @@ static void on_look(void *context, const struct error *error, const struct capac
         if (error == NULL) {
             found->copies = seen->copies;
             found->epoch = watch->asked_epoch;
-            take_count(watch, &seen->copies);
+            note_ready_count(watch, &seen->copies);
         }
         watch->region++;
     }
     poller_continue_in(&watch->poller, GAP_MS);
 }
 
-/* The next place that has something to read; false: the round is over. */
-static bool find_next(struct capacity_watch *watch, const struct spec *spec) {
+/* Advances the indexes to the next capacity and region to read. Returns false if the round is
+ * over. */
+static bool find_next_capacity(struct capacity_watch *watch, const struct spec *spec) {
     for (; watch->service < spec->service_count; watch->service++, watch->capacity = 0) {
         const struct spec_service *service = &spec->services[watch->service];
         for (; watch->capacity < service->capacity_count; watch->capacity++, watch->region = 0) {
@@ -130,7 +133,8 @@ static bool find_next(struct capacity_watch *watch, const struct spec *spec) {
     return false;
 }
 
-/* A standby is asked what it would say to the next move's raise. */
+/* Reads the replicas. In a standby, the driver also rehearses the next move's request to scale
+ * up. */
 static void read_copies(struct capacity_watch *watch) {
     const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watch->service];
@@ -146,8 +150,8 @@ static void read_copies(struct capacity_watch *watch) {
     uint32_t rising = capacity_still_raised(service, watch->region);
     watch->asked_epoch = (rising >> watch->capacity & 1) != 0 ? 0 : service->epoch;
     poller_begin_request(&watch->poller);
-    capacity_look(watch->drivers[kind], &watch->target.capacity, CAPACITY_RAISED, eid, on_look,
-                  watch);
+    capacity_look(watch->drivers[kind], &watch->target.capacity, CAPACITY_RAISED, eid,
+                  on_copies_read, watch);
 }
 
 static void forget_readings(struct poller *poller) {
@@ -160,8 +164,8 @@ static void forget_readings(struct poller *poller) {
 static void read_next_capacity(struct poller *poller) {
     struct capacity_watch *watch = (struct capacity_watch *)poller;
     poller_follow_spec(poller);
-    watch->rests = !find_next(watch, &poller_state(poller)->spec);
-    if (watch->rests) {
+    watch->is_between_rounds = !find_next_capacity(watch, &poller_state(poller)->spec);
+    if (watch->is_between_rounds) {
         watch->service = watch->capacity = watch->region = 0;
         poller_continue_in(&watch->poller, watch->pause_ms);
         watch->pause_ms = watch->poller.options.every_ms;
@@ -170,8 +174,8 @@ static void read_next_capacity(struct poller *poller) {
     read_copies(watch);
 }
 
-/* A number that differs whenever another step on copies has ended, or the service has switched to
- * the region of such a step. */
+/* Returns a number that changes whenever a step that changes replicas ends, or the service switches
+ * to the region of such a step. */
 static uint64_t count_changes(const struct state *state) {
     uint64_t changes = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -195,16 +199,17 @@ static void hurry_if_changed(struct poller *poller) {
         return;
     }
     watch->changes = changes;
-    if (watch->rests) {
+    if (watch->is_between_rounds) {
         poller_continue_in(&watch->poller, 0);
     } else {
-        watch->pause_ms = GAP_MS; /* this round may have passed the place already */
+        watch->pause_ms = GAP_MS; /* this round may have read the changed capacity already */
     }
 }
 
 const struct capacity_reading *capacity_watch_find(const struct capacity_watch *watch,
                                                    uint32_t service, uint32_t capacity,
                                                    uint32_t region) {
+    assert(service < SERVICE_MAX && capacity < CAPACITY_MAX && region < REGION_MAX);
     const struct capacity_reading *found = &watch->found[service][capacity][region];
     bool current = watch->poller.leads && poller_has_current_spec(&watch->poller);
     return current && found->read_ms != 0 ? found : NULL;

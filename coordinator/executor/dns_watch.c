@@ -3,6 +3,7 @@
  * 53's API hangs. */
 #include "executor/dns_watch.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,43 +13,49 @@
 #include "driver/zone.h"
 #include "target.h"
 
-#define ASKING_MAX 16       /* services at once; each has one socket */
-#define WRONG_AGAIN_MS 5000 /* a wrong answer is asked for again so soon */
-#define WRONG_KEPT_MS 60000 /* and outlasts silence so long: a lost reply ends no page */
-#define CHECK_GAP_MS 1000   /* Route 53's limit for GetHealthCheckStatus */
+#define ASKING_MAX 16       /* services that are queried at once; each needs one socket */
+#define WRONG_AGAIN_MS 5000 /* after a wrong answer, the query is repeated this soon */
+/* A wrong answer is kept this long while queries go unanswered, so that a lost reply ends no
+ * alarm. */
+#define WRONG_KEPT_MS 60000
+#define CHECK_GAP_MS 1000 /* Route 53's limit for GetHealthCheckStatus */
+/* How far requests for health checks may run ahead of that limit. */
 #define CHECK_BURST_MS 2000
 
-/* Answers count only for the moment of the service in which they were asked for. */
+/* The part of a service's state that the right answer depends on. An answer counts only if this
+ * hasn't changed since the query began. */
 struct moment {
     uint64_t epoch;
     uint32_t active;
     bool is_moving;
 };
 
+/* The findings about one service, and its query under way. */
 struct watched {
     struct dns_watch *watch;
     struct zone_asking *asking;
     struct moment moment;
-    struct dns_answers answers, gathered;
+    struct dns_answers answers, gathered; /* the last result, and the result in progress */
     struct set_checks checks;
     uint64_t answers_due_ms, checks_due_ms;
-    uint32_t service, record; /* places in the spec; the record that is asked for next */
+    uint32_t service, record; /* indexes in the spec; `record` is queried next */
 };
 
-/* The health checks of one service at a time, zone by zone. */
+/* A round reads the health checks of one service, zone by zone. There is one round at a time. */
 struct check_round {
-    struct watched *watched; /* NULL: there is no round, or it was forgotten */
+    struct watched *watched; /* NULL if there is no round, or if the findings were reset */
     struct driver_target target;
     struct set_checks gathered;
     struct zone_checked_set sets[DRIVER_RECORD_MAX];
-    uint32_t zone; /* that is read next */
+    uint32_t zone; /* the index of the zone that is read next */
     uint32_t set, set_count;
 };
 
 struct dns_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    struct watched *services[SERVICE_MAX]; /* NULL: not looked at under this spec */
+    /* NULL for a service that wasn't watched under this spec */
+    struct watched *services[SERVICE_MAX];
     struct check_round round;
     uint64_t next_check_ms;
     uint32_t asking_count;
@@ -66,35 +73,37 @@ static struct moment moment_of(const struct service *service) {
                            execution_is_moving(&service->execution)};
 }
 
-static bool is_current(const struct watched *watched) {
+static bool moment_is_current(const struct watched *watched) {
     struct moment now =
         moment_of(&poller_state(&watched->watch->poller)->services[watched->service]);
     return now.epoch == watched->moment.epoch && now.active == watched->moment.active &&
            now.is_moving == watched->moment.is_moving;
 }
 
-static bool leads_users(const struct spec_record *record) {
+static bool directs_users(const struct spec_record *record) {
     return !text_equal(record->type, "TXT");
 }
 
-static bool is_asked_for(const struct dns_watch *watch, uint32_t service) {
+static bool needs_queries(const struct dns_watch *watch, uint32_t service) {
     const struct state *state = poller_state(&watch->poller);
     const struct spec_service *spec = &state->spec.services[service];
     bool any = false;
     for (uint32_t i = 0; i < spec->record_count; i++) {
         const struct spec_record *record = &spec->records[i];
-        any = any || (leads_users(record) &&
+        any = any || (directs_users(record) &&
                       zone_asks_names(driver_of(watch, &spec->zones[record->zone])));
     }
     return any && service_is_managed(&state->services[service]);
 }
 
+/* The service's result is the worst result of its records (see enum answers_result). */
 static void gather_answers(struct watched *watched, const struct dns_answers *answers) {
     if (answers->result > watched->gathered.result) {
         watched->gathered = *answers;
     }
 }
 
+/* Stores the gathered result after the last record, and schedules the next queries. */
 static void keep_answers(struct watched *watched) {
     uint64_t now = poller_now_ms(&watched->watch->poller);
     uint64_t every_ms = watched->watch->poller.options.every_ms;
@@ -122,7 +131,7 @@ static void ask_next_record(struct watched *watched) {
     struct dns_answers why;
     for (; watched->record < spec->record_count; watched->record++) {
         const struct spec_record *record = &spec->records[watched->record];
-        if (!leads_users(record)) {
+        if (!directs_users(record)) {
             continue;
         }
         target_of_zone(state, watched->service, record->zone, &target);
@@ -142,7 +151,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
     struct watched *watched = context;
     watched->asking = NULL;
     watched->watch->asking_count--;
-    if (poller_has_current_spec(&watched->watch->poller) && is_current(watched)) {
+    if (poller_has_current_spec(&watched->watch->poller) && moment_is_current(watched)) {
         gather_answers(watched, answers);
         ask_next_record(watched);
     }
@@ -156,12 +165,14 @@ static void stop_asking(struct watched *watched) {
     }
 }
 
-/* During a move only a latch changes the answers before the records do. */
+/* Starts the service's queries if they are due. During a move they are made only for a service with
+ * a latch, and after the switch, because only a latch changes the answers before the records
+ * change. */
 static void ask_if_due(struct watched *watched) {
     struct dns_watch *watch = watched->watch;
     const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watched->service];
-    if (!is_current(watched)) {
+    if (!moment_is_current(watched)) {
         stop_asking(watched);
         watched->moment = moment_of(service);
         watched->answers = (struct dns_answers){.result = ANSWERS_NOT_YET};
@@ -179,7 +190,8 @@ static void ask_if_due(struct watched *watched) {
 
 /* --- health checks of record sets --- */
 
-/* zone NONE_INDEX: in any. */
+/* Returns whether the service has weighted or failover records in the zone. With NONE_INDEX, any
+ * zone counts. */
 static bool has_record_sets(const struct spec_service *spec, uint32_t zone) {
     bool any = false;
     for (uint32_t i = 0; i < spec->record_count; i++) {
@@ -189,19 +201,20 @@ static bool has_record_sets(const struct spec_service *spec, uint32_t zone) {
     return any;
 }
 
-static void read_on(struct dns_watch *watch);
+static void continue_check_round(struct dns_watch *watch);
 
-static void end_round(struct dns_watch *watch) {
+static void end_check_round(struct dns_watch *watch) {
     watch->round.watched->checks_due_ms =
         poller_now_ms(&watch->poller) + watch->poller.options.every_ms;
     watch->round.watched = NULL;
 }
 
-/* False: the round is over. After a failed request, the last findings stay, with their age. */
-static bool take_reply(struct dns_watch *watch, bool failed) {
+/* Notes that the round's request has ended. Returns false if the round is over. After a failed
+ * request, the previous findings are kept, with their old time. */
+static bool end_check_request(struct dns_watch *watch, bool failed) {
     watch->is_reading = false;
     if (watch->round.watched != NULL && (failed || !poller_has_current_spec(&watch->poller))) {
-        end_round(watch);
+        end_check_round(watch);
     }
     return watch->round.watched != NULL;
 }
@@ -210,22 +223,23 @@ static const struct spec_service *spec_of_round(const struct dns_watch *watch) {
     return &poller_state(&watch->poller)->spec.services[watch->round.watched->service];
 }
 
-static void on_zone(void *context, const struct error *error,
-                    const struct driver_reading *reading) {
+static void on_zone_read(void *context, const struct error *error,
+                         const struct driver_reading *reading) {
     struct dns_watch *watch = context;
     struct check_round *round = &watch->round;
-    if (take_reply(watch, error != NULL)) {
+    if (end_check_request(watch, error != NULL)) {
         round->set = 0;
         round->set_count =
             zone_find_checked_sets(spec_of_round(watch), &reading->state, round->sets);
-        read_on(watch);
+        continue_check_round(watch);
     }
 }
 
-static void on_check(void *context, const struct error *error, const struct set_check *check) {
+static void on_health_check_read(void *context, const struct error *error,
+                                 const struct set_check *check) {
     struct dns_watch *watch = context;
     struct check_round *round = &watch->round;
-    if (!take_reply(watch, error != NULL)) {
+    if (!end_check_request(watch, error != NULL)) {
         return;
     }
     const struct zone_checked_set *set = &round->sets[round->set++];
@@ -237,23 +251,24 @@ static void on_check(void *context, const struct error *error, const struct set_
                        record->type, check->words);
         (void)text_clean(worst->words);
     }
-    read_on(watch);
+    continue_check_round(watch);
 }
 
 static void read_check(struct dns_watch *watch) {
     struct check_round *round = &watch->round;
     uint64_t now = poller_now_ms(&watch->poller);
     if (now + CHECK_BURST_MS < watch->next_check_ms) {
-        return; /* a later tick goes on */
+        return; /* the rate limit is reached; a later tick continues the round */
     }
     watch->next_check_ms = (watch->next_check_ms > now ? watch->next_check_ms : now) + CHECK_GAP_MS;
+    assert(round->set < round->set_count);
     watch->is_reading = true;
     struct driver *driver = driver_of(watch, &round->target.zone.spec);
     driver->ops->zone->read_check(driver, &round->target.zone, round->sets[round->set].check_id,
-                                  on_check, watch);
+                                  on_health_check_read, watch);
 }
 
-static void read_on(struct dns_watch *watch) {
+static void continue_check_round(struct dns_watch *watch) {
     struct check_round *round = &watch->round;
     const struct spec_service *spec = spec_of_round(watch);
     if (round->set < round->set_count) {
@@ -269,15 +284,17 @@ static void read_on(struct dns_watch *watch) {
         target_of_zone(poller_state(&watch->poller), round->watched->service, round->zone++,
                        &round->target);
         watch->is_reading = true;
-        driver_read(driver_of(watch, &round->target.zone.spec), &round->target, "", on_zone, watch);
+        driver_read(driver_of(watch, &round->target.zone.spec), &round->target, "", on_zone_read,
+                    watch);
         return;
     }
     round->gathered.read_ms = poller_now_ms(&watch->poller);
     round->watched->checks = round->gathered;
-    end_round(watch);
+    end_check_round(watch);
 }
 
-/* due: the service whose checks have waited longest; NULL: none waits. */
+/* Continues the current round, or begins a round for `due`, the service whose health checks have
+ * waited longest. `due` is NULL if no service is due. */
 static void read_checks(struct dns_watch *watch, struct watched *due) {
     struct check_round *round = &watch->round;
     if (watch->is_reading) {
@@ -288,7 +305,7 @@ static void read_checks(struct dns_watch *watch, struct watched *due) {
         round->watched = due;
     }
     if (round->watched != NULL) {
-        read_on(watch);
+        continue_check_round(watch);
     }
 }
 
@@ -324,7 +341,7 @@ static void read_due_services(struct poller *poller) {
     poller_follow_spec(poller);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *service = &state->services[s];
-        if (is_asked_for(watch, s)) {
+        if (needs_queries(watch, s)) {
             ask_if_due(watch_service(watch, s));
         }
         if (has_record_sets(&state->spec.services[s], NONE_INDEX) && service_is_managed(service) &&
@@ -347,6 +364,7 @@ struct dns_watch *dns_watch_create(const struct poller_options *options,
 }
 
 void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret) {
+    assert(service < SERVICE_MAX);
     static const struct set_checks not_read;
     const struct watched *watched =
         poller_has_current_spec(&watch->poller) ? watch->services[service] : NULL;
@@ -354,8 +372,8 @@ void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_
     if (has_record_sets(&poller_state(&watch->poller)->spec.services[service], NONE_INDEX)) {
         ret->checks = watched == NULL ? &not_read : &watched->checks;
     }
-    if (is_asked_for(watch, service)) {
-        ret->answers = watched != NULL && is_current(watched)
+    if (needs_queries(watch, service)) {
+        ret->answers = watched != NULL && moment_is_current(watched)
                            ? watched->answers
                            : (struct dns_answers){.result = ANSWERS_NOT_YET};
     }

@@ -1,5 +1,8 @@
+/* The executor's main loop (see executor/executor.h). A timer asks core/pending.h for the steps
+ * that have work to do, finds the task of each, and starts the task's next round. */
 #include "executor/executor.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,8 +15,9 @@
 
 static void finish_if_idle(struct executor *executor);
 
-/* One whose execution, or term, is over, or that was never used. */
-static struct task *find_spare(struct executor *executor) {
+/* Returns a task that can be reused, because its execution or term is over, or else an unused task.
+ * Returns NULL if all tasks are in use. */
+static struct task *find_spare_task(struct executor *executor) {
     for (uint32_t i = 0; i < executor->task_count; i++) {
         uint32_t service;
         struct task *task = &executor->tasks[i];
@@ -24,7 +28,9 @@ static struct task *find_spare(struct executor *executor) {
     return executor->task_count < TASK_MAX ? &executor->tasks[executor->task_count++] : NULL;
 }
 
-static struct task *task_of(struct executor *executor, const struct effect *effect) {
+/* Returns the task of the effect's step, and creates the task if necessary. */
+static struct task *find_or_create_task(struct executor *executor, const struct effect *effect) {
+    assert(effect->service < SERVICE_MAX);
     const char *name = executor_state(executor)->services[effect->service].name;
     for (uint32_t i = 0; i < executor->task_count; i++) {
         struct task *task = &executor->tasks[i];
@@ -33,9 +39,9 @@ static struct task *task_of(struct executor *executor, const struct effect *effe
             return task;
         }
     }
-    struct task *spare = find_spare(executor);
+    struct task *spare = find_spare_task(executor);
     if (spare == NULL) {
-        return NULL; /* its turn comes when another has ended */
+        return NULL; /* the step gets a task when another execution has ended */
     }
     memset(spare, 0, sizeof *spare);
     spare->executor = executor;
@@ -48,7 +54,7 @@ static struct task *task_of(struct executor *executor, const struct effect *effe
 
 static void on_effect(void *context, const struct effect *effect) {
     struct executor *executor = context;
-    struct task *task = task_of(executor, effect);
+    struct task *task = find_or_create_task(executor, effect);
     if (task == NULL || task->busy || executor_now(executor) < task->next_ms) {
         return;
     }
@@ -73,8 +79,8 @@ static void on_effect(void *context, const struct effect *effect) {
     }
 }
 
-/* When the earliest waiting task is due. */
-static uint64_t next_look_ms(const struct executor *executor) {
+/* Returns the time until the earliest waiting task is due, but at most LOOK_AGAIN_MS. */
+static uint64_t time_until_next_task_ms(const struct executor *executor) {
     uint64_t now_ms = executor_now(executor);
     uint64_t wait_ms = LOOK_AGAIN_MS;
     for (uint32_t i = 0; i < executor->task_count; i++) {
@@ -103,7 +109,7 @@ static void on_timer(uv_timer_t *timer) {
     }
     state_pending(executor_state(executor), on_effect, executor);
     if (has_work(executor) && !uv_is_active((const uv_handle_t *)timer)) {
-        uv_timer_start(timer, on_timer, next_look_ms(executor), 0);
+        uv_timer_start(timer, on_timer, time_until_next_task_ms(executor), 0);
     }
 }
 
@@ -147,9 +153,9 @@ void executor_lead(struct executor *executor, bool leads, uint64_t term) {
 const char *executor_trouble(const struct executor *executor, const char *service, uint32_t step) {
     for (uint32_t i = 0; i < executor->task_count; i++) {
         const struct task *task = &executor->tasks[i];
-        uint32_t place;
+        uint32_t service_index;
         if (task->step == step && text_equal(task->service, service) &&
-            task_locate(task, &place)) { /* not an earlier move's */
+            task_locate(task, &service_index)) { /* skips the tasks of earlier moves */
             return task->trouble;
         }
     }

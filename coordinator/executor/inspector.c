@@ -17,26 +17,31 @@
 #include "driver/zone_records.h"
 #include "target.h"
 
-/* Route 53 allows an account ten requests a second, and moves need them more. */
+/* The pause between two reads. Route 53 allows an account ten requests a second, and moves need
+ * them more than the inspector does. */
 #define GAP_MS 500
-#define YIELD_MS 60000 /* ... but one that hangs doesn't hide the other services for ever */
+/* The inspector pauses during moves, but only this long, so that a stuck move doesn't hide the
+ * problems of other services. */
+#define YIELD_MS 60000
 
 struct inspector {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    uint64_t moving_since_ms; /* CLOCK_BOOTTIME; 0: nothing moves */
-    uint32_t service,
-        place; /* whose turn it is: a zone, or after them the replica set, the latch */
-    struct inspection asked;
+    uint64_t moving_since_ms; /* CLOCK_BOOTTIME; 0 if no service is moving */
+    /* The target that is being read. A service's targets are numbered from 0: its zones, then its
+     * replica set if Noctua writes the set's config, then its latch. */
+    uint32_t service, target_index;
+    struct inspection pending; /* the finding for the read under way */
     struct driver_target target;
     struct inspection found[SERVICE_MAX * (ZONE_MAX + 2)];
     uint32_t found_count;
-    uint64_t fence_epochs[SERVICE_MAX]; /* newest that a service's fences name; 0: none */
+    uint64_t fence_epochs[SERVICE_MAX]; /* the newest epoch in each service's fences, or 0 */
     /* A replica set with a new config is read out of turn. */
     uint64_t config_versions[SERVICE_MAX];
     bool set_is_due[SERVICE_MAX];
     bool is_out_of_turn;
-    uint32_t turn_service, turn_place; /* where the round goes on afterwards */
+    /* Where the round continues after a read out of turn. */
+    uint32_t turn_service, turn_target_index;
 };
 
 static bool anything_moves(const struct state *state) {
@@ -60,38 +65,41 @@ static bool yields_to_moves(struct inspector *inspector, const struct state *sta
     return now_ms - inspector->moving_since_ms < YIELD_MS;
 }
 
-/* Between moves only: during one, the executor reads. */
+/* Targets are judged only between moves. During a move, the executor reads them. */
 static bool is_at_rest(const struct service *service) {
     return service_is_managed(service) && !execution_is_moving(&service->execution);
 }
 
-/* Also what waits for its adoption: of that the fences alone count. */
+/* A service that isn't adopted yet is read too, but only to learn the epochs of its fences. */
 static bool is_to_be_read(const struct service *service) {
     return is_at_rest(service) || (!service->adopted && !execution_is_moving(&service->execution));
 }
 
-static uint32_t place_count(const struct spec_service *spec) {
+static uint32_t target_count(const struct spec_service *spec) {
     return spec->zone_count + spec_writes_config(&spec->mongo) + spec_has_latch(spec);
 }
 
-static enum target_kind place_kind(const struct spec_service *spec, uint32_t place) {
-    return place < spec->zone_count ? spec_zone_kind(&spec->zones[place])
-           : place == spec->zone_count && spec_writes_config(&spec->mongo) ? KIND_MONGO
-                                                                           : KIND_LATCH;
+static enum target_kind target_kind_at(const struct spec_service *spec, uint32_t target_index) {
+    return target_index < spec->zone_count ? spec_zone_kind(&spec->zones[target_index])
+           : target_index == spec->zone_count && spec_writes_config(&spec->mongo) ? KIND_MONGO
+                                                                                  : KIND_LATCH;
 }
 
-static const char *place_name(const struct spec_service *spec, uint32_t place) {
-    enum target_kind kind = place_kind(spec, place);
-    return place < spec->zone_count ? spec->zones[place].id
-           : kind == KIND_MONGO     ? INSPECTION_SET
-                                    : LATCH_NAME;
+static const char *target_name_at(const struct spec_service *spec, uint32_t target_index) {
+    enum target_kind kind = target_kind_at(spec, target_index);
+    return target_index < spec->zone_count ? spec->zones[target_index].id
+           : kind == KIND_MONGO            ? INSPECTION_SET
+                                           : LATCH_NAME;
 }
 
-/* There is always one: all kept are of one spec, which has no more places. */
-static struct inspection *place_for(struct inspector *inspector, const struct inspection *asked) {
+/* Returns the slot for the target's finding. There is always room, because all findings belong to
+ * one spec, and the array has a slot for every target that a spec can have. */
+static struct inspection *finding_slot_for(struct inspector *inspector,
+                                           const struct inspection *pending) {
     for (uint32_t i = 0; i < inspector->found_count; i++) {
         struct inspection *found = &inspector->found[i];
-        if (text_equal(found->service, asked->service) && text_equal(found->zone, asked->zone)) {
+        if (text_equal(found->service, pending->service) &&
+            text_equal(found->zone, pending->zone)) {
             return found;
         }
     }
@@ -99,100 +107,110 @@ static struct inspection *place_for(struct inspector *inspector, const struct in
     return &inspector->found[inspector->found_count++];
 }
 
-static void log_change(const struct inspection *before, const struct inspection *now) {
-    bool same = before->result == now->result && text_equal(before->words, now->words);
-    if (same || (before->result == INSPECTION_NONE && now->result == INSPECTION_RIGHT)) {
+static void log_changed_finding(const struct inspection *before, const struct inspection *finding) {
+    bool same = before->result == finding->result && text_equal(before->words, finding->words);
+    if (same || (before->result == INSPECTION_NONE && finding->result == INSPECTION_RIGHT)) {
         return;
     }
-    enum log_event event = now->result == INSPECTION_RIGHT        ? LOG_TARGET_RIGHT
-                           : now->result == INSPECTION_UNREADABLE ? LOG_TARGET_UNREADABLE
-                           : now->result == INSPECTION_IMMOVABLE  ? LOG_TARGET_IMMOVABLE
-                                                                  : LOG_TARGET_FOREIGN;
+    enum log_event event = finding->result == INSPECTION_RIGHT        ? LOG_TARGET_RIGHT
+                           : finding->result == INSPECTION_UNREADABLE ? LOG_TARGET_UNREADABLE
+                           : finding->result == INSPECTION_IMMOVABLE  ? LOG_TARGET_IMMOVABLE
+                                                                      : LOG_TARGET_FOREIGN;
     const struct log_field fields[] = {
-        LOG_TEXT("service", now->service),
-        LOG_TEXT("zone", now->zone),
-        LOG_TEXT("why", now->words),
+        LOG_TEXT("service", finding->service),
+        LOG_TEXT("zone", finding->zone),
+        LOG_TEXT("why", finding->words),
     };
     log_write(event, fields, ARRAY_LENGTH(fields));
 }
 
-/* Ours, of this service, of no later epoch: a move's, an adoption's or a burnt one. Of a replica
- * set none from before its last forced config: the next move would be refused. */
+/* Returns whether the fence belongs to this group and this service, and to no later epoch. A move,
+ * an adoption or a burn may have written it. A replica set's fence must also not be older than the
+ * last forced config, or the next move would be refused. If the fence is wrong, the function fills
+ * in the description and the remedy. */
 static bool fence_is_right(const struct state *state, const struct service *service, bool of_set,
-                           const struct driver_reading *reading, struct inspection *now) {
+                           const struct driver_reading *reading, struct inspection *finding) {
     struct fence fence;
     bool ours = reading->fence_present && fence_parse(reading->fence, state->cluster, &fence) &&
                 text_equal(fence.service, service->name);
     if (ours && fence.incarnation == state->incarnation && fence.epoch > service->epoch) {
-        now->is_newer = true;
-        now->remedy = "adopt";
-        (void)snprintf(now->words, sizeof now->words,
+        finding->is_newer = true;
+        finding->remedy = "adopt";
+        (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is newer than the group (epoch %" PRIu64 ", here %" PRIu64
                        "): the nodes' disks were restored from older copies",
                        fence.epoch, service->epoch);
         return false;
     }
     if (!ours || fence.incarnation > state->incarnation) {
-        (void)snprintf(now->words, sizeof now->words, "the fence is %.150s, not this service's",
+        (void)snprintf(finding->words, sizeof finding->words,
+                       "the fence is %.150s, not this service's",
                        reading->fence_present ? reading->fence : "gone");
-        now->remedy = "adopt";
+        finding->remedy = "adopt";
         return false;
     }
     if (of_set && fence_is_of_old_side(&fence, service->forced_epoch)) {
-        (void)snprintf(now->words, sizeof now->words,
+        (void)snprintf(finding->words, sizeof finding->words,
                        "the config is older than the forced one (%.150s): the old side is up",
                        reading->fence);
-        now->remedy = "ready"; /* adopted, it wins over what was acknowledged since */
-        now->of_old_side = true;
+        /* Don't advise `adopt`: the old side would then win over the writes that were acknowledged
+         * since the forced config. */
+        finding->remedy = "ready";
+        finding->of_old_side = true;
         return false;
     }
     return true;
 }
 
-/* "records still point to us-east-1 (w.nocturnal.com A)"; the names where it is not all of them. */
+/* Writes a text such as "records still point to us-east-1 (w.nocturnal.com A)", followed by any
+ * earlier finding about the fence. `records` is a bitmask of the wrong records. The first of them
+ * is named, unless all records are wrong. */
 static void describe_elsewhere(const struct inspector *inspector, uint32_t records,
-                               struct inspection *now) {
+                               struct inspection *finding) {
     const struct zone_target *target = &inspector->target.zone;
     char fence[REASON_SIZE];
     uint32_t first = 0;
-    memcpy(fence, now->words, sizeof fence);
+    memcpy(fence, finding->words, sizeof fence);
     while ((records >> first & 1) == 0) {
         first++;
     }
     bool all = records == UINT32_MAX >> (32 - target->record_count);
     bool more = (records & (records - 1)) != 0;
-    (void)snprintf(now->words, sizeof now->words, "records still point to %s%s%.60s%s%s%s%s%.90s",
-                   now->points_to, all ? "" : " (", all ? "" : target->records[first].name,
-                   all ? "" : " ", all ? "" : target->records[first].type,
+    (void)snprintf(finding->words, sizeof finding->words,
+                   "records still point to %s%s%.60s%s%s%s%s%.90s", finding->points_to,
+                   all ? "" : " (", all ? "" : target->records[first].name, all ? "" : " ",
+                   all ? "" : target->records[first].type,
                    all    ? ""
                    : more ? " and others)"
                           : ")",
                    fence[0] == '\0' ? "" : ", and ", fence);
 }
 
-/* They point to no other region: are they as they should be, and could they be moved? */
-static void judge_records(const struct zone_view *view, uint32_t active, struct inspection *now) {
+/* For records that point to no other region, checks that they match the spec, and that a move could
+ * change them. */
+static void judge_records(const struct zone_view *view, uint32_t active,
+                          struct inspection *finding) {
     struct error error = {ERROR_OK, ""};
     char diff[REASON_SIZE - 32] = "";
     enum error_code code = zone_compare(view, active, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {
-        now->result = INSPECTION_FOREIGN;
-        now->remedy = code == ERROR_OK ? "repair" : "edit";
-        (void)snprintf(now->words, sizeof now->words, "%s%.220s",
+        finding->result = INSPECTION_FOREIGN;
+        finding->remedy = code == ERROR_OK ? "repair" : "edit";
+        (void)snprintf(finding->words, sizeof finding->words, "%s%.220s",
                        code == ERROR_OK ? "is and should be: " : "",
                        code == ERROR_OK ? diff : error.message);
         return;
     }
     if (!zone_can_move(view, &error)) {
-        now->result = INSPECTION_IMMOVABLE;
-        (void)snprintf(now->words, sizeof now->words, "%s", error.message);
+        finding->result = INSPECTION_IMMOVABLE;
+        (void)snprintf(finding->words, sizeof finding->words, "%s", error.message);
     }
 }
 
 /* The default write concern matters only if the set has an arbiter, or if a readmission may bring
  * one back. */
-static enum mongo_concern judge_concern(const struct service *service,
-                                        const struct driver_reading *reading) {
+static enum mongo_concern relevant_write_concern(const struct service *service,
+                                                 const struct driver_reading *reading) {
     bool counts = reading->database.has_arbiter;
     for (uint32_t i = 0; i < service->left_out_count; i++) {
         counts = counts || mongo_driver_is_arbiter(&service->left_out[i]);
@@ -200,102 +218,106 @@ static enum mongo_concern judge_concern(const struct service *service,
     return counts ? reading->database.write_concern : MONGO_CONCERN_UNNEEDED;
 }
 
-/* Without an object, or with one that isn't ours yet, nobody has changed anything. */
+/* A latch whose object is missing, or isn't Noctua's yet, counts as unreadable. It hasn't been
+ * prepared, so this is no foreign change. */
 static void judge_latch(const struct inspector *inspector, uint32_t s,
-                        const struct driver_reading *reading, struct inspection *now) {
+                        const struct driver_reading *reading, struct inspection *finding) {
     const struct state *state = poller_state(&inspector->poller);
     struct driver_blob desired;
     char diff[REASON_SIZE - 64];
     if (!reading->fence_present) {
-        now->result = INSPECTION_UNREADABLE;
-        (void)snprintf(now->words, sizeof now->words, "%s",
+        finding->result = INSPECTION_UNREADABLE;
+        (void)snprintf(finding->words, sizeof finding->words, "%s",
                        reading->state.size_bytes == 0 ? "there is no object yet"
                                                       : "its object isn't Noctua's");
         return;
     }
     latch_desired(&inspector->target.latch, &reading->state, &desired, diff, sizeof diff);
     if (diff[0] != '\0') {
-        now->result = INSPECTION_FOREIGN;
-        now->remedy = "repair";
-        (void)snprintf(now->words, sizeof now->words, "is and should be: %s", diff);
+        finding->result = INSPECTION_FOREIGN;
+        finding->remedy = "repair";
+        (void)snprintf(finding->words, sizeof finding->words, "is and should be: %s", diff);
         return;
     }
-    now->result = fence_is_right(state, &state->services[s], false, reading, now)
-                      ? INSPECTION_RIGHT
-                      : INSPECTION_FOREIGN;
+    finding->result = fence_is_right(state, &state->services[s], false, reading, finding)
+                          ? INSPECTION_RIGHT
+                          : INSPECTION_FOREIGN;
 }
 
-/* Another adoption is no cure where a neighbour would take the fence away again. */
+/* Advises a change of the spec instead of another adoption, if another service or tool would remove
+ * the replica set's fence again. */
 static void blame_neighbour(const struct state *state, uint32_t s,
-                            const struct driver_reading *reading, struct inspection *now) {
+                            const struct driver_reading *reading, struct inspection *finding) {
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
     if (keeper != NONE_INDEX) {
-        now->remedy = "spec";
-        (void)snprintf(now->words, sizeof now->words, SET_IS_SHARED, state->services[keeper].name,
-                       state->services[s].name);
+        finding->remedy = "spec";
+        (void)snprintf(finding->words, sizeof finding->words, SET_IS_SHARED,
+                       state->services[keeper].name, state->services[s].name);
     } else if (!reading->fence_present && state->services[s].set_fence_restored) {
-        now->remedy = "spec";
+        finding->remedy = "spec";
         (void)TEXT_COPY(
-            now->words,
+            finding->words,
             "the fence is gone again. If a person removed it, adopt the service again. If an "
             "operator or Ops Manager writes the set's config, write `steer: primary` in `mongo`");
     }
 }
 
-/* Of a replica set the fence alone: where its primary is, is told elsewhere. */
-static void judge(const struct inspector *inspector, uint32_t s, uint32_t place,
-                  const struct driver_reading *reading, struct inspection *now) {
+/* Fills in the finding from a successful read. For a replica set, this doesn't check where the
+ * primary is, because the check `mongo` does that. */
+static void judge_reading(const struct inspector *inspector, uint32_t s, uint32_t target_index,
+                          const struct driver_reading *reading, struct inspection *finding) {
     const struct state *state = poller_state(&inspector->poller);
     const struct service *service = &state->services[s];
     uint32_t records = 0;
-    enum target_kind kind = place_kind(&state->spec.services[s], place);
+    enum target_kind kind = target_kind_at(&state->spec.services[s], target_index);
     bool of_set = kind == KIND_MONGO;
     if (kind == KIND_LATCH) {
-        judge_latch(inspector, s, reading, now);
+        judge_latch(inspector, s, reading, finding);
         return;
     }
-    bool fenced = fence_is_right(state, service, of_set, reading, now);
-    now->result = fenced ? INSPECTION_RIGHT : INSPECTION_FOREIGN;
+    bool fenced = fence_is_right(state, service, of_set, reading, finding);
+    finding->result = fenced ? INSPECTION_RIGHT : INSPECTION_FOREIGN;
     if (of_set) {
-        now->write_concern = judge_concern(service, reading);
-        blame_neighbour(state, s, reading, now);
+        finding->write_concern = relevant_write_concern(service, reading);
+        blame_neighbour(state, s, reading, finding);
         return;
     }
     if (reading->obstacle[0] != '\0') {
-        now->result = INSPECTION_FOREIGN;
-        now->remedy = "edit";
-        (void)snprintf(now->words, sizeof now->words, "%s", reading->obstacle);
+        finding->result = INSPECTION_FOREIGN;
+        finding->remedy = "edit";
+        (void)snprintf(finding->words, sizeof finding->words, "%s", reading->obstacle);
         return;
     }
-    const struct zone_view view = {state, s, place, &inspector->target.zone, reading};
-    zone_describe_ttl(&view, now->ttl, sizeof now->ttl);
-    zone_describe_sets(&view, now->sets, sizeof now->sets);
+    const struct zone_view view = {state, s, target_index, &inspector->target.zone, reading};
+    zone_describe_ttl(&view, finding->ttl, sizeof finding->ttl);
+    zone_describe_sets(&view, finding->sets, sizeof finding->sets);
     char check_id[ZONE_CHECK_ID_SIZE];
     zone_find_check(&reading->state, check_id);
-    (void)TEXT_COPY(now->check_id, check_id);
-    now->are_pairs = zone_are_pairs(&reading->state);
-    now->is_armed = zone_is_armed(&view);
+    (void)TEXT_COPY(finding->check_id, check_id);
+    finding->are_pairs = zone_are_pairs(&reading->state);
+    finding->is_armed = zone_is_armed(&view);
     uint32_t elsewhere = zone_points_to(&view, &records);
     if (elsewhere != NONE_INDEX) {
-        (void)TEXT_COPY(now->points_to, state->spec.regions[elsewhere].name);
-        if (now->is_newer) {
-            return; /* they are right, and the group is not */
+        (void)TEXT_COPY(finding->points_to, state->spec.regions[elsewhere].name);
+        if (finding->is_newer) {
+            return; /* the records are right, and the group's state is out of date */
         }
-        describe_elsewhere(inspector, records, now);
-        now->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
-        now->remedy = fenced ? "repair" : "adopt";
+        describe_elsewhere(inspector, records, finding);
+        finding->result = fenced ? INSPECTION_ELSEWHERE : INSPECTION_FOREIGN;
+        finding->remedy = fenced ? "repair" : "adopt";
         uint32_t only = zone_points_only_to(&view);
-        now->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
+        finding->stray_to = fenced && only != NONE_INDEX ? (uint16_t)(1u << only) : 0;
         return;
     }
     if (fenced) {
-        judge_records(&view, service->active, now);
+        judge_records(&view, service->active, finding);
     }
 }
 
-/* Whether the last execution was to write this zone for the active region, and nothing has proved
- * that it did: a released, refused or unknown step, or a cancel behind the switch. */
-static bool is_owed(const struct state *state, uint32_t s, uint32_t zone) {
+/* Returns whether the last execution should have pointed this zone to the active region, and
+ * nothing proves that it did. That is so if the step was released, refused or unknown, or if the
+ * move was cancelled after its switch. */
+static bool dns_step_is_unproved(const struct state *state, uint32_t s, uint32_t zone) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
     for (uint32_t i = 0; i < execution->step_count && execution->to == service->active; i++) {
@@ -308,32 +330,36 @@ static bool is_owed(const struct state *state, uint32_t s, uint32_t zone) {
 }
 
 /* The target can't be read now. Keep an earlier finding that its records point elsewhere. If the
- * last move never proved its DNS step, assume that they do. */
-static void judge_unread(const struct inspector *inspector, uint32_t s, uint32_t place,
-                         const struct error *error, struct inspection *now) {
+ * last move never proved its DNS step, assume that the records point elsewhere. */
+static void judge_unreadable_target(const struct inspector *inspector, uint32_t s,
+                                    uint32_t target_index, const struct error *error,
+                                    struct inspection *finding) {
     const struct state *state = poller_state(&inspector->poller);
     const struct execution *execution = &state->services[s].execution;
-    const struct inspection *before = inspector_find(inspector, now->service, now->zone);
+    const struct inspection *before = inspector_find(inspector, finding->service, finding->zone);
     bool is_missing = (error->code == ERROR_NOT_FOUND || error->code == ERROR_CONFLICT) &&
-                      !text_equal(now->zone, LATCH_NAME);
-    bool of_set = text_equal(now->zone, INSPECTION_SET);
+                      !text_equal(finding->zone, LATCH_NAME);
+    bool of_set = text_equal(finding->zone, INSPECTION_SET);
     if (before != NULL && inspection_is_current(before, &state->services[s]) &&
         before->points_to[0] != '\0') {
-        *now = *before;
+        *finding = *before;
         return;
     }
-    (void)snprintf(now->words, sizeof now->words, "%.250s", error->message);
-    /* A zone that is gone is somebody's doing; everything else is the way there. */
-    now->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
-    now->remedy = of_set ? "ready" : "edit";
-    if (!of_set && place < state->spec.services[s].zone_count && is_owed(state, s, place)) {
+    (void)snprintf(finding->words, sizeof finding->words, "%.250s", error->message);
+    /* A missing zone means that somebody deleted it. Other errors only mean that this node can't
+     * read the target. */
+    finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_UNREADABLE;
+    finding->remedy = of_set ? "ready" : "edit";
+    if (!of_set && target_index < state->spec.services[s].zone_count &&
+        dns_step_is_unproved(state, s, target_index)) {
         bool is_known = execution->from != execution->to && execution->from != NONE_INDEX;
-        (void)TEXT_COPY(now->points_to,
+        (void)TEXT_COPY(finding->points_to,
                         is_known ? state->spec.regions[execution->from].name : "another region");
-        (void)snprintf(now->words, sizeof now->words, "records may still point to %s (%.150s)",
-                       now->points_to, error->message);
-        now->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_ELSEWHERE;
-        now->remedy = is_missing ? "edit" : "repair";
+        (void)snprintf(finding->words, sizeof finding->words,
+                       "records may still point to %s (%.150s)", finding->points_to,
+                       error->message);
+        finding->result = is_missing ? INSPECTION_FOREIGN : INSPECTION_ELSEWHERE;
+        finding->remedy = is_missing ? "edit" : "repair";
     }
 }
 
@@ -351,78 +377,81 @@ static void note_epoch(struct inspector *inspector, const char *service,
 
 static void read_due_set(struct inspector *inspector);
 
-static void go_on(struct inspector *inspector) {
+static void advance_to_next_target(struct inspector *inspector) {
     if (!inspector->is_out_of_turn) {
-        inspector->place++;
+        inspector->target_index++;
         poller_continue_in(&inspector->poller, GAP_MS);
         read_due_set(inspector);
         return;
     }
     inspector->is_out_of_turn = false;
     inspector->service = inspector->turn_service;
-    inspector->place = inspector->turn_place;
+    inspector->target_index = inspector->turn_target_index;
     if (!uv_is_active((uv_handle_t *)&inspector->poller.timer)) {
         poller_continue_in(&inspector->poller, GAP_MS);
     }
 }
 
-static void on_read(void *context, const struct error *error,
-                    const struct driver_reading *reading) {
+static void on_target_read(void *context, const struct error *error,
+                           const struct driver_reading *reading) {
     struct inspector *inspector = context;
-    struct inspection *now = &inspector->asked;
+    struct inspection *finding = &inspector->pending;
     if (!poller_end_request(&inspector->poller)) {
         return;
     }
     const struct state *state = poller_state(&inspector->poller);
-    uint32_t s = state_find_service(state, now->service);
+    uint32_t s = state_find_service(state, finding->service);
     bool counts =
         poller_answer_counts(&inspector->poller) && s != NONE_INDEX && s == inspector->service &&
-        inspector->place < place_count(&state->spec.services[s]) &&
-        text_equal(place_name(&state->spec.services[s], inspector->place), now->zone) &&
-        is_to_be_read(&state->services[s]) && inspection_is_current(now, &state->services[s]);
+        inspector->target_index < target_count(&state->spec.services[s]) &&
+        text_equal(target_name_at(&state->spec.services[s], inspector->target_index),
+                   finding->zone) &&
+        is_to_be_read(&state->services[s]) && inspection_is_current(finding, &state->services[s]);
     if (counts && error == NULL) {
-        note_epoch(inspector, now->service, reading);
+        note_epoch(inspector, finding->service, reading);
     }
     if (counts && inspector->is_out_of_turn && error != NULL && error->code == ERROR_UNAVAILABLE) {
         inspector->set_is_due[s] = true; /* the new config may still be on its way to a majority */
     } else if (counts && is_at_rest(&state->services[s])) {
         if (error != NULL) {
-            judge_unread(inspector, s, inspector->place, error, now);
+            judge_unreadable_target(inspector, s, inspector->target_index, error, finding);
         } else {
-            judge(inspector, s, inspector->place, reading, now);
+            judge_reading(inspector, s, inspector->target_index, reading, finding);
         }
-        (void)text_clean(now->words);
-        now->read_ms = poller_now_ms(&inspector->poller);
-        struct inspection *place = place_for(inspector, now);
-        log_change(place, now);
-        *place = *now;
+        (void)text_clean(finding->words);
+        finding->read_ms = poller_now_ms(&inspector->poller);
+        struct inspection *slot = finding_slot_for(inspector, finding);
+        log_changed_finding(slot, finding);
+        *slot = *finding;
     }
-    go_on(inspector);
+    advance_to_next_target(inspector);
 }
 
 static void read_target(struct inspector *inspector, const struct state *state) {
     const struct service *service = &state->services[inspector->service];
     const struct spec_service *spec = &state->spec.services[inspector->service];
-    enum target_kind kind = place_kind(spec, inspector->place);
-    struct inspection *asked = &inspector->asked;
-    memset(asked, 0, sizeof *asked);
-    memcpy(asked->service, service->name, sizeof asked->service);
-    (void)TEXT_COPY(asked->zone, place_name(spec, inspector->place));
-    asked->epoch = service->epoch;
-    asked->is_early = inspection_is_early(service);
+    enum target_kind kind = target_kind_at(spec, inspector->target_index);
+    assert(inspector->target_index < target_count(spec));
+    struct inspection *pending = &inspector->pending;
+    memset(pending, 0, sizeof *pending);
+    memcpy(pending->service, service->name, sizeof pending->service);
+    (void)TEXT_COPY(pending->zone, target_name_at(spec, inspector->target_index));
+    pending->epoch = service->epoch;
+    pending->is_early = inspection_is_early(service);
     if (kind == KIND_MONGO) {
         inspector->set_is_due[inspector->service] = false;
         target_of_set(state, inspector->service, service->active, &inspector->target);
     } else if (kind == KIND_LATCH) {
         target_of_latch(state, inspector->service, service->active, &inspector->target);
     } else {
-        target_of_zone(state, inspector->service, inspector->place, &inspector->target);
+        target_of_zone(state, inspector->service, inspector->target_index, &inspector->target);
     }
     poller_begin_request(&inspector->poller);
-    driver_read(inspector->drivers[kind], &inspector->target, "", on_read, inspector);
+    driver_read(inspector->drivers[kind], &inspector->target, "", on_target_read, inspector);
 }
 
-/* Also while other services move: this read takes nothing of Route 53's budget. */
+/* Reads a replica set whose config has changed, out of turn. This also happens while other services
+ * move, because the read doesn't count against Route 53's rate limit. */
 static void read_due_set(struct inspector *inspector) {
     const struct state *state = poller_state(&inspector->poller);
     if (!inspector->poller.leads || inspector->poller.is_busy ||
@@ -433,9 +462,9 @@ static void read_due_set(struct inspector *inspector) {
         if (inspector->set_is_due[s] && is_at_rest(&state->services[s])) {
             inspector->is_out_of_turn = true;
             inspector->turn_service = inspector->service;
-            inspector->turn_place = inspector->place;
+            inspector->turn_target_index = inspector->target_index;
             inspector->service = s;
-            inspector->place = state->spec.services[s].zone_count;
+            inspector->target_index = state->spec.services[s].zone_count;
             read_target(inspector, state);
             return;
         }
@@ -447,12 +476,12 @@ static void forget_findings(struct poller *poller) {
     memset(inspector->config_versions, 0, sizeof inspector->config_versions);
     memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
     inspector->turn_service = 0;
-    inspector->turn_place = 0;
+    inspector->turn_target_index = 0;
     memset(inspector->found, 0, sizeof inspector->found);
     inspector->found_count = 0;
     memset(inspector->fence_epochs, 0, sizeof inspector->fence_epochs);
     inspector->service = 0;
-    inspector->place = 0;
+    inspector->target_index = 0;
 }
 
 static void read_next_target(struct poller *poller) {
@@ -465,14 +494,14 @@ static void read_next_target(struct poller *poller) {
     poller_follow_spec(poller);
     for (; inspector->service < state->spec.service_count; inspector->service++) {
         if (is_to_be_read(&state->services[inspector->service]) &&
-            inspector->place < place_count(&state->spec.services[inspector->service])) {
+            inspector->target_index < target_count(&state->spec.services[inspector->service])) {
             read_target(inspector, state);
             return;
         }
-        inspector->place = 0;
+        inspector->target_index = 0;
     }
     inspector->service = 0;
-    inspector->place = 0;
+    inspector->target_index = 0;
     poller_continue_in(&inspector->poller, inspector->poller.options.every_ms);
 }
 
@@ -481,14 +510,14 @@ static void hurry_if_unread(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     const struct state *state = poller_state(&inspector->poller);
     if (poller->is_busy || anything_moves(state)) {
-        return; /* the round under way comes to it, or the next one */
+        return; /* the current round or the next one will read the target */
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *service = &state->services[s];
         const struct spec_service *spec = &state->spec.services[s];
-        for (uint32_t p = 0; is_at_rest(service) && p < place_count(spec); p++) {
+        for (uint32_t p = 0; is_at_rest(service) && p < target_count(spec); p++) {
             const struct inspection *found =
-                inspector_find(inspector, service->name, place_name(spec, p));
+                inspector_find(inspector, service->name, target_name_at(spec, p));
             if (found == NULL || !inspection_is_current(found, service)) {
                 if (uv_timer_get_due_in(&inspector->poller.timer) > GAP_MS) {
                     poller_continue_in(&inspector->poller, GAP_MS);
@@ -500,6 +529,7 @@ static void hurry_if_unread(struct poller *poller) {
 }
 
 void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version) {
+    assert(service < SERVICE_MAX);
     if (!inspector->poller.leads ||
         !spec_writes_config(&poller_state(&inspector->poller)->spec.services[service].mongo)) {
         return;

@@ -1,6 +1,8 @@
-/* The beginning of a step: reads its target, and proposes what it will change, or why it can't. */
+/* Begins a step: reads its target, and proposes what the step will change, or why the step is
+ * refused (see intents.h). */
 #include "intents.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,6 +18,7 @@
 #include "test_point.h"
 
 static void copy_blob(struct blob *to, const struct driver_blob *from) {
+    assert(from->size_bytes <= DRIVER_STATE_MAX);
     to->used = true;
     to->size_bytes = from->size_bytes;
     memcpy(to->bytes, from->bytes, from->size_bytes);
@@ -23,8 +26,9 @@ static void copy_blob(struct blob *to, const struct driver_blob *from) {
 
 _Static_assert(DRIVER_STATE_MAX <= BLOB_SIZE, "every state that a driver reads can be committed");
 
-/* False: the fence is of an epoch that this group has no history of. Its disks were put back from
- * older copies, and what it takes for the active region is as old. */
+/* Returns false if the fence is from an epoch that isn't in this group's history. The nodes' disks
+ * were then restored from older copies, and the group's idea of the active region is out of date
+ * too. */
 static bool knows_fence(const struct state *state, uint32_t service,
                         const struct driver_reading *reading) {
     const char *name = state->services[service].name;
@@ -32,7 +36,7 @@ static bool knows_fence(const struct state *state, uint32_t service,
     struct fence fence;
     if (!reading->fence_present || !fence_parse(reading->fence, state->cluster, &fence) ||
         !text_equal(fence.service, name)) {
-        return true; /* it is lost: that says nothing of the group */
+        return true; /* a lost or foreign fence says nothing about the group's history */
     }
     for (uint32_t i = 0; i < MOVE_MAX; i++) {
         const struct move *move = &state->moves[i];
@@ -43,9 +47,10 @@ static bool knows_fence(const struct state *state, uint32_t service,
     return fence.incarnation < state->incarnation || fence.epoch <= newest;
 }
 
-/* An object that is there keeps its word, so that must be right. */
-static bool latch_is_true(const struct driver_target *target, const struct driver_reading *reading,
-                          struct error *error) {
+/* Adoption doesn't change what an existing latch object says, so the object must already agree with
+ * the adopted region. */
+static bool latch_matches_region(const struct driver_target *target,
+                                 const struct driver_reading *reading, struct error *error) {
     struct driver_blob desired;
     char diff[REASON_SIZE] = "";
     if (reading->state.size_bytes > 0) {
@@ -58,12 +63,15 @@ static bool latch_is_true(const struct driver_target *target, const struct drive
     return diff[0] == '\0';
 }
 
-/* An adoption says which region serves: the records must say so too. But where that is known since
- * before, it only puts lost fences back, and records that point elsewhere are repaired then: nobody
- * has to write them by hand in the middle of an outage. */
-static bool adoption_is_true(struct task *task, uint32_t service,
-                             const struct driver_target *target,
-                             const struct driver_reading *reading, struct error *error) {
+/* Returns whether the target agrees with the region that the adoption declares active. If not, sets
+ * *error.
+ *
+ * The records needn't agree if the group already knows that this region is active. The adoption
+ * then only restores lost fences, and records that point elsewhere are repaired afterwards. So
+ * nobody has to edit records by hand in the middle of an outage. */
+static bool target_matches_adoption(struct task *task, uint32_t service,
+                                    const struct driver_target *target,
+                                    const struct driver_reading *reading, struct error *error) {
     const struct state *state = executor_state(task->executor);
     const struct execution *execution = &state->services[service].execution;
     bool stays = service_is_managed(&state->services[service]) &&
@@ -80,7 +88,7 @@ static bool adoption_is_true(struct task *task, uint32_t service,
     }
     if (zone == PLACE_OF_LATCH) {
         return (stays && execution->kind == EXECUTION_ADOPT) ||
-               latch_is_true(target, reading, error);
+               latch_matches_region(target, reading, error);
     }
     if (reading->obstacle[0] != '\0') {
         (void)error_set(error, ERROR_CONFLICT, "%s", reading->obstacle);
@@ -101,15 +109,17 @@ static bool adoption_is_true(struct task *task, uint32_t service,
     return zone_can_move(&view, error);
 }
 
-/* Somebody may have changed the records again since the inspector read them. The request names the
- * records as they are read here, so it can't undo a change that comes later still. */
-static bool repair_is_true(const struct zone_view *view) {
+/* Returns false if this is an automatic repair, and somebody has changed the records again since
+ * the inspector read them. The request names the records as they are read here, so it can't undo an
+ * even later change either. */
+static bool repair_still_applies(const struct zone_view *view) {
     const struct service *s = &view->state->services[view->service];
     return !execution_is_own_repair(&s->execution) ||
            zone_points_only_to(view) == spec_find_region(&view->state->spec, s->repairs.region);
 }
 
-/* What stands against an intent, given what was read; fills in the command's fields otherwise. */
+/* Checks the reading, and fills in the fields of INTENT. Returns an error if the reading shows that
+ * the step must not begin. */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
                                       const struct driver_target *target,
                                       const struct driver_reading *reading,
@@ -145,7 +155,8 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
         return ERROR_OK;
     }
     if (step->kind == STEP_ADOPT) {
-        return adoption_is_true(task, service, target, reading, error) ? ERROR_OK : error->code;
+        return target_matches_adoption(task, service, target, reading, error) ? ERROR_OK
+                                                                              : error->code;
     }
     if (!reading->fence_present) {
         return error_set(
@@ -166,7 +177,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
         return error_set(error, ERROR_CONFLICT, "%.200s", reading->obstacle);
     }
     const struct zone_view view = {state, service, step->zone, &target->zone, reading};
-    if (!repair_is_true(&view)) {
+    if (!repair_still_applies(&view)) {
         return error_set(error, ERROR_CONFLICT, "somebody has changed the records again");
     }
     enum error_code code = execution->kind == EXECUTION_PREPARE
@@ -186,10 +197,11 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     return code;
 }
 
-/* Nothing was sent, and nothing that this leader waits for can change what was read: the step ends,
- * in its words. A replica set's members agree again by themselves. A latch that isn't set up yet
- * denies everything, and must not keep the move open. */
-static bool is_hopeless(struct task *task, uint32_t service, enum error_code code) {
+/* Returns whether waiting can't cure this error of the first read. Nothing was sent yet, so the
+ * step is then refused with the error's message. A conflict at a replica set is temporary, because
+ * its members come to agree by themselves. A latch that isn't set up yet denies every request, and
+ * must not keep the move open. */
+static bool read_error_is_final(struct task *task, uint32_t service, enum error_code code) {
     enum target_kind kind = step_target_kind(executor_state(task->executor), service, task->step);
     task->missing = code == ERROR_DENIED ? task->missing + 1 : 0;
     return code == ERROR_NOT_FOUND || (kind == KIND_LATCH && task->missing >= LATCH_DENIED_MAX) ||
@@ -206,7 +218,7 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         task_end(task, 0);
         return;
     }
-    if (read_error != NULL && !is_hopeless(task, service, read_error->code)) {
+    if (read_error != NULL && !read_error_is_final(task, service, read_error->code)) {
         task_end_in_trouble(task, read_error->message);
         return;
     }
@@ -239,7 +251,7 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         return;
     }
     if (code != ERROR_OK) {
-        /* Nothing was sent: the step is refused, in the words of what stands against it. */
+        /* Nothing was sent, so the step is refused, with the obstacle as its reason. */
         task_propose_outcome(task, service, STEP_REFUSED, error.message);
         return;
     }
@@ -263,8 +275,8 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
     }
 }
 
-/* A lease has no target to read: what it will change is who gets grants, from DECIDE on. What a
- * promotion finds is read before each attempt. */
+/* The step `lease` has no target to read, because it only changes which region gets grants. A
+ * promotion reads the replica set before each attempt instead. */
 void task_intend_blind(struct task *task, uint32_t service) {
     struct command_step fields = task_fields(task, service);
     fields.begin_age_ms = task_begin_age_ms(task);

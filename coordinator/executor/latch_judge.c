@@ -1,17 +1,23 @@
-/* What a latch lacks. Route 53 shows of a health check what each of its checkers saw: before the
- * answer is inverted, so "Success" of the one that moves traffic means that the word was found. */
+/* Pure functions that find out what a latch still lacks (see executor/latch_watch.h).
+ *
+ * Route 53 shows what each checker of a health check saw, before the result is inverted. So
+ * "Success" at the check `move` means that the checker found the word that moves traffic. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/text.h"
 #include "executor/latch_watch.h"
 
-/* A check counts as healthy above 18 %; one or two checkers may be cut off. */
+/* Returns whether `some` is at least 80 % of the checkers. A few checkers may be cut off, and Route
+ * 53 already counts a check as healthy above 18 %. */
 static bool are_nearly_all(uint32_t some, uint32_t all) {
     return all > 0 && some * 10 >= all * 8;
 }
 
-static const char *find_wrong(const struct latch_checks *checks, const char **ret_part) {
+/* Returns the name of the health check that has a wrong setting, and sets *ret_part to that
+ * setting. *ret_part is "" if both checks are right. */
+static const char *find_misconfigured_check(const struct latch_checks *checks,
+                                            const char **ret_part) {
     *ret_part = checks->move.wrong[0] != '\0' ? checks->move.wrong : checks->proof.wrong;
     return checks->move.wrong[0] != '\0' ? "move" : "proof";
 }
@@ -20,7 +26,7 @@ void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZ
     const struct latch_check *move = &checks->move;
     const struct latch_check *proof = &checks->proof;
     const char *part;
-    const char *which = find_wrong(checks, &part);
+    const char *which = find_misconfigured_check(checks, &part);
     if (move->id[0] == '\0' || proof->id[0] == '\0') {
         (void)snprintf(words, REASON_SIZE, "there is no health check `%s`",
                        move->id[0] == '\0' ? "move" : "proof");
@@ -39,8 +45,8 @@ void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZ
     }
 }
 
-/* The script makes what isn't there. */
-static bool lacks_admin(const struct latch_findings *found, char words[REASON_SIZE]) {
+/* Returns whether something is missing that the administrator's script creates. */
+static bool needs_admin_script(const struct latch_findings *found, char words[REASON_SIZE]) {
     const char *missing = found->no_bucket[0] != '\0'         ? found->no_bucket
                           : found->checks.move.id[0] == '\0'  ? "there is no health check `move`"
                           : found->checks.proof.id[0] == '\0' ? "there is no health check `proof`"
@@ -52,9 +58,9 @@ static bool lacks_admin(const struct latch_findings *found, char words[REASON_SI
     return missing != NULL;
 }
 
-/* Armed, such a pair would move users by something else than the object, and without the database.
- */
-static bool follow_another(const struct latch_findings *found, char words[REASON_SIZE]) {
+/* Returns whether some failover pair depends on anything but the check `move`. Once armed, such a
+ * pair would move users regardless of the latch's object, and without moving the database. */
+static bool pairs_follow_other_check(const struct latch_findings *found, char words[REASON_SIZE]) {
     bool all = true;
     for (uint32_t z = 0; z < found->zone_count; z++) {
         all = all && found->follow[z];
@@ -76,10 +82,10 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
     for (uint32_t z = 0; z < found->zone_count; z++) {
         all_armed = all_armed && found->are_armed[z];
     }
-    if (lacks_admin(found, words)) {
+    if (needs_admin_script(found, words)) {
         return LATCH_NEEDS_ADMIN;
     }
-    if (follow_another(found, words)) {
+    if (pairs_follow_other_check(found, words)) {
         return LATCH_WAITS;
     }
     if (found->write[0] != '\0') {
@@ -100,7 +106,8 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
                        "traffic",
                        move->successes);
     } else if (words[0] == '\0' && !are_nearly_all(move->reports, found->checks.proof.reports)) {
-        /* Inverted, it is unhealthy until it has data: armed now, it would move traffic. */
+        /* The inverted check is unhealthy until it has data, so arming the latch now would move
+         * traffic. */
         (void)snprintf(words, REASON_SIZE,
                        "%" PRIu32 " of %" PRIu32 " checkers have looked for the word so far",
                        move->reports, found->checks.proof.reports);

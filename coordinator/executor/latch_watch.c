@@ -11,15 +11,17 @@
 #include "target.h"
 #include "driver/zone_records.h"
 
-#define OTHERS_EVERY_MS 600000 /* nodes that don't lead: one of them will when it matters */
-#define GAP_MS 2000 /* between services: Route 53 takes few questions, and moves need them more */
+/* Followers test rarely. They test at all because one of them may lead when the latch is needed. */
+#define OTHERS_EVERY_MS 600000
+/* The pause between two services. Route 53 has a low rate limit, which moves need more. */
+#define GAP_MS 2000
 
 struct latch_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    uint32_t service; /* whose turn it is */
+    uint32_t service; /* the index of the service that is being tested */
     struct driver_target target;
-    char asked[NAME_SIZE]; /* of the round: the service */
+    char service_name[NAME_SIZE]; /* the name of that service, in case the spec changes */
     struct {
         char service[NAME_SIZE];
         struct latch_reading reading;
@@ -28,21 +30,22 @@ struct latch_watch {
 
 /* --- the round --- */
 
-/* A place that is free, or another service's that is gone. */
-static struct latch_reading *place_for(struct latch_watch *watch, const char *service) {
-    uint32_t free_place = 0;
+/* Returns the service's reading. A service without one gets a free slot, or the slot of a service
+ * that has left the spec. */
+static struct latch_reading *reading_slot_for(struct latch_watch *watch, const char *service) {
+    uint32_t free_slot = 0;
     for (uint32_t i = 0; i < SERVICE_MAX; i++) {
         if (text_equal(watch->found[i].service, service)) {
             return &watch->found[i].reading;
         }
         if (state_find_service(poller_state(&watch->poller), watch->found[i].service) ==
             NONE_INDEX) {
-            free_place = i;
+            free_slot = i;
         }
     }
-    memset(&watch->found[free_place], 0, sizeof watch->found[free_place]);
-    (void)TEXT_COPY(watch->found[free_place].service, service);
-    return &watch->found[free_place].reading;
+    memset(&watch->found[free_slot], 0, sizeof watch->found[free_slot]);
+    (void)TEXT_COPY(watch->found[free_slot].service, service);
+    return &watch->found[free_slot].reading;
 }
 
 static void end_turn(struct latch_watch *watch) {
@@ -54,7 +57,7 @@ static void end_turn(struct latch_watch *watch) {
 static void on_checks(void *context, const struct error *error, const struct latch_checks *checks) {
     struct latch_watch *watch = context;
     if (!watch->poller.is_closing) {
-        struct latch_reading *reading = place_for(watch, watch->asked);
+        struct latch_reading *reading = reading_slot_for(watch, watch->service_name);
         (void)TEXT_COPY(reading->silence, error == NULL ? "" : error->message);
         if (error == NULL) {
             reading->checks_ms = poller_now_ms(&watch->poller);
@@ -71,7 +74,7 @@ static void on_writable(void *context, const struct error *error, const char *de
         end_turn(watch);
         return;
     }
-    struct latch_reading *reading = place_for(watch, watch->asked);
+    struct latch_reading *reading = reading_slot_for(watch, watch->service_name);
     reading->write_ms = poller_now_ms(&watch->poller);
     (void)TEXT_COPY(reading->write, error != NULL ? error->message : denial != NULL ? denial : "");
     if (!watch->poller.leads) {
@@ -97,17 +100,19 @@ static void read_next_latch(struct poller *poller) {
         return;
     }
     poller_begin_request(poller);
-    (void)TEXT_COPY(watch->asked, state->services[watch->service].name);
+    (void)TEXT_COPY(watch->service_name, state->services[watch->service].name);
     target_of_latch(state, watch->service, state->services[watch->service].active, &watch->target);
     driver_test_write(watch->drivers[KIND_LATCH], &watch->target, on_writable, watch);
 }
 
-/* --- one look at everything --- */
+/* --- the complete reading of one latch --- */
 
-struct look {
+/* The state of one call of latch_watch_look. It reads each zone, then the object, then tests the
+ * right to write, and finally reads the health checks. */
+struct survey {
     struct latch_watch *watch;
     char service[NAME_SIZE];
-    struct driver_target target; /* of the question under way */
+    struct driver_target target; /* the target of the request under way */
     uint32_t zone;
     struct latch_findings found;
     struct driver_blob states[ZONE_MAX];
@@ -115,98 +120,105 @@ struct look {
     void *context;
 };
 
-static void end_look(struct look *look, const struct error *error, const struct latch_look *made) {
-    latch_looked_cb on_looked = look->on_looked;
-    void *context = look->context;
-    free(look);
-    on_looked(context, error, made);
+static void end_survey(struct survey *survey, const struct error *error,
+                       const struct latch_look *result) {
+    latch_looked_cb on_looked = survey->on_looked;
+    void *context = survey->context;
+    free(survey);
+    on_looked(context, error, result);
 }
 
-/* The spec may have changed meanwhile. */
-static uint32_t find_service(const struct look *look) {
-    const struct state *state = poller_state(&look->watch->poller);
-    uint32_t service = state_find_service(state, look->service);
+/* Returns the service's index, or NONE_INDEX if a new spec has removed the service or its latch. */
+static uint32_t find_service(const struct survey *survey) {
+    const struct state *state = poller_state(&survey->watch->poller);
+    uint32_t service = state_find_service(state, survey->service);
     return service != NONE_INDEX && spec_has_latch(&state->spec.services[service]) ? service
                                                                                    : NONE_INDEX;
 }
 
-static void conclude(struct look *look, uint32_t service) {
-    const struct state *state = poller_state(&look->watch->poller);
+static void conclude_survey(struct survey *survey, uint32_t service) {
+    const struct state *state = poller_state(&survey->watch->poller);
     const struct spec_service *spec = &state->spec.services[service];
-    struct latch_look made = {.stage = LATCH_WAITS};
+    struct latch_look result = {.stage = LATCH_WAITS};
     struct latch_zone zones[ZONE_MAX];
     struct error error = {ERROR_OK, ""};
-    buffer_init(&made.script, 0);
+    buffer_init(&result.script, 0);
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        look->found.follow[z] = zone_pairs_follow(&look->states[z], look->found.checks.move.id);
+        survey->found.follow[z] =
+            zone_pairs_follow(&survey->states[z], survey->found.checks.move.id);
     }
-    made.stage = latch_find_stage(&look->found, state->spec.regions[spec->home].name, made.words);
+    result.stage =
+        latch_find_stage(&survey->found, state->spec.regions[spec->home].name, result.words);
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         zones[z].id = spec->zones[z].id;
-        zones[z].state = look->found.are_pairs[z] ? NULL : &look->states[z];
+        zones[z].state = survey->found.are_pairs[z] ? NULL : &survey->states[z];
     }
-    if (made.stage == LATCH_NEEDS_ADMIN) {
-        target_of_latch(state, service, spec->home, &look->target);
-        (void)latch_write_script(state->cluster, &look->target.latch, zones, spec->zone_count,
-                                 &made.script, &error);
+    if (result.stage == LATCH_NEEDS_ADMIN) {
+        target_of_latch(state, service, spec->home, &survey->target);
+        (void)latch_write_script(state->cluster, &survey->target.latch, zones, spec->zone_count,
+                                 &result.script, &error);
     }
-    struct buffer script = made.script;
-    end_look(look, error.code == ERROR_OK ? NULL : &error, error.code == ERROR_OK ? &made : NULL);
+    struct buffer script = result.script;
+    end_survey(survey, error.code == ERROR_OK ? NULL : &error,
+               error.code == ERROR_OK ? &result : NULL);
     buffer_finish(&script);
 }
 
-static const struct error changed = {ERROR_CANCELLED, "the spec changed meanwhile"};
+static const struct error spec_changed = {ERROR_CANCELLED, "the spec changed meanwhile"};
 
-static void on_look_checks(void *context, const struct error *error,
-                           const struct latch_checks *checks) {
-    struct look *look = context;
-    uint32_t service = look->watch->poller.is_closing ? NONE_INDEX : find_service(look);
+static void on_survey_checks(void *context, const struct error *error,
+                             const struct latch_checks *checks) {
+    struct survey *survey = context;
+    uint32_t service = survey->watch->poller.is_closing ? NONE_INDEX : find_service(survey);
     if (error != NULL || service == NONE_INDEX) {
-        end_look(look, error != NULL ? error : &changed, NULL);
+        end_survey(survey, error != NULL ? error : &spec_changed, NULL);
         return;
     }
-    look->found.checks = *checks;
-    conclude(look, service);
+    survey->found.checks = *checks;
+    conclude_survey(survey, service);
 }
 
-static void on_look_writable(void *context, const struct error *error, const char *denial) {
-    struct look *look = context;
-    if (error != NULL || look->watch->poller.is_closing) {
-        end_look(look, error != NULL ? error : &changed, NULL);
+static void on_survey_writable(void *context, const struct error *error, const char *denial) {
+    struct survey *survey = context;
+    if (error != NULL || survey->watch->poller.is_closing) {
+        end_survey(survey, error != NULL ? error : &spec_changed, NULL);
         return;
     }
-    (void)TEXT_COPY(look->found.write, denial != NULL ? denial : "");
-    latch_read_checks(look->watch->drivers[KIND_LATCH], &look->target.latch, on_look_checks, look);
+    (void)TEXT_COPY(survey->found.write, denial != NULL ? denial : "");
+    latch_read_checks(survey->watch->drivers[KIND_LATCH], &survey->target.latch, on_survey_checks,
+                      survey);
 }
 
-/* A bucket that isn't there, or that nobody may read yet, is a finding. */
-static void on_object(void *context, const struct error *error,
-                      const struct driver_reading *reading) {
-    struct look *look = context;
+/* A bucket that is missing, or that this node may not read yet, is a finding and not an error. */
+static void on_survey_object(void *context, const struct error *error,
+                             const struct driver_reading *reading) {
+    struct survey *survey = context;
     bool is_missing = error != NULL && error->code == ERROR_NOT_FOUND;
     bool is_denied =
         error != NULL && (error->code == ERROR_DENIED || error->code == ERROR_NO_CREDENTIALS);
-    if (look->watch->poller.is_closing || (error != NULL && !is_missing && !is_denied)) {
-        end_look(look, error != NULL ? error : &changed, NULL);
+    if (survey->watch->poller.is_closing || (error != NULL && !is_missing && !is_denied)) {
+        end_survey(survey, error != NULL ? error : &spec_changed, NULL);
         return;
     }
     if (error == NULL) {
-        look->found.object = *reading;
-        driver_test_write(look->watch->drivers[KIND_LATCH], &look->target, on_look_writable, look);
+        survey->found.object = *reading;
+        driver_test_write(survey->watch->drivers[KIND_LATCH], &survey->target, on_survey_writable,
+                          survey);
         return;
     }
-    (void)snprintf(is_missing ? look->found.no_bucket : look->found.write, REASON_SIZE, "%s",
+    (void)snprintf(is_missing ? survey->found.no_bucket : survey->found.write, REASON_SIZE, "%s",
                    error->message);
-    latch_read_checks(look->watch->drivers[KIND_LATCH], &look->target.latch, on_look_checks, look);
+    latch_read_checks(survey->watch->drivers[KIND_LATCH], &survey->target.latch, on_survey_checks,
+                      survey);
 }
 
-static void look_on(struct look *look);
+static void continue_survey(struct survey *survey);
 
-static void on_zone(void *context, const struct error *error,
-                    const struct driver_reading *reading) {
-    struct look *look = context;
-    uint32_t service = look->watch->poller.is_closing ? NONE_INDEX : find_service(look);
-    struct error problem = changed;
+static void on_survey_zone(void *context, const struct error *error,
+                           const struct driver_reading *reading) {
+    struct survey *survey = context;
+    uint32_t service = survey->watch->poller.is_closing ? NONE_INDEX : find_service(survey);
+    struct error problem = spec_changed;
     if (error != NULL) {
         problem = *error;
     } else if (reading->obstacle[0] != '\0') {
@@ -215,46 +227,46 @@ static void on_zone(void *context, const struct error *error,
         problem.code = ERROR_OK;
     }
     if (problem.code != ERROR_OK) {
-        end_look(look, &problem, NULL);
+        end_survey(survey, &problem, NULL);
         return;
     }
-    const struct zone_view view = {poller_state(&look->watch->poller), service, look->zone,
-                                   &look->target.zone, reading};
-    look->found.are_pairs[look->zone] = zone_are_pairs(&reading->state);
-    look->found.are_armed[look->zone] = zone_is_armed(&view);
-    look->states[look->zone] = reading->state;
-    look->zone++;
-    look_on(look);
+    const struct zone_view view = {poller_state(&survey->watch->poller), service, survey->zone,
+                                   &survey->target.zone, reading};
+    survey->found.are_pairs[survey->zone] = zone_are_pairs(&reading->state);
+    survey->found.are_armed[survey->zone] = zone_is_armed(&view);
+    survey->states[survey->zone] = reading->state;
+    survey->zone++;
+    continue_survey(survey);
 }
 
-static void look_on(struct look *look) {
-    const struct state *state = poller_state(&look->watch->poller);
-    uint32_t service = find_service(look);
+static void continue_survey(struct survey *survey) {
+    const struct state *state = poller_state(&survey->watch->poller);
+    uint32_t service = find_service(survey);
     assert(service != NONE_INDEX);
     const struct spec_service *spec = &state->spec.services[service];
-    if (look->zone < spec->zone_count) {
-        target_of_zone(state, service, look->zone, &look->target);
-        driver_read(look->watch->drivers[spec_zone_kind(&spec->zones[look->zone])], &look->target,
-                    "", on_zone, look);
+    if (survey->zone < spec->zone_count) {
+        target_of_zone(state, service, survey->zone, &survey->target);
+        driver_read(survey->watch->drivers[spec_zone_kind(&spec->zones[survey->zone])],
+                    &survey->target, "", on_survey_zone, survey);
         return;
     }
-    look->found.zone_count = spec->zone_count;
-    target_of_latch(state, service, spec->home, &look->target);
-    driver_read(look->watch->drivers[KIND_LATCH], &look->target, "", on_object, look);
+    survey->found.zone_count = spec->zone_count;
+    target_of_latch(state, service, spec->home, &survey->target);
+    driver_read(survey->watch->drivers[KIND_LATCH], &survey->target, "", on_survey_object, survey);
 }
 
 void latch_watch_look(struct latch_watch *watch, uint32_t service, latch_looked_cb on_looked,
                       void *context) {
-    struct look *look = calloc(1, sizeof *look);
-    assert(look != NULL && !watch->poller.is_closing);
-    look->watch = watch;
-    (void)TEXT_COPY(look->service, poller_state(&watch->poller)->services[service].name);
-    look->on_looked = on_looked;
-    look->context = context;
-    look_on(look);
+    struct survey *survey = calloc(1, sizeof *survey);
+    assert(survey != NULL && !watch->poller.is_closing);
+    survey->watch = watch;
+    (void)TEXT_COPY(survey->service, poller_state(&watch->poller)->services[service].name);
+    survey->on_looked = on_looked;
+    survey->context = context;
+    continue_survey(survey);
 }
 
-/* --- life --- */
+/* --- creation and results --- */
 
 static void forget_readings(struct poller *poller) {
     struct latch_watch *watch = (struct latch_watch *)poller;

@@ -1,3 +1,5 @@
+/* Stores the nodes' reports, runs the policy on a timer, and proposes its entries (see
+ * executor/leader.h). The policy doesn't run again until its earlier proposals have ended. */
 #include "executor/leader.h"
 
 #include <assert.h>
@@ -6,12 +8,12 @@
 
 #include "base/log.h"
 
-/* After a proposal that was refused, or wasn't taken: the same judgement may come out again, and
- * must not fill the log, or the loop. */
+/* The pause after a proposal that failed or was refused. The policy may return the same entry
+ * again, and must not flood the log or keep the event loop busy. */
 #define AFTER_REFUSAL_MS 250
 
 struct kept_report {
-    struct report *report; /* NULL: none this term */
+    struct report *report; /* NULL if the slot is free */
     uint64_t node_id;
     uint64_t received_ms;
 };
@@ -21,9 +23,9 @@ struct leader {
     uv_timer_t timer;
     bool leads, closing;
     uint64_t term, term_start_ms;
-    uint64_t tick_proposed_ms; /* of the last applied TICK of ours in this term */
+    uint64_t tick_proposed_ms; /* when this node proposed the last applied TICK of this term */
     struct kept_report kept[NODE_MAX];
-    uint32_t outstanding; /* proposals that have not come back */
+    uint32_t outstanding; /* proposals that haven't ended yet */
     uint64_t pause_until_ms;
     struct command commands[POLICY_COMMAND_MAX];
     void (*on_closed)(void *context);
@@ -65,10 +67,10 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
     finish_if_idle(leader);
 }
 
-static void propose(struct leader *leader, const struct command *command) {
+static void propose_policy_entry(struct leader *leader, const struct command *command) {
     struct proposal *proposal = calloc(1, sizeof *proposal);
     if (proposal == NULL) {
-        return; /* the policy says it again */
+        return; /* the policy's next run returns the same entry again */
     }
     *proposal = (struct proposal){leader, leader->term, now_ms(leader), command->kind};
     leader->outstanding++;
@@ -118,7 +120,7 @@ static void on_timer(uv_timer_t *timer) {
     struct policy_output output = {.commands = leader->commands};
     policy_next(state_of(leader), &input, &output);
     for (uint32_t i = 0; i < output.count; i++) {
-        propose(leader, &output.commands[i]);
+        propose_policy_entry(leader, &output.commands[i]);
     }
     if (!uv_is_active((const uv_handle_t *)timer)) {
         uv_timer_start(timer, on_timer, output.again_ms, 0);
@@ -188,7 +190,7 @@ void leader_on_report(struct leader *leader, const struct report *report) {
     if (same &&
         (report->boot < slot->report->boot ||
          (report->boot == slot->report->boot && report->sequence <= slot->report->sequence))) {
-        return; /* overtaken on its way */
+        return; /* a newer report has already arrived */
     }
     if (slot->report == NULL) {
         slot->report = calloc(1, sizeof *slot->report);

@@ -1,10 +1,13 @@
+/* Grants leases on the leader, and computes how long a move must wait for them to end (see
+ * executor/leases.h). Which region may get a lease is decided in core/lease.h. */
 #include "executor/leases.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
 
-/* How long a wait must be for a grant of this length to have run out on any clock. */
+/* Returns how long to wait until a grant of this length has run out on every clock. */
 static uint64_t outlasting_ms(uint64_t length_ms) {
     return length_ms + length_ms / 100 + 1;
 }
@@ -15,9 +18,10 @@ void leases_lead(struct leases *leases, bool leads, uint64_t now_ms) {
     *leases = (struct leases){.leads = leads, .term_start_ms = now_ms};
 }
 
-/* The service's place, else one whose grant has run out or whose service is gone. There is always
- * one: as many places as services. */
-static uint32_t place_for(struct leases *leases, const struct state *state, const char *service) {
+/* Returns the index of the service's slot, or else of a slot that is free or whose service has left
+ * the spec. Such a slot always exists, because there are SERVICE_MAX slots. */
+static uint32_t grant_slot_for(struct leases *leases, const struct state *state,
+                               const char *service) {
     uint32_t spare = 0;
     for (uint32_t i = 0; i < SERVICE_MAX; i++) {
         if (text_equal(leases->given[i].service, service)) {
@@ -47,17 +51,18 @@ void leases_grant(struct leases *leases, const struct state *state, uint64_t ser
         memcpy(grant->region, state->spec.regions[region].name, sizeof grant->region);
         grant->epoch = lease_epoch(service);
         grant->length_ms = state->spec.services[s].policy.lease_ms;
-        uint32_t place = place_for(leases, state, service->name);
+        uint32_t slot = grant_slot_for(leases, state, service->name);
         uint64_t until_ms = now_ms + outlasting_ms(grant->length_ms);
-        bool same = text_equal(leases->given[place].service, service->name);
-        uint64_t before_ms = same ? leases->given[place].until_ms : 0;
-        memcpy(leases->given[place].service, service->name, sizeof service->name);
-        leases->given[place].until_ms = until_ms > before_ms ? until_ms : before_ms;
+        bool same = text_equal(leases->given[slot].service, service->name);
+        uint64_t before_ms = same ? leases->given[slot].until_ms : 0;
+        memcpy(leases->given[slot].service, service->name, sizeof service->name);
+        leases->given[slot].until_ms = until_ms > before_ms ? until_ms : before_ms;
     }
 }
 
 uint64_t leases_wait_ms(const struct leases *leases, const struct state *state, uint32_t service,
                         uint64_t now_ms) {
+    assert(service < SERVICE_MAX);
     const struct service *s = &state->services[service];
     if (!leases->leads) {
         return UINT64_MAX;

@@ -1,9 +1,10 @@
 /* Runs the programs of runbooks on this node. The log names the node and the boot number that may
- * start each program. So a node that restarts and applies its log again starts none of them. It
- * reports what became of them, and the leader commits a new start for a program that never began
- * (invariant 26). */
+ * start each program, so a node that restarts and applies its log again starts no program twice.
+ * The node reports what became of each program, and the leader commits a new start for a program
+ * that never began. See Invariant 26 (docs/internals/protocol.md). */
 #include "executor/local_programs.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,9 +17,11 @@
 /* A program must start this soon after its step. A process that has slept for longer may not know
  * that the leader has given the program up. */
 #define START_WITHIN_MS 10000
-#define STOP_WITHIN_MS 600000 /* after it was given up; later its timeout ends it */
+/* For this long after a run has ended, the node tries to stop its programs. Later, their own
+ * timeouts end them. */
+#define STOP_WITHIN_MS 600000
 #define CHECK_EVERY_MS 2000
-#define CHECKED_MAX 64 /* programs whose result one check remembers */
+#define CHECKED_MAX 64 /* how many programs one pass of check_programs remembers */
 
 _Static_assert(RUN_TEXT_SIZE <= PROGRAM_COMMAND_SIZE && RUN_MAX <= PROGRAM_RUNNING_MAX,
                "every run can start its program");
@@ -44,8 +47,9 @@ static bool is_attempt_of(const struct program_attempt *attempt, const struct ru
 
 /* Reports a program that has no record. This proves that the program never began only if no record
  * can be missing. `is_untried` means that this process hasn't started the program, and won't. */
-static void say_unrecorded(const struct local_programs *programs, const struct run_step *step,
-                           bool is_untried, struct report_program *ret) {
+static void report_unrecorded_program(const struct local_programs *programs,
+                                      const struct run_step *step, bool is_untried,
+                                      struct report_program *ret) {
     bool never_began = is_untried && step->start_index != 0 && !step->has_begun &&
                        programs->records_since <= step->boot;
     ret->phase = never_began ? RUN_STEP_WAITING : RUN_STEP_UNKNOWN;
@@ -55,12 +59,12 @@ static void say_unrecorded(const struct local_programs *programs, const struct r
 
 /* --- starting and stopping --- */
 
-static enum error_code launch(const struct local_programs *programs, const struct run *run,
-                              const char *id, struct error *error) {
+static enum error_code launch_program(const struct local_programs *programs, const struct run *run,
+                                      const char *id, struct error *error) {
     const struct run_step *step = &run->steps[run->step];
     const struct state *state = programs->state;
     char command[RUN_TEXT_SIZE];
-    (void)run_step_text(run, run->step, command); /* apply has seen that it fits */
+    (void)run_step_text(run, run->step, command); /* apply has checked that the text fits */
     struct program_request request = {
         .id = id,
         .command = command,
@@ -79,6 +83,7 @@ static enum error_code launch(const struct local_programs *programs, const struc
  * and the next round tries again. */
 static void start_program(const struct local_programs *programs, const struct run *run,
                           struct program_attempt *ret) {
+    assert(runs_here(run, programs->node_id));
     const struct run_step *step = &run->steps[run->step];
     struct program_attempt attempt = {step->start_index, program_of(run)};
     struct error error = {ERROR_OK, "its node learned of the step too late"};
@@ -86,12 +91,12 @@ static void start_program(const struct local_programs *programs, const struct ru
     char id[EID_SIZE];
     run_step_eid(run, programs->state->incarnation, id);
     bool is_late = clock_wall_ms(programs->clock) > step->started_wall_ms + START_WITHIN_MS;
-    if ((is_late || launch(programs, run, id, &error) != ERROR_OK) &&
+    if ((is_late || launch_program(programs, run, id, &error) != ERROR_OK) &&
         program_look(programs->config->data, id, &seen, NULL) != ERROR_OK) {
         return;
     }
     if (seen.state == PROGRAM_NONE && is_late && step->start_index != 0) {
-        say_unrecorded(programs, step, true, &attempt.said);
+        report_unrecorded_program(programs, step, true, &attempt.said);
     } else if (seen.state == PROGRAM_NONE) {
         attempt.said.phase = RUN_STEP_FAILED;
         (void)TEXT_COPY(attempt.said.detail, error.message);
@@ -102,7 +107,7 @@ static void start_program(const struct local_programs *programs, const struct ru
 /* Stops the programs that this node may still run although their step was given up, for example
  * while the node was cut off. Runs that ended long ago are skipped, because their programs have
  * timed out. */
-static void stop_old_ones(const struct local_programs *programs, const struct run *run) {
+static void stop_abandoned_programs(const struct local_programs *programs, const struct run *run) {
     const struct state *state = programs->state;
     uint64_t now_ms = clock_wall_ms(programs->clock);
     for (uint32_t i = 0; i <= run->step; i++) {
@@ -123,7 +128,7 @@ static void stop_old_ones(const struct local_programs *programs, const struct ru
 
 /* --- programs that this node lacks --- */
 
-/* Many steps run the same few programs. */
+/* A cache for one pass of check_programs, because many steps run the same few programs. */
 struct checked {
     uint32_t count;
     bool lacks[CHECKED_MAX];
@@ -153,6 +158,7 @@ static bool lacks_program(const struct local_programs *programs, const char *com
     return lacks;
 }
 
+/* Finds the runbook steps whose programs this node can't run, for its reports. */
 static void check_programs(struct local_programs *programs, const struct state *state) {
     uint64_t now_ms = clock_boottime_ms(programs->clock);
     if (state->feature_level < 3 || (programs->checked_spec_index == state->spec_index &&
@@ -184,7 +190,7 @@ void local_programs_run(struct local_programs *programs) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
         const struct run_step *step = &run->steps[run->step];
-        stop_old_ones(programs, run);
+        stop_abandoned_programs(programs, run);
         if (runs_here(run, programs->node_id) && step->boot == programs->boot && !step->has_begun &&
             !is_attempt_of(&programs->attempts[i], run)) {
             start_program(programs, run, &programs->attempts[i]);
@@ -218,8 +224,9 @@ static bool read_record(const struct local_programs *programs, const struct run 
     return report.state != PROGRAM_NONE;
 }
 
-/* The next run of `before_switch` waits for a stopped program of the last one. A disk that doesn't
- * answer holds up nothing. */
+/* Reports the programs of `before_switch` that were given up but still run, and stops them again.
+ * The runbook's next run waits for such a program. If the program's record can't be read, the
+ * program isn't reported, so that a failing disk delays nothing. */
 static void report_stopped_programs(const struct local_programs *programs, struct report *report) {
     const struct state *state = programs->state;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -258,9 +265,9 @@ void local_programs_report(const struct local_programs *programs, struct report 
         struct report_program *program = &report->programs[report->program_count++];
         *program = is_attempt_of(attempt, run) ? attempt->said : program_of(run);
         if (program->phase == RUN_STEP_STARTED && !read_record(programs, run, program)) {
-            say_unrecorded(programs, step, step->boot < report->boot, program);
+            report_unrecorded_program(programs, step, step->boot < report->boot, program);
         }
-        (void)text_clean(program->detail); /* perhaps cut within a character */
+        (void)text_clean(program->detail); /* the text may have been cut within a UTF-8 character */
     }
     report_stopped_programs(programs, report);
 }

@@ -1,3 +1,5 @@
+/* Derives the list of network paths from the spec (see route_list.h). A path's ID is a hash of the
+ * settings that say how a target is reached, so it is the same on every node. */
 #include "route_list.h"
 
 #include <stdio.h>
@@ -8,10 +10,11 @@
 #include "core/capacity.h"
 #include "target.h"
 
-/* Settings of capacity that name the scaled object. All others tell how it is reached. */
+/* These settings of a capacity name the scaled object. All other settings say how the object is
+ * reached, and so belong to the path's ID. */
 static const char *const object_keys[] = {"deployment ", "statefulset ", "service ", "group "};
 
-static uint64_t add_settings(uint64_t id, const char *settings) {
+static uint64_t hash_settings(uint64_t id, const char *settings) {
     char text[CAPACITY_SETTINGS_SIZE];
     char *rest = text;
     (void)TEXT_COPY(text, settings);
@@ -25,14 +28,14 @@ static uint64_t add_settings(uint64_t id, const char *settings) {
     return id;
 }
 
-uint64_t route_id_of_capacity(enum target_kind kind, const struct capacity_target *target) {
+uint64_t path_id_of_capacity(enum target_kind kind, const struct capacity_target *target) {
     uint64_t id = route_id_add(ROUTE_ID_START, target_kinds[kind].word);
-    return add_settings(route_id_add(id, target->region), target->settings);
+    return hash_settings(route_id_add(id, target->region), target->settings);
 }
 
-uint64_t route_id_of(enum target_kind kind, const struct driver_target *target) {
+uint64_t path_id_of(enum target_kind kind, const struct driver_target *target) {
     if (target->family == FAMILY_CAPACITY) {
-        return route_id_of_capacity(kind, &target->capacity);
+        return path_id_of_capacity(kind, &target->capacity);
     }
     const struct spec_zone *zone =
         target->family == FAMILY_ZONE ? &target->zone.spec : &target->latch.bucket;
@@ -41,33 +44,33 @@ uint64_t route_id_of(enum target_kind kind, const struct driver_target *target) 
     return route_id_add(id, zone->external_id);
 }
 
-void route_target(const struct state *state, const struct target_route *route,
-                  struct driver_target *ret) {
+void path_test_target(const struct state *state, const struct target_path *route,
+                      struct driver_target *ret) {
     if (target_kinds[route->kind].family == FAMILY_ZONE) {
-        target_of_zone(state, route->service, route->place, ret);
+        target_of_zone(state, route->service, route->target_index, ret);
         if (target_kinds[route->kind].is_rationed) {
-            ret->zone.record_count = 0; /* the fence alone: one request */
+            ret->zone.record_count = 0; /* read only the fence, which takes a single request */
         }
     } else if (route->kind == KIND_LATCH) {
         target_of_latch(state, route->service, state->spec.services[route->service].home, ret);
     } else {
-        target_of_capacity(state, route->service, route->place, route->route.region,
-                           capacity_wanted(state, route->service, route->place), ret);
+        target_of_capacity(state, route->service, route->target_index, route->route.region,
+                           capacity_wanted(state, route->service, route->target_index), ret);
         ret->capacity.rehearses = service_is_managed(&state->services[route->service]);
     }
 }
 
-struct target_route *route_list_find(const struct route_list *list, uint64_t id) {
+struct target_path *path_list_find(const struct path_list *list, uint64_t id) {
     for (uint32_t i = 0; i < list->count; i++) {
-        if (list->routes[i].route.id == id) {
-            return &list->routes[i];
+        if (list->paths[i].route.id == id) {
+            return &list->paths[i];
         }
     }
     return NULL;
 }
 
-static void describe(struct route *route, enum target_kind kind,
-                     const struct driver_target *target) {
+static void set_kind_and_name(struct route *route, enum target_kind kind,
+                              const struct driver_target *target) {
     if (target->family == FAMILY_ZONE) {
         route->kind = ROUTE_ZONE;
         (void)snprintf(route->name, sizeof route->name, "zone %s", target->zone.spec.id);
@@ -82,88 +85,92 @@ static void describe(struct route *route, enum target_kind kind,
     }
 }
 
+/* The state of path_list_update while it builds the new list. */
 struct listing {
     const struct state *state;
-    const struct route_list *before;
-    struct route_list now;
-    uint32_t room;
+    const struct path_list *before;
+    struct path_list now;
+    uint32_t allocated;
     bool lacks_memory;
 };
 
-static struct target_route *append(struct listing *listing) {
-    if (listing->now.count == listing->room) {
-        uint32_t room = 2 * listing->room + 4;
-        struct target_route *grown = realloc(listing->now.routes, room * sizeof *grown);
+static struct target_path *append_path(struct listing *listing) {
+    if (listing->now.count == listing->allocated) {
+        uint32_t allocated = 2 * listing->allocated + 4;
+        struct target_path *grown = realloc(listing->now.paths, allocated * sizeof *grown);
         if (grown == NULL) {
             listing->lacks_memory = true;
             return NULL;
         }
-        listing->now.routes = grown;
-        listing->room = room;
+        listing->now.paths = grown;
+        listing->allocated = allocated;
     }
-    return &listing->now.routes[listing->now.count++];
+    return &listing->now.paths[listing->now.count++];
 }
 
-static void add(struct listing *listing, enum target_kind kind, uint32_t service, uint32_t place,
-                uint32_t region) {
-    struct target_route first = {
-        .route.region = region, .kind = kind, .service = service, .place = place};
+/* Adds the path to one target. If the path is already listed, adds the service to it. */
+static void add_target_path(struct listing *listing, enum target_kind kind, uint32_t service,
+                            uint32_t target_index, uint32_t region) {
+    struct target_path first = {
+        .route.region = region, .kind = kind, .service = service, .target_index = target_index};
     struct driver_target target;
-    route_target(listing->state, &first, &target);
-    uint64_t id = route_id_of(kind, &target);
-    struct target_route *listed = route_list_find(&listing->now, id);
+    path_test_target(listing->state, &first, &target);
+    uint64_t id = path_id_of(kind, &target);
+    struct target_path *listed = path_list_find(&listing->now, id);
     if (listed != NULL) {
-        /* The rights for a service that nobody has adopted may not be given yet. */
+        /* Prefer to test at an adopted service, because the permissions for other services may not
+         * have been granted yet. */
         const struct service *services = listing->state->services;
         if (!service_is_managed(&services[listed->service]) &&
             service_is_managed(&services[service])) {
             listed->service = service;
-            listed->place = place;
+            listed->target_index = target_index;
         }
         listed->route.services |= UINT64_C(1) << service;
         return;
     }
-    listed = append(listing);
+    listed = append_path(listing);
     if (listed == NULL) {
         return;
     }
-    const struct target_route *known = route_list_find(listing->before, id);
+    const struct target_path *known = path_list_find(listing->before, id);
     *listed = known != NULL ? *known : first;
     listed->service = service;
-    listed->place = place;
+    listed->target_index = target_index;
     listed->route.id = id;
     listed->route.services = UINT64_C(1) << service;
     listed->route.region = region;
     if (listed->route.failures > 0) {
-        listed->route.due_ms = 0; /* the new spec may have mended it */
+        /* test at once, because the new spec may have fixed the failure */
+        listed->route.due_ms = 0;
     }
-    describe(&listed->route, kind, &target);
+    set_kind_and_name(&listed->route, kind, &target);
 }
 
-bool route_list_update(struct route_list *list, const struct state *state) {
+bool path_list_update(struct path_list *list, const struct state *state) {
     const struct spec *spec = &state->spec;
     struct listing listing = {.state = state, .before = list};
     for (uint32_t s = 0; s < spec->service_count; s++) {
         const struct spec_service *service = &spec->services[s];
         for (uint32_t z = 0; z < service->zone_count; z++) {
-            add(&listing, spec_zone_kind(&service->zones[z]), s, z, NONE_INDEX);
+            add_target_path(&listing, spec_zone_kind(&service->zones[z]), s, z, NONE_INDEX);
         }
         if (spec_has_latch(service)) {
-            add(&listing, KIND_LATCH, s, 0, NONE_INDEX);
+            add_target_path(&listing, KIND_LATCH, s, 0, NONE_INDEX);
         }
         for (uint32_t c = 0; c < service->capacity_count; c++) {
             for (uint32_t r = 0; r < spec->region_count; r++) {
                 if (spec_may_serve(spec, s, r)) {
-                    add(&listing, service->capacity[c].kind, s, c, r);
+                    add_target_path(&listing, service->capacity[c].kind, s, c, r);
                 }
             }
         }
     }
     if (listing.lacks_memory) {
-        free(listing.now.routes);
+        free(listing.now.paths);
         return false;
     }
-    free(list->routes);
+    free(list->paths);
     *list = listing.now;
     return true;
 }

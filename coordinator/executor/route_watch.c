@@ -1,7 +1,8 @@
-/* Tests the routes to the spec's targets, and watches how other requests on these routes end (see
- * executor/route_watch.h). */
+/* Tests this node's network paths to the spec's targets, and watches how other requests on these
+ * paths end (see executor/route_watch.h). */
 #include "executor/route_watch.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,11 +10,12 @@
 #include "driver/capacity.h"
 #include "route_list.h"
 
-#define OTHER_TESTS_AT_ONCE 4 /* of routes that are no zones, in one run */
-#define MOVING_SLOWER 4       /* the gap between zones, while a move needs Route 53's budget */
-#define DOUBT_AGAIN_MS 2000   /* requests that keep failing start no test sooner after the last */
-#define TIMER_SLACK_MS 50     /* a run may come so much earlier than a second after the last */
+#define OTHER_TESTS_AT_ONCE 4 /* tests of targets other than zones that one poll may start */
+#define MOVING_SLOWER 4       /* multiplies the gap between tests of zones while a service moves */
+#define DOUBT_AGAIN_MS 2000   /* the least time between two tests of a doubted path */
+#define TIMER_SLACK_MS 50     /* a poll may come this much earlier than a second after the last */
 
+/* A driver that forwards each request to the real driver of its kind. */
 struct watched_driver {
     struct driver driver;
     struct route_watch *watch;
@@ -24,15 +26,16 @@ struct route_watch {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
     struct watched_driver watched[TARGET_KIND_COUNT];
-    struct route_list list;
+    struct path_list list;
     uint64_t zone_tested_ms;   /* when the last test of a zone began */
     uint64_t zone_answered_ms; /* when Route 53 last answered any request */
 };
 
-/* A test, or somebody else's request. The route is found by its id: the spec may change. */
+/* A test, or a forwarded request. It names its path by ID, because a new spec may replace the list
+ * meanwhile. */
 struct request {
     struct route_watch *watch;
-    uint64_t route_id;
+    uint64_t path_id;
     driver_read_cb on_read;
     capacity_look_cb on_look;
     driver_send_cb on_sent;
@@ -45,32 +48,33 @@ static struct request *copy_request(const struct request *request) {
     return copy;
 }
 
-static struct request take_request(void *context) {
+/* Returns the request by value, and frees the copy that copy_request made. */
+static struct request unwrap_request(void *context) {
     struct request request = *(struct request *)context;
     free(context);
     return request;
 }
 
-/* --- the requests of others --- */
+/* --- forwarded requests --- */
 
-static struct request *begin_request(struct driver *driver, uint64_t route_id,
+static struct request *begin_request(struct driver *driver, uint64_t path_id,
                                      struct request request) {
     const struct watched_driver *watched = (const struct watched_driver *)driver;
     request.watch = watched->watch;
-    request.route_id = route_id;
-    struct target_route *found = route_list_find(&request.watch->list, request.route_id);
+    request.path_id = path_id;
+    struct target_path *found = path_list_find(&request.watch->list, request.path_id);
     if (found != NULL && found->request_ms == 0) {
         found->request_ms = poller_now_ms(&request.watch->poller);
     }
     return copy_request(&request);
 }
 
-/* A failed request may mean a missing object, so it only schedules a test. An answer from a
- * rationed kind counts as a passed test; the tests of other routes also check the right to write.
- */
+/* A failed request may mean a missing object, so it only schedules a test. An answer from a kind of
+ * target with a rate limit (Route 53) counts as a passed test. Other answers don't, because the
+ * tests of other targets also check the right to write. */
 static void end_request(const struct request *request, bool is_answered) {
     struct route_watch *watch = request->watch;
-    struct target_route *found = route_list_find(&watch->list, request->route_id);
+    struct target_path *found = path_list_find(&watch->list, request->path_id);
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL) {
         return;
@@ -86,22 +90,22 @@ static void end_request(const struct request *request, bool is_answered) {
     }
 }
 
-static void on_passed_read(void *context, const struct error *error,
-                           const struct driver_reading *reading) {
-    struct request request = take_request(context);
+static void on_forwarded_read(void *context, const struct error *error,
+                              const struct driver_reading *reading) {
+    struct request request = unwrap_request(context);
     end_request(&request, error == NULL);
     request.on_read(request.context, error, reading);
 }
 
-static void on_passed_look(void *context, const struct error *error,
-                           const struct capacity_seen *seen) {
-    struct request request = take_request(context);
+static void on_forwarded_look(void *context, const struct error *error,
+                              const struct capacity_seen *seen) {
+    struct request request = unwrap_request(context);
     end_request(&request, error == NULL);
     request.on_look(request.context, error, seen);
 }
 
-static void on_passed_send(void *context, const struct driver_sent *sent) {
-    struct request request = take_request(context);
+static void on_forwarded_send(void *context, const struct driver_sent *sent) {
+    struct request request = unwrap_request(context);
     end_request(&request, sent->reply == DRIVER_REPLY_ACCEPTED);
     request.on_sent(request.context, sent);
 }
@@ -115,66 +119,70 @@ static struct driver *real_driver(const struct driver *driver) {
     return watched->watch->drivers[watched->kind];
 }
 
-static void pass_read(struct driver *driver, const struct driver_target *target,
-                      const char *change_id, driver_read_cb on_read, void *context) {
+static void forward_read(struct driver *driver, const struct driver_target *target,
+                         const char *change_id, driver_read_cb on_read, void *context) {
     const struct request request = {.on_read = on_read, .context = context};
-    driver_read(real_driver(driver), target, change_id, on_passed_read,
-                begin_request(driver, route_id_of(kind_of(driver), target), request));
+    driver_read(real_driver(driver), target, change_id, on_forwarded_read,
+                begin_request(driver, path_id_of(kind_of(driver), target), request));
 }
 
-static void pass_send(struct driver *driver, const struct driver_target *target,
-                      const struct driver_change *change, driver_send_cb on_sent, void *context) {
+static void forward_send(struct driver *driver, const struct driver_target *target,
+                         const struct driver_change *change, driver_send_cb on_sent,
+                         void *context) {
     const struct request request = {.on_sent = on_sent, .context = context};
-    driver_send(real_driver(driver), target, change, on_passed_send,
-                begin_request(driver, route_id_of(kind_of(driver), target), request));
+    driver_send(real_driver(driver), target, change, on_forwarded_send,
+                begin_request(driver, path_id_of(kind_of(driver), target), request));
 }
 
-static void pass_look(struct driver *driver, const struct capacity_target *target,
-                      enum capacity_aim aim, const char *eid, capacity_look_cb on_look,
-                      void *context) {
+static void forward_look(struct driver *driver, const struct capacity_target *target,
+                         enum capacity_aim aim, const char *eid, capacity_look_cb on_look,
+                         void *context) {
     const struct request request = {.on_look = on_look, .context = context};
-    capacity_look(real_driver(driver), target, aim, eid, on_passed_look,
-                  begin_request(driver, route_id_of_capacity(kind_of(driver), target), request));
+    capacity_look(real_driver(driver), target, aim, eid, on_forwarded_look,
+                  begin_request(driver, path_id_of_capacity(kind_of(driver), target), request));
 }
 
-static void pass_act(struct driver *driver, const struct capacity_target *target,
-                     enum capacity_aim aim, const char *eid, uint64_t deadline_boottime_ms,
-                     driver_send_cb on_sent, void *context) {
+static void forward_act(struct driver *driver, const struct capacity_target *target,
+                        enum capacity_aim aim, const char *eid, uint64_t deadline_boottime_ms,
+                        driver_send_cb on_sent, void *context) {
     const struct request request = {.on_sent = on_sent, .context = context};
-    capacity_act(real_driver(driver), target, aim, eid, deadline_boottime_ms, on_passed_send,
-                 begin_request(driver, route_id_of_capacity(kind_of(driver), target), request));
+    capacity_act(real_driver(driver), target, aim, eid, deadline_boottime_ms, on_forwarded_send,
+                 begin_request(driver, path_id_of_capacity(kind_of(driver), target), request));
 }
 
-static const struct capacity_ops passing_capacity_ops = {.look = pass_look, .act = pass_act};
-static const struct driver_ops passing_ops = {
-    .read = pass_read, .send = pass_send, .capacity = &passing_capacity_ops};
+static const struct capacity_ops forwarding_capacity_ops = {.look = forward_look,
+                                                            .act = forward_act};
+static const struct driver_ops forwarding_ops = {
+    .read = forward_read, .send = forward_send, .capacity = &forwarding_capacity_ops};
 
 void route_watch_drivers(struct route_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
         struct driver *real = watch->drivers[kind];
-        watch->watched[kind] = (struct watched_driver){{&passing_ops}, watch, kind};
-        /* Each node watches the members of replica sets anyway (probe/mongo.h). */
+        watch->watched[kind] = (struct watched_driver){{&forwarding_ops}, watch, kind};
+        /* Replica sets need no forwarding driver, because each node watches their members anyway
+         * (probe/mongo.h). */
         ret[kind] = real == NULL || kind == KIND_MONGO ? real : &watch->watched[kind].driver;
     }
 }
 
 /* --- tests --- */
 
-static bool is_asked(const struct target_route *listed, uint64_t now_ms) {
+/* Returns whether the leader has recently reported that this path fails. */
+static bool fails_on_leader(const struct target_path *listed, uint64_t now_ms) {
     return listed->heard_ms != 0 && now_ms - listed->heard_ms <= REPORT_EXPIRE_MS;
 }
 
-/* While some of every node's requests hang, each node passes a test now and then, and leadership
- * would follow these tests round the group. So a node that has failed itself proves the route only
- * by many tests in a row. */
-static void note_proof(struct target_route *tested, bool has_passed, uint64_t now_ms) {
+/* Records whether a test proves that the path works. If a target drops some requests of every node,
+ * each node passes a test now and then, and the leadership would follow these tests around the
+ * group. So a node on which the path has failed must pass many tests in a row. */
+static void note_proof(struct target_path *tested, bool has_passed, uint64_t now_ms) {
     if (!has_passed || tested->route.failing_since_ms != 0) {
         tested->owed_passes = ROUTE_PASSES_AFTER_FAILURE;
     }
     tested->owed_passes -= has_passed && tested->owed_passes > 0;
     if (tested->owed_passes > 0) {
         tested->proved_ms = 0;
-        tested->is_doubted = tested->is_doubted || (has_passed && is_asked(tested, now_ms));
+        tested->is_doubted = tested->is_doubted || (has_passed && fails_on_leader(tested, now_ms));
     } else if (tested->proved_ms == 0 && tested->route.began_ms >= tested->asked_ms) {
         tested->proved_ms = now_ms;
     }
@@ -182,7 +190,7 @@ static void note_proof(struct target_route *tested, bool has_passed, uint64_t no
 
 static void end_test(const struct request *request, const struct error *error) {
     struct route_watch *watch = request->watch;
-    struct target_route *found = route_list_find(&watch->list, request->route_id);
+    struct target_path *found = path_list_find(&watch->list, request->path_id);
     uint64_t now_ms = poller_now_ms(&watch->poller);
     if (found == NULL || (error != NULL && error->code == ERROR_CANCELLED)) {
         return;
@@ -199,14 +207,14 @@ static void end_test(const struct request *request, const struct error *error) {
 
 static void on_test_read(void *context, const struct error *error,
                          const struct driver_reading *reading) {
-    struct request request = take_request(context);
+    struct request request = unwrap_request(context);
     (void)reading;
     end_test(&request, error);
 }
 
-/* denial: why this node may not change the target that it has read; NULL: it may. */
+/* `denial` says why this node may not change the target, and is NULL if it may. */
 static void on_test_write(void *context, const struct error *error, const char *denial) {
-    struct request request = take_request(context);
+    struct request request = unwrap_request(context);
     struct error denied;
     if (denial != NULL) {
         (void)error_set(&denied, ERROR_DENIED, "%s", denial);
@@ -221,11 +229,12 @@ static void on_test_capacity(void *context, const struct error *error,
 }
 
 static void begin_test(struct route_watch *watch, const struct state *state,
-                       struct target_route *tested) {
+                       struct target_path *tested) {
+    assert(!tested->route.is_busy && watch->drivers[tested->kind] != NULL);
     struct driver *driver = watch->drivers[tested->kind];
-    struct request *request = copy_request(&(struct request){watch, .route_id = tested->route.id});
+    struct request *request = copy_request(&(struct request){watch, .path_id = tested->route.id});
     struct driver_target target;
-    route_target(state, tested, &target);
+    path_test_target(state, tested, &target);
     tested->is_doubted = false;
     route_begin_test(&tested->route, poller_now_ms(&watch->poller));
     if (target_kinds[tested->kind].is_rationed) {
@@ -243,8 +252,9 @@ static void begin_test(struct route_watch *watch, const struct state *state,
     }
 }
 
-/* A latch's bucket is made after the service is adopted. */
-static bool is_in_use(const struct state *state, const struct target_route *listed) {
+/* Returns whether the path needs testing. A latch's bucket is created after the service is adopted,
+ * so the bucket isn't tested before then. */
+static bool is_in_use(const struct state *state, const struct target_path *listed) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         if ((listed->route.services >> s & 1) != 0 &&
             (listed->kind != KIND_LATCH || service_is_managed(&state->services[s]))) {
@@ -254,13 +264,14 @@ static bool is_in_use(const struct state *state, const struct target_route *list
     return false;
 }
 
-/* Of the rationed routes, or of all others: a doubted one, else the one that is due the longest. */
-static struct target_route *choose(const struct route_watch *watch, const struct state *state,
-                                   bool rationed) {
+/* Returns the next path to test, among those with a rate limit or among those without. A doubted
+ * path comes first, then the path that has been due for longest. Returns NULL if no test is due. */
+static struct target_path *choose_next_test(const struct route_watch *watch,
+                                            const struct state *state, bool rationed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
-    struct target_route *chosen = NULL;
+    struct target_path *chosen = NULL;
     for (uint32_t i = 0; i < watch->list.count; i++) {
-        struct target_route *listed = &watch->list.routes[i];
+        struct target_path *listed = &watch->list.paths[i];
         const struct route *route = &listed->route;
         if (target_kinds[listed->kind].is_rationed != rationed || route->is_busy ||
             watch->drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
@@ -278,7 +289,7 @@ static struct target_route *choose(const struct route_watch *watch, const struct
 }
 
 static bool is_turn_of_zone(const struct route_watch *watch, const struct state *state,
-                            const struct target_route *zone) {
+                            const struct target_path *zone) {
     uint64_t gap_ms = (uint64_t)ROUTE_ZONE_GAP_MS * state->node_count;
     bool moves = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
@@ -289,8 +300,9 @@ static bool is_turn_of_zone(const struct route_watch *watch, const struct state 
            poller_now_ms(&watch->poller) + TIMER_SLACK_MS >= watch->zone_tested_ms + gap_ms;
 }
 
-/* While Route 53 answers other requests, one without an answer only waits for its turn. */
-static void note_silence(struct route_watch *watch, struct target_route *listed) {
+/* Notices tests and requests that hang. While Route 53 answers other requests, an unanswered
+ * request is only waiting in the queue, and doesn't count as hanging. */
+static void note_silence(struct route_watch *watch, struct target_path *listed) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     uint64_t quiet_ms =
         now_ms - (target_kinds[listed->kind].is_rationed ? watch->zone_answered_ms : 0);
@@ -304,9 +316,10 @@ static void note_silence(struct route_watch *watch, struct target_route *listed)
     }
 }
 
-/* False: the list is of another spec. */
+/* Rebuilds the list if the spec has changed. Returns false if the list still belongs to an older
+ * spec, for lack of memory. */
 static bool update_list(struct route_watch *watch, const struct state *state) {
-    if (watch->poller.spec_index != state->spec_index && route_list_update(&watch->list, state)) {
+    if (watch->poller.spec_index != state->spec_index && path_list_update(&watch->list, state)) {
         watch->poller.spec_index = state->spec_index;
     }
     return watch->poller.spec_index == state->spec_index;
@@ -319,14 +332,14 @@ static void run_due_tests(struct poller *poller) {
         return;
     }
     for (uint32_t i = 0; i < watch->list.count; i++) {
-        note_silence(watch, &watch->list.routes[i]);
+        note_silence(watch, &watch->list.paths[i]);
     }
-    struct target_route *next = choose(watch, state, true);
+    struct target_path *next = choose_next_test(watch, state, true);
     if (next != NULL && is_turn_of_zone(watch, state, next)) {
         begin_test(watch, state, next);
     }
     for (uint32_t i = 0; i < OTHER_TESTS_AT_ONCE; i++) {
-        next = choose(watch, state, false);
+        next = choose_next_test(watch, state, false);
         if (next == NULL) {
             break;
         }
@@ -340,12 +353,12 @@ void route_watch_hear(struct route_watch *watch, const struct report *report, bo
     uint64_t now_ms = poller_now_ms(&watch->poller);
     for (uint32_t i = 0; i < report->route_count; i++) {
         const struct report_route *heard = &report->routes[i];
-        struct target_route *own = route_list_find(&watch->list, heard->id);
+        struct target_path *own = path_list_find(&watch->list, heard->id);
         if (own == NULL) {
             continue;
         }
         if (of_leader && !heard->works) {
-            if (!is_asked(own, now_ms) || now_ms - own->asked_ms > heard->since_ms) {
+            if (!fails_on_leader(own, now_ms) || now_ms - own->asked_ms > heard->since_ms) {
                 own->asked_ms = now_ms;
                 own->proved_ms = 0;
                 own->is_doubted = true;
@@ -353,7 +366,7 @@ void route_watch_hear(struct route_watch *watch, const struct report *report, bo
             own->heard_ms = now_ms;
         } else if (heard->works == (own->route.failing_since_ms != 0) &&
                    now_ms - own->route.began_ms > heard->since_ms) {
-            own->is_doubted = true; /* the other node's result is the newer one */
+            own->is_doubted = true; /* the other node's result differs, and is newer */
         }
     }
 }
@@ -364,29 +377,29 @@ void route_watch_report(struct route_watch *watch, struct report *report) {
         return;
     }
     for (uint32_t i = 0; i < watch->list.count; i++) {
-        const struct target_route *listed = &watch->list.routes[i];
+        const struct target_path *listed = &watch->list.paths[i];
         struct route route = listed->route;
         route.services = listed->lacks_object ? UINT64_C(1) << listed->service : route.services;
         route_report_failure(&route, now_ms, report);
     }
     for (uint32_t i = 0; i < watch->list.count; i++) {
-        const struct target_route *listed = &watch->list.routes[i];
-        if (is_asked(listed, now_ms) && listed->proved_ms != 0 &&
+        const struct target_path *listed = &watch->list.paths[i];
+        if (fails_on_leader(listed, now_ms) && listed->proved_ms != 0 &&
             listed->route.failing_since_ms == 0) {
             route_report_success(&listed->route, listed->proved_ms, now_ms, report);
         }
     }
 }
 
-/* --- life --- */
+/* --- creation --- */
 
-static void free_routes(struct poller *poller) {
-    free(((struct route_watch *)poller)->list.routes);
+static void free_paths(struct poller *poller) {
+    free(((struct route_watch *)poller)->list.paths);
 }
 
 struct route_watch *route_watch_create(const struct poller_options *options,
                                        struct driver *const drivers[TARGET_KIND_COUNT]) {
-    static const struct poller_ops ops = {.poll = run_due_tests, .finish = free_routes};
+    static const struct poller_ops ops = {.poll = run_due_tests, .finish = free_paths};
     struct route_watch *watch = poller_create(sizeof *watch, &ops, options);
     memcpy(watch->drivers, drivers, sizeof watch->drivers);
     return watch;

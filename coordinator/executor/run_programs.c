@@ -1,3 +1,5 @@
+/* Turns a node's report about a program into the RUN_STEP entry that the leader should propose (see
+ * run_programs.h). local_programs.c writes these reports. */
 #include "run_programs.h"
 
 #include <stdio.h>
@@ -10,7 +12,7 @@ static const struct report_program *find_program(const struct report *report,
                                                  const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     if (report == NULL || report->applied_index < step->start_index) {
-        return NULL; /* it speaks of an earlier start */
+        return NULL; /* there is no report, or it was made before the node applied this start */
     }
     for (uint32_t i = 0; i < report->program_count; i++) {
         const struct report_program *program = &report->programs[i];
@@ -22,26 +24,30 @@ static const struct report_program *find_program(const struct report *report,
     return NULL;
 }
 
-static bool end_as(struct command_run_step *ret, enum run_step_phase phase, const char *why) {
+static bool end_step_as(struct command_run_step *ret, enum run_step_phase phase, const char *why) {
     ret->phase = phase;
     (void)TEXT_COPY(ret->detail, why);
     return true;
 }
 
-/* The node has no record of the program, and won't start it by the entry that it knows. */
+/* Handles a program that never began: its node has no record of it, and won't act on the committed
+ * start. Ends the step, or prepares a new start for the node's current process. Returns true if
+ * *ret should be proposed. */
 static bool judge_never_begun(const struct state *state, const struct run *run,
                               const struct program_sight *sight, struct command_run_step *ret) {
     const struct run_step *step = &run->steps[run->step];
-    uint64_t its_ms = sight->report->wall_ms;
+    uint64_t node_wall_ms = sight->report->wall_ms;
     if (step->has_begun || state->nodes_index > step->start_index) {
-        return end_as(ret, RUN_STEP_UNKNOWN, "its node has no record of the program");
+        return end_step_as(ret, RUN_STEP_UNKNOWN, "its node has no record of the program");
     }
     if (sight->wall_ms >= run->ready_wall_ms + RUN_START_WITHIN_MS) {
-        return end_as(ret, RUN_STEP_UNKNOWN, "it hasn't begun for an hour; is it still wanted?");
+        return end_step_as(ret, RUN_STEP_UNKNOWN,
+                           "it hasn't begun for an hour; is it still wanted?");
     }
-    if (its_ms > sight->wall_ms + CLOCK_SPREAD_MAX_MS) { /* every start would look too old */
-        return end_as(ret, RUN_STEP_FAILED,
-                      "it never began; the clock of its node is ahead of the leader's");
+    /* the node would find every start too old */
+    if (node_wall_ms > sight->wall_ms + CLOCK_SPREAD_MAX_MS) {
+        return end_step_as(ret, RUN_STEP_FAILED,
+                           "it never began; the clock of its node is ahead of the leader's");
     }
     ret->boot = sight->report->boot;
     return !state_holds_run(state, run, RUN_PROGRAM);
@@ -57,10 +63,10 @@ bool run_program_judge(const struct state *state, const struct run *run,
     (void)TEXT_COPY(ret->detail, program == NULL ? "" : program->detail);
     if (program != NULL && program->phase != RUN_STEP_STARTED &&
         program->phase != RUN_STEP_WAITING) {
-        return end_as(ret, program->phase, program->detail);
+        return end_step_as(ret, program->phase, program->detail);
     }
     if (node == NULL) {
-        return end_as(ret, RUN_STEP_UNKNOWN, "its node has left the group");
+        return end_step_as(ret, RUN_STEP_UNKNOWN, "its node has left the group");
     }
     if (program != NULL && program->phase == RUN_STEP_WAITING && !node->expired) {
         return judge_never_begun(state, run, sight, ret);

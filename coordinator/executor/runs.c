@@ -1,5 +1,8 @@
+/* Carries out the runs of runbooks on the leader (see executor/runs.h). A timer calls advance_run
+ * for each run, which starts the current step or checks its progress. */
 #include "executor/runs.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,27 +21,35 @@
 #define LOOK_EVERY_MS 1000
 #define HTTP_TIMEOUT_MS 5000
 #define ACT_WITHIN_MS 10000
-#define ACT_AGAIN_MS 30000 /* what somebody else has set back meanwhile */
+#define ACT_AGAIN_MS 30000 /* scale again after this time, in case somebody set the number back */
 /* A restart in AWS takes minutes, and a whole account shares the rate limit. */
 #define AWS_RESTART_EVERY_MS 5000
+/* The longest that a step `notify` waits for its receivers. */
 #define TOLD_WITHIN_MS 10000
-#define LATCHED_AFTER_MS 180000 /* a latch has moved users by then; records usually have, too */
-#define REFUSED_FOR_MS 30000    /* a gate may be closed just now, or a node restart */
+/* By this time the latch has moved the users, and usually the records have too. */
+#define LATCHED_AFTER_MS 180000
+/* How long a step retries a move or program that can't begin. A gate may be closed only briefly, or
+ * a node may be restarting. */
+#define REFUSED_FOR_MS 30000
 
-/* The current step of a run. */
+/* What the leader remembers about the current step of a run. */
 struct work {
     struct runs *runs;
-    uint64_t number, started_wall_ms; /* which step of which run; 0: none */
+    uint64_t number, started_wall_ms; /* the run's number (0 if unused), and the step's start */
     uint32_t step, retries;
-    uint64_t term; /* what was seen in an earlier one may be so no more */
-    bool busy;     /* a request or a proposal is under way */
-    bool holds;
-    bool is_hopeless; /* a restart was refused for good, or undone: `trouble` says how */
-    uint64_t acted_ms, holds_since_ms; /* CLOCK_BOOTTIME; 0: not yet, it doesn't */
-    uint64_t seen_ms;                  /* CLOCK_BOOTTIME when this leader first saw the step so */
-    uint64_t next_ms;                  /* no request to a capacity before */
-    uint64_t timed_wall_ms, timed_ms;  /* a run's timeout counts from then; by this stopwatch */
-    uint64_t wanted_ms;                /* since when its move or program should have begun */
+    uint64_t term;    /* results from an earlier term may be out of date */
+    bool busy;        /* a request or a proposal is under way */
+    bool holds;       /* the last answer was what the step wants */
+    bool is_hopeless; /* a restart was refused for good, or undone; `trouble` has the details */
+    /* The CLOCK_BOOTTIME when the request was sent, and since when `holds` is true. Each is 0 if
+     * that isn't so. */
+    uint64_t acted_ms, holds_since_ms;
+    uint64_t seen_ms; /* CLOCK_BOOTTIME when this leader first saw the step in this state */
+    uint64_t next_ms; /* no request goes to a capacity before this time */
+    /* The wall time from which the run's timeout counts, and the CLOCK_BOOTTIME when this leader
+     * first saw that value. */
+    uint64_t timed_wall_ms, timed_ms;
+    uint64_t wanted_ms; /* when this leader first tried to begin the step's move or program */
     char trouble[REASON_SIZE];
 };
 
@@ -48,9 +59,11 @@ struct runs {
     uv_timer_t timer;
     bool leads, closing;
     uint64_t term;
-    struct work works[RUN_MAX];  /* by place in the state */
-    struct work lapses[RUN_MAX]; /* likewise: proposes a run's time-out while its step is busy */
-    uint32_t tellings;           /* messages under way */
+    struct work works[RUN_MAX]; /* indexed like state->runs */
+    /* Indexed likewise. These propose a run's timeout, even while its element of `works` is
+     * busy. */
+    struct work lapses[RUN_MAX];
+    uint32_t pending_messages; /* messages under way */
     uint32_t open_parts;
     void (*on_closed)(void *context);
     void *closed_context;
@@ -60,8 +73,8 @@ static const struct state *state_of(const struct runs *runs) {
     return runs->options.proposer.state(runs->options.proposer.context);
 }
 
-/* Whether it is the run's current step, in its current try. */
-static bool is_about(const struct work *work, const struct run *run) {
+/* Returns whether `work` describes the current try of the run's current step, in this term. */
+static bool is_current_work(const struct work *work, const struct run *run) {
     const struct run_step *step = &run->steps[run->step];
     return work->number == run->number && work->step == run->step &&
            work->term == work->runs->term && work->retries == step->retries &&
@@ -72,7 +85,7 @@ static bool is_about(const struct work *work, const struct run *run) {
 static void finish_if_idle(struct runs *runs);
 static void on_timer(uv_timer_t *timer);
 
-static void look_again(struct runs *runs, uint64_t delay_ms) {
+static void schedule_round(struct runs *runs, uint64_t delay_ms) {
     if (runs->leads && !runs->closing) {
         (void)uv_timer_start(&runs->timer, on_timer, delay_ms, 0);
     }
@@ -111,33 +124,34 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
     (void)index;
     if (error == ERROR_OK && answer == CORE_OK) {
         TEST_POINT("after-run-step");
-        look_again(work->runs, 0);
-    } else if (error == ERROR_OK) { /* the next look finds out what is left to say */
+        schedule_round(work->runs, 0);
+        /* apply refused the entry; the next round decides what to propose */
+    } else if (error == ERROR_OK) {
         (void)TEXT_COPY(work->trouble, core_error_text(answer));
     }
     end_busy(work);
 }
 
-/* Fills in which step it is about. */
-static void propose_step(struct work *work, const struct command_run_step *said) {
+/* Proposes RUN_STEP with these fields, after adding the numbers of the run and the step. */
+static void propose_step(struct work *work, const struct command_run_step *fields) {
     struct runs *runs = work->runs;
     struct command command;
     memset(&command, 0, sizeof command);
     command.kind = COMMAND_RUN_STEP;
     command.term = runs->term;
     command.wall_ms = clock_wall_ms(runs->options.clock);
-    command.run_step = *said;
+    command.run_step = *fields;
     command.run_step.number = work->number;
     command.run_step.step = work->step;
-    (void)text_clean(command.run_step.detail); /* perhaps cut within a character */
+    (void)text_clean(command.run_step.detail); /* the text may be cut within a character */
     work->busy = true;
     runs->options.proposer.propose(runs->options.proposer.context, &command, on_proposed, work);
 }
 
-static void propose(struct work *work, enum run_step_phase phase, const char *detail) {
-    struct command_run_step said = {.phase = phase};
-    (void)TEXT_COPY(said.detail, detail);
-    propose_step(work, &said);
+static void propose_phase(struct work *work, enum run_step_phase phase, const char *detail) {
+    struct command_run_step fields = {.phase = phase};
+    (void)TEXT_COPY(fields.detail, detail);
+    propose_step(work, &fields);
 }
 
 /* --- http --- */
@@ -151,8 +165,8 @@ static bool status_fits(const struct spec_run_step *step, long status) {
     return false;
 }
 
-/* The step that the answer is for; NULL: the run has gone on without it, or the node ends, and its
- * state may be gone. */
+/* Returns the step to which an answer belongs. Returns NULL if the run has left that step, or if
+ * the node is shutting down, when the state may already be freed. */
 static const struct spec_run_step *step_of(const struct work *work) {
     const struct run *run =
         work->runs->closing ? NULL : state_find_run(state_of(work->runs), work->number);
@@ -183,7 +197,7 @@ static void on_response(void *context, const struct http_response *response) {
     end_busy(work);
 }
 
-static void ask_url(struct work *work, const struct spec_run_step *step) {
+static void request_url(struct work *work, const struct spec_run_step *step) {
     const struct http_request request = {
         .method = "GET",
         .url = step->text,
@@ -196,7 +210,7 @@ static void ask_url(struct work *work, const struct spec_run_step *step) {
 
 /* --- capacity --- */
 
-static void on_sent(void *context, const struct driver_sent *sent) {
+static void on_capacity_changed(void *context, const struct driver_sent *sent) {
     struct work *work = context;
     const struct spec_run_step *step = step_of(work);
     work->is_hopeless = sent->for_good && step != NULL && step->kind == RUN_RESTART;
@@ -207,7 +221,8 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     end_busy(work);
 }
 
-static void on_look(void *context, const struct error *error, const struct capacity_seen *seen) {
+static void on_capacity_read(void *context, const struct error *error,
+                             const struct capacity_seen *seen) {
     struct work *work = context;
     const struct spec_run_step *step = step_of(work);
     work->holds = error == NULL && seen->holds && step != NULL &&
@@ -226,13 +241,15 @@ static void on_look(void *context, const struct error *error, const struct capac
     end_busy(work);
 }
 
-/* By the wall clock: it goes on when the leader changes. */
+/* Returns the time since wall_ms. It uses the wall clock, so the count survives a change of
+ * leader. */
 static uint64_t since_ms(const struct runs *runs, uint64_t wall_ms) {
     uint64_t now_ms = clock_wall_ms(runs->options.clock);
     return now_ms > wall_ms ? now_ms - wall_ms : 0;
 }
 
-/* Asks for it, then looks until it is so. */
+/* Carries out a step `scale` or `restart`: sends the request, and in later rounds reads the target
+ * until the change is complete. */
 static void work_on_capacity(struct work *work, const struct run *run,
                              const struct run_step *step) {
     struct runs *runs = work->runs;
@@ -246,7 +263,7 @@ static void work_on_capacity(struct work *work, const struct run *run,
     struct driver_target target;
     char eid[EID_SIZE];
     if (capacity == NONE_INDEX || region == NONE_INDEX) {
-        propose(work, RUN_STEP_FAILED, "the spec has it no more");
+        propose_phase(work, RUN_STEP_FAILED, "the spec has it no more");
         return;
     }
     if (now_ms < work->next_ms) {
@@ -261,19 +278,21 @@ static void work_on_capacity(struct work *work, const struct run *run,
     target.capacity.asked_ms_ago = since_ms(runs, step->started_wall_ms);
     run_step_eid(run, state->incarnation, eid);
     work->busy = true;
-    /* Another runbook may restart it as well: each does so once. */
+    /* Only scaling is repeated. Another runbook may restart the same object, and each run must
+     * restart it only once. */
     bool again = aim == CAPACITY_RAISED && now_ms - work->acted_ms >= ACT_AGAIN_MS;
     if (work->acted_ms == 0 || again) {
         work->acted_ms = now_ms;
-        capacity_act(driver, &target.capacity, aim, eid, now_ms + ACT_WITHIN_MS, on_sent, work);
+        capacity_act(driver, &target.capacity, aim, eid, now_ms + ACT_WITHIN_MS,
+                     on_capacity_changed, work);
     } else {
-        capacity_look(driver, &target.capacity, aim, eid, on_look, work);
+        capacity_look(driver, &target.capacity, aim, eid, on_capacity_read, work);
     }
 }
 
 /* --- programs --- */
 
-static void say_no_node(struct work *work, const struct run *run) {
+static void describe_missing_node(struct work *work, const struct run *run) {
     const char *on = run->steps[run->step].what.on;
     if (on[0] == '\0') {
         (void)snprintf(work->trouble, sizeof work->trouble, "no node outside %s is up", run->from);
@@ -284,7 +303,8 @@ static void say_no_node(struct work *work, const struct run *run) {
     }
 }
 
-/* The entry names the node that is to start the program, and that node's process. */
+/* Chooses the node that will run the program, and proposes a start that names the node and its boot
+ * number. */
 static void begin_program(struct work *work, const struct run *run) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
@@ -301,14 +321,15 @@ static void begin_program(struct work *work, const struct run *run) {
     }
     if (run_step_is_placed(run, run->step) && unheard > 0 &&
         now_ms - work->wanted_ms < REPORT_EXPIRE_MS) {
-        return; /* a new leader would choose whichever node reports first */
+        return; /* wait for reports, or a new leader would choose the first node to report */
     }
     uint32_t node = run_choose_node(state, run, reports);
     if (node == NONE_INDEX) {
-        say_no_node(work, run);
-        /* In a failover, users wait only for a node that could come back. */
+        describe_missing_node(work, run);
+        /* A failover keeps users waiting, so fail at once if no allowed node exists that could come
+         * back. */
         if ((run->of_failover && allowed == 0) || now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
-            propose(work, RUN_STEP_FAILED, work->trouble);
+            propose_phase(work, RUN_STEP_FAILED, work->trouble);
         }
         return;
     }
@@ -317,26 +338,26 @@ static void begin_program(struct work *work, const struct run *run) {
     propose_step(work, &start);
 }
 
-static void hear_of_program(struct work *work, const struct run *run, uint64_t passed_ms) {
+static void check_program_progress(struct work *work, const struct run *run, uint64_t passed_ms) {
     const struct runs_options *options = &work->runs->options;
     const struct program_sight sight = {
         .report = options->report(options->context, run->steps[run->step].node_id),
         .wall_ms = clock_wall_ms(options->clock),
         .passed_ms = passed_ms,
     };
-    struct command_run_step said = {.number = 0};
-    bool is_news = run_program_judge(state_of(work->runs), run, &sight, &said);
-    (void)TEXT_COPY(work->trouble, said.detail);
-    if (said.phase == RUN_STEP_STARTED) {
-        said.detail[0] = '\0'; /* a running program's output stays out of the log */
+    struct command_run_step fields = {.number = 0};
+    bool is_news = run_program_judge(state_of(work->runs), run, &sight, &fields);
+    (void)TEXT_COPY(work->trouble, fields.detail);
+    if (fields.phase == RUN_STEP_STARTED) {
+        fields.detail[0] = '\0'; /* a running program's output stays out of the log */
     }
     if (is_news) {
-        propose_step(work, &said);
+        propose_step(work, &fields);
     }
 }
 
-/* Whether what was last seen is what the step wants, for as long as it wants. */
-static bool is_done(struct work *work, const struct spec_run_step *step) {
+/* Returns whether the step's condition has held without a break for the step's `for_ms`. */
+static bool condition_has_held(struct work *work, const struct spec_run_step *step) {
     uint64_t now_ms = clock_boottime_ms(work->runs->options.clock);
     if (!work->holds) {
         work->holds_since_ms = 0;
@@ -348,7 +369,8 @@ static bool is_done(struct work *work, const struct spec_run_step *step) {
 
 /* --- moves and messages --- */
 
-/* The entry that starts the step opens its move; how that ends, apply tells the run itself. */
+/* Proposes the entry that starts the step and opens its move. Apply ends the step when the move
+ * ends. */
 static void begin_move(struct work *work, const struct run *run, const struct service *service) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
@@ -358,58 +380,62 @@ static void begin_move(struct work *work, const struct run *run, const struct se
     bool is_there = !service->half_moved && text_equal(state->spec.regions[service->active].name,
                                                        run->steps[run->step].what.text);
     if (is_there) {
-        propose(work, RUN_STEP_DONE, "it was active there already");
+        propose_phase(work, RUN_STEP_DONE, "it was active there already");
     } else if (now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
-        propose(work, RUN_STEP_FAILED, work->trouble);
+        propose_phase(work, RUN_STEP_FAILED, work->trouble);
     } else if (options->plan_move(options->context, run, &start.move, work->trouble)) {
         propose_step(work, &start);
     }
 }
 
-/* A message under way: its step may be over before every receiver has answered. */
-struct telling {
+/* A message that is being sent. Its step may be over before every receiver has answered. */
+struct pending_message {
     struct work *work;
     uint64_t number, term;
     uint32_t step, retries;
 };
 
-static void on_told(void *context, const char *words) {
-    struct telling *telling = context;
-    struct work *work = telling->work;
-    if (work->number == telling->number && work->term == telling->term &&
-        work->step == telling->step && work->retries == telling->retries) {
+static void on_message_sent(void *context, const char *words) {
+    struct pending_message *pending_message = context;
+    struct work *work = pending_message->work;
+    if (work->number == pending_message->number && work->term == pending_message->term &&
+        work->step == pending_message->step && work->retries == pending_message->retries) {
         (void)TEXT_COPY(work->trouble, words);
         work->holds = true;
     }
-    work->runs->tellings--;
+    assert(work->runs->pending_messages > 0);
+    work->runs->pending_messages--;
     finish_if_idle(work->runs);
-    free(telling);
+    free(pending_message);
 }
 
-/* Nobody waits for a receiver that is down. */
-static void tell(struct work *work, const struct run *run) {
+/* Carries out a step `notify`. The step is done after TOLD_WITHIN_MS at the latest, so that a
+ * receiver that is down doesn't block the run. */
+static void send_step_message(struct work *work, const struct run *run) {
     struct runs *runs = work->runs;
     uint64_t now_ms = clock_boottime_ms(runs->options.clock);
     if (work->holds) {
-        propose(work, RUN_STEP_DONE, work->trouble);
+        propose_phase(work, RUN_STEP_DONE, work->trouble);
     } else if (work->acted_ms != 0 && now_ms - work->acted_ms >= TOLD_WITHIN_MS) {
-        propose(work, RUN_STEP_DONE, "not every receiver has answered yet");
+        propose_phase(work, RUN_STEP_DONE, "not every receiver has answered yet");
     } else if (work->acted_ms == 0) {
-        struct telling *telling = malloc(sizeof *telling);
+        struct pending_message *pending_message = malloc(sizeof *pending_message);
         work->acted_ms = now_ms;
-        if (telling == NULL) {
+        if (pending_message == NULL) {
             return;
         }
-        *telling = (struct telling){work, work->number, work->term, work->step, work->retries};
-        runs->tellings++;
-        if (!runs->options.tell(runs->options.context, run, on_told, telling)) {
-            on_told(telling, "the spec has nobody to tell");
+        *pending_message =
+            (struct pending_message){work, work->number, work->term, work->step, work->retries};
+        runs->pending_messages++;
+        if (!runs->options.tell(runs->options.context, run, on_message_sent, pending_message)) {
+            on_message_sent(pending_message, "the spec has nobody to tell");
         }
     }
 }
 
-/* The end of the move ends the step, unless the latch has moved the users before. A written latch
- * proves nothing while the name servers answer with another region. */
+/* Normally the end of the move ends the step. This function ends the step earlier if the latch has
+ * already moved the users. A written latch doesn't prove that while the name servers still answer
+ * with another region. */
 static void await_move(struct work *work, const struct run *run, uint64_t passed_ms) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = state_of(work->runs);
@@ -422,47 +448,50 @@ static void await_move(struct work *work, const struct run *run, uint64_t passed
     if (answers == ANSWERS_ELSEWHERE) {
         (void)TEXT_COPY(work->trouble, "the latch is written, but DNS leads to another region");
     } else if (answers != ANSWERS_NOT_YET) {
-        propose(work, RUN_STEP_DONE, "the latch has moved the users; the records follow");
+        propose_phase(work, RUN_STEP_DONE, "the latch has moved the users; the records follow");
     }
 }
 
-/* Since that time of the wall clock, which this leader has known since seen_ms. The clock of an
- * earlier leader may have been ahead. A stopwatch may run fast, by less than 1 %. */
+/* Returns the time since wall_ms, a time that this leader first saw at the CLOCK_BOOTTIME seen_ms.
+ * An earlier leader's clock may have been ahead, so the stopwatch gives a lower bound. 1 % is taken
+ * off the stopwatch, because it may run fast. */
 static uint64_t time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t seen_ms) {
     uint64_t watched_ms = (clock_boottime_ms(runs->options.clock) - seen_ms) / 101 * 100;
     uint64_t passed_ms = since_ms(runs, wall_ms);
     return watched_ms > passed_ms ? watched_ms : passed_ms;
 }
 
-static void carry_on(struct work *work, const struct run *run, const struct run_step *step) {
+static void continue_started_step(struct work *work, const struct run *run,
+                                  const struct run_step *step) {
     uint64_t passed_ms = time_passed_ms(work->runs, step->started_wall_ms, work->seen_ms);
     if (step->what.kind == RUN_PROGRAM) {
-        hear_of_program(work, run, passed_ms);
+        check_program_progress(work, run, passed_ms);
     } else if (step->what.kind == RUN_WAIT) {
         if (passed_ms >= step->what.for_ms) {
-            propose(work, RUN_STEP_DONE, "");
+            propose_phase(work, RUN_STEP_DONE, "");
         }
     } else if (step->what.kind == RUN_NOTIFY) {
-        tell(work, run);
+        send_step_message(work, run);
     } else if (run_step_moves(step->what.kind)) {
         await_move(work, run, passed_ms);
-    } else if (is_done(work, &step->what)) {
-        propose(work, RUN_STEP_DONE, work->trouble);
+    } else if (condition_has_held(work, &step->what)) {
+        propose_phase(work, RUN_STEP_DONE, work->trouble);
     } else if (work->is_hopeless || passed_ms >= step->what.timeout_ms) {
-        propose(work, RUN_STEP_FAILED,
-                work->trouble[0] == '\0' ? "not done in time" : work->trouble);
+        propose_phase(work, RUN_STEP_FAILED,
+                      work->trouble[0] == '\0' ? "not done in time" : work->trouble);
     } else if (step->what.kind == RUN_HTTP) {
-        ask_url(work, &step->what);
+        request_url(work, &step->what);
     } else {
         work_on_capacity(work, run, step);
     }
 }
 
-/* The time-out of `before_switch` doesn't wait for a request of the current step. */
-static bool lapses(struct runs *runs, uint32_t place) {
-    const struct run *run = &state_of(runs)->runs[place];
-    const struct work *work = &runs->works[place];
-    struct work *lapse = &runs->lapses[place];
+/* Returns whether the run is a `before_switch` that has timed out, and if so proposes that. The
+ * proposal doesn't wait for a request of the current step. */
+static bool lapse_if_timed_out(struct runs *runs, uint32_t run_index) {
+    const struct run *run = &state_of(runs)->runs[run_index];
+    const struct work *work = &runs->works[run_index];
+    struct work *lapse = &runs->lapses[run_index];
     bool is_timed = work->number == run->number && work->timed_wall_ms == run->timed_wall_ms;
     if (!is_timed || !run_is_before_switch(run) || run->phase != RUN_OPEN ||
         before_switch_is_paused(state_of(runs), run) ||
@@ -471,20 +500,21 @@ static bool lapses(struct runs *runs, uint32_t place) {
     }
     if (!lapse->busy) {
         *lapse = (struct work){.runs = runs, .number = run->number, .step = run->step};
-        propose(lapse, RUN_STEP_LAPSED, "");
+        propose_phase(lapse, RUN_STEP_LAPSED, "");
     }
     return true;
 }
 
-static void look_at(struct runs *runs, uint32_t place) {
+static void advance_run(struct runs *runs, uint32_t run_index) {
+    assert(run_index < RUN_MAX);
     const struct state *state = state_of(runs);
-    const struct run *run = &state->runs[place];
-    struct work *work = &runs->works[place];
+    const struct run *run = &state->runs[run_index];
+    struct work *work = &runs->works[run_index];
     if (!run_is_open(run)) {
         return;
     }
     const struct run_step *step = &run->steps[run->step];
-    if (!work->busy && !is_about(work, run)) {
+    if (!work->busy && !is_current_work(work, run)) {
         uint64_t now_ms = clock_boottime_ms(runs->options.clock);
         bool is_timed = work->number == run->number && work->timed_wall_ms == run->timed_wall_ms;
         *work = (struct work){.runs = runs,
@@ -497,12 +527,12 @@ static void look_at(struct runs *runs, uint32_t place) {
                               .timed_ms = is_timed ? work->timed_ms : now_ms,
                               .seen_ms = now_ms};
     }
-    if (lapses(runs, place) || work->busy) {
+    if (lapse_if_timed_out(runs, run_index) || work->busy) {
         return;
     }
     if (run_waits_for_person(run)) {
         if (since_ms(runs, run->asked_wall_ms) >= RUN_ANSWER_WITHIN_MS) {
-            propose(work, RUN_STEP_LAPSED, "");
+            propose_phase(work, RUN_STEP_LAPSED, "");
         }
         return;
     }
@@ -511,12 +541,12 @@ static void look_at(struct runs *runs, uint32_t place) {
     if (before_switch_is_paused(state, run)) {
         (void)TEXT_COPY(work->trouble, "waits until the pause has ended");
     } else if (step->phase == RUN_STEP_STARTED) {
-        carry_on(work, run, step);
+        continue_started_step(work, run, step);
     } else if (state_holds_run(state, run, step->what.kind)) {
         (void)TEXT_COPY(work->trouble, "waits until the move has ended");
         work->wanted_ms = 0;
     } else if (since_ms(runs, run->ready_wall_ms) >= RUN_START_WITHIN_MS) {
-        propose(work, RUN_STEP_UNKNOWN, "nothing was done for an hour: is it still wanted?");
+        propose_phase(work, RUN_STEP_UNKNOWN, "nothing was done for an hour: is it still wanted?");
     } else if (service->program.run != 0 &&
                before_switch_awaits_program(
                    state, run,
@@ -527,7 +557,7 @@ static void look_at(struct runs *runs, uint32_t place) {
     } else if (step->what.kind == RUN_PROGRAM) {
         begin_program(work, run);
     } else {
-        propose(work, RUN_STEP_STARTED, "");
+        propose_phase(work, RUN_STEP_STARTED, "");
     }
 }
 
@@ -536,11 +566,11 @@ static void on_timer(uv_timer_t *timer) {
     const struct state *state = state_of(runs);
     bool any = false;
     for (uint32_t i = 0; i < state->run_count; i++) {
-        look_at(runs, i);
+        advance_run(runs, i);
         any = any || run_is_open(&state->runs[i]);
     }
     if (any) {
-        look_again(runs, LOOK_EVERY_MS);
+        schedule_round(runs, LOOK_EVERY_MS);
     }
 }
 
@@ -549,9 +579,9 @@ void runs_poke(struct runs *runs) {
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
         const struct work *work = &runs->works[i];
-        /* A step that goes on has its own pace. */
-        if (run_is_open(run) && !is_about(work, run)) {
-            look_again(runs, 0);
+        /* A step that is already under way keeps the pace of the timer. */
+        if (run_is_open(run) && !is_current_work(work, run)) {
+            schedule_round(runs, 0);
             return;
         }
     }
@@ -563,7 +593,7 @@ void runs_lead(struct runs *runs, bool leads, uint64_t term) {
     if (!leads && !runs->closing) {
         (void)uv_timer_stop(&runs->timer);
     }
-    look_again(runs, 0);
+    schedule_round(runs, 0);
 }
 
 const char *runs_trouble(const struct runs *runs, uint64_t number) {
@@ -595,14 +625,14 @@ enum error_code runs_create(const struct runs_options *options, struct runs **re
     return ERROR_OK;
 }
 
-/* --- the end --- */
+/* --- closing --- */
 
 static void finish_if_idle(struct runs *runs) {
     bool busy = false;
     for (uint32_t i = 0; i < RUN_MAX; i++) {
         busy = busy || runs->works[i].busy || runs->lapses[i].busy;
     }
-    if (runs->closing && !busy && runs->tellings == 0 && runs->open_parts == 0) {
+    if (runs->closing && !busy && runs->pending_messages == 0 && runs->open_parts == 0) {
         void (*on_closed)(void *) = runs->on_closed;
         void *context = runs->closed_context;
         free(runs);
@@ -612,6 +642,7 @@ static void finish_if_idle(struct runs *runs) {
 
 static void on_part_closed(void *context) {
     struct runs *runs = context;
+    assert(runs->open_parts > 0);
     runs->open_parts--;
     finish_if_idle(runs);
 }

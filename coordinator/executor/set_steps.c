@@ -1,6 +1,6 @@
-/* Promotion and write: nothing at the replica set refuses a late request, and none loses a write
- * that a majority has. So each round looks first, and asks again only when what was asked for
- * didn't come. */
+/* Promotes a member, and makes the test write (see set_steps.h). The replica set has no fence that
+ * would refuse a late request of these steps, but no such request loses a write that a majority
+ * has. So each round reads the set first, and repeats the request only if it had no effect. */
 #include "set_steps.h"
 
 #include <stdio.h>
@@ -14,15 +14,16 @@
 #include "target.h"
 #include "test_point.h"
 
-static enum database_aim aim_of(enum step_kind kind) {
+static enum database_aim database_aim_of(enum step_kind kind) {
     return kind == STEP_PROMOTE ? DATABASE_PROMOTED : DATABASE_WRITTEN;
 }
 
-static void note(struct task *task, const char *words) {
+static void set_trouble(struct task *task, const char *words) {
     (void)snprintf(task->trouble, sizeof task->trouble, "%s", words);
 }
 
-static void on_look(void *context, const struct error *error, const struct database_seen *seen) {
+static void on_set_read(void *context, const struct error *error,
+                        const struct database_seen *seen) {
     struct task *task = context;
     uint32_t service;
     if (!task_locate(task, &service) || step_is_ended(task_step(task, service)->phase)) {
@@ -39,7 +40,7 @@ static void on_look(void *context, const struct error *error, const struct datab
     uint64_t again_ms = task->acted_ms + TASK_ACT_AGAIN_MS;
     if (action == ACTION_ATTEMPT && task->acted_ms != 0 &&
         executor_now(task->executor) < again_ms) {
-        note(task, seen->words);
+        set_trouble(task, seen->words);
         task_end(task, TASK_WAIT_MS);
         return;
     }
@@ -52,7 +53,7 @@ static void on_look(void *context, const struct error *error, const struct datab
         task_propose_outcome(task, service, STEP_DONE, seen->words);
         break;
     case ACTION_ATTEMPT:
-        note(task, seen->words);
+        set_trouble(task, seen->words);
         task_attempt(task, service, task_act);
         break;
     case ACTION_UNKNOWN:
@@ -79,16 +80,16 @@ void task_look(struct task *task, uint32_t service) {
     }
     step_eid(state, service, task->step, eid);
     task_begin(task);
-    database_look(task_driver(task, service), &target.database, aim_of(step->kind), eid, on_look,
-                  task);
+    database_look(task_driver(task, service), &target.database, database_aim_of(step->kind), eid,
+                  on_set_read, task);
 }
 
-static void on_acted(void *context, const struct driver_sent *sent) {
+static void on_set_answered(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
               LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
-        task->acted_ms = 0; /* looked at, and asked for again, after the back-off */
+        task->acted_ms = 0; /* after the back-off, read the set and send again */
         task->delay_ms = sent->retry_now ? 0 : task->delay_ms;
         if (sent->asked_step_down) {
             uint32_t doublings = task->failed_handovers < 2 ? task->failed_handovers : 2;
@@ -107,8 +108,8 @@ static void on_acted(void *context, const struct driver_sent *sent) {
     task_end(task, 0);
 }
 
-/* from_ms: since when it may be sent. */
-static void act_towards(struct task *task, uint32_t service, enum database_aim aim,
+/* Sends the requests for `aim`. The deadline for sending counts from from_ms. */
+static void send_to_set(struct task *task, uint32_t service, enum database_aim aim,
                         uint64_t from_ms, driver_send_cb on_sent) {
     const struct state *state = executor_state(task->executor);
     struct driver_target target;
@@ -126,12 +127,13 @@ static void act_towards(struct task *task, uint32_t service, enum database_aim a
 void task_act(struct task *task, uint32_t service) {
     task->acted_ms = executor_now(task->executor);
     TEST_POINT("before-send");
-    act_towards(task, service, aim_of(task_step(task, service)->kind), task->proposed_ms, on_acted);
+    send_to_set(task, service, database_aim_of(task_step(task, service)->kind), task->proposed_ms,
+                on_set_answered);
     TEST_POINT("after-send");
 }
 
-static void on_verified(void *context, const struct error *error,
-                        const struct database_seen *seen) {
+static void on_write_verified(void *context, const struct error *error,
+                              const struct database_seen *seen) {
     struct task *task = context;
     uint32_t service;
     if (!task_locate(task, &service) || task_step(task, service)->phase != STEP_WAITING) {
@@ -157,16 +159,18 @@ void task_switch_verified(struct task *task, uint32_t service, uint32_t write) {
         return;
     }
     if (!spec_writes_config(&target.database.set)) {
-        /* No step is left that would bring the primary back, so the switch takes any primary. */
+        /* No later step would bring the primary back to the new region, so the switch accepts a
+         * primary in any region. */
         target.database.set.steer = MONGO_STEER_NONE;
     }
     step_eid(state, service, write, eid);
     task_begin(task);
     database_look(task->executor->options.drivers[KIND_MONGO], &target.database, DATABASE_WRITTEN,
-                  eid, on_verified, task);
+                  eid, on_write_verified, task);
 }
 
-/* Whatever was answered: whoever can't be reached is frozen for two minutes at the most. */
+/* The step is done whatever the answer was. A member that couldn't be reached stays frozen for two
+ * minutes at most. */
 static void on_unfrozen(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     uint32_t service;
@@ -183,13 +187,14 @@ void task_end_preferred(struct task *task, uint32_t service) {
     const struct execution *execution =
         &executor_state(task->executor)->services[service].execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        /* A promotion that follows `prefer` has no rivals, and a thaw would spoil its handover. */
+        /* If a promotion follows `prefer`, no rivals are frozen, and unfreezing members would
+         * disturb the promotion's handover. */
         if (execution->steps[i].kind == STEP_PROMOTE && !step_is_ended(execution->steps[i].phase)) {
             task_propose_outcome(task, service, STEP_DONE, "");
             return;
         }
     }
-    act_towards(task, service, DATABASE_UNFROZEN, executor_now(task->executor), on_unfrozen);
+    send_to_set(task, service, DATABASE_UNFROZEN, executor_now(task->executor), on_unfrozen);
 }
 
 bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading) {
@@ -207,7 +212,8 @@ bool task_waits_for_set(struct task *task, uint32_t service, const struct driver
         return false;
     }
     task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
-    /* Without `prefer`, the set would move its primary back when the old one returns. */
+    /* `prefer` never gives up, because without it the set would move its primary back when the old
+     * primary returns. */
     if (kind != STEP_PREFER && now_ms - task->first_ms >= SET_WAITS_MS) {
         task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {

@@ -1,7 +1,9 @@
-/* One round of work for a step. Every path ends in task_end(); what it found is proposed, and the
- * next round starts from what was committed. */
+/* Runs one round of a step (see steps.h). Steps with a fence are sent and resolved here; the others
+ * are passed on to set_steps.c and capacity_steps.c. Every round that has begun ends in task_end. A
+ * round proposes what it found, and the next round starts from what was committed. */
 #include "steps.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -30,7 +32,7 @@ void task_switch(struct task *task, uint32_t service) {
     task_propose(task, COMMAND_SWITCH, &fields, task_on_proposed);
 }
 
-/* --- lease, capacity: nothing is sent; it takes its time --- */
+/* --- steps that send nothing and only wait: `lease` and `capacity` --- */
 
 void task_outlast(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
@@ -76,7 +78,8 @@ static void send_attempt(struct task *task, uint32_t service) {
     struct driver_change change = {
         .fence_before = step->fence_before[0] == '\0' ? NULL : step->fence_before,
         .fence_after = step->kind == STEP_UNMARK ? NULL : fence,
-        /* A leader that hasn't read it takes the usual one: refused, it reads. */
+        /* If this leader hasn't read the fence, the driver assumes its usual form. Should the
+         * target refuse that, the next round reads the fence. */
         .fence_form = text_equal(task->fence_read, step->fence_before) ? task->fence_form : "",
         .comment = eid,
         .deadline_boottime_ms = task_send_until_ms(task->proposed_ms, &target),
@@ -109,9 +112,10 @@ void task_attempt_first(struct task *task, uint32_t service) {
                                                           : task_act);
 }
 
-/* How long until a zone's change is asked about again: as long as was waited so far. Most are in
- * sync within a minute, and all questions of an account share its budget. */
-static uint32_t next_question_ms(struct task *task, uint32_t service) {
+/* Returns how long to wait before asking again whether a change is in sync. For a zone, that is as
+ * long as the task has waited so far, within limits. Most changes are in sync within a minute, and
+ * all requests of an account share one rate limit. */
+static uint32_t next_sync_check_ms(struct task *task, uint32_t service) {
     uint32_t wait_ms = TASK_WAIT_MS;
     if (!step_is_of_set(executor_state(task->executor), service, task->step)) {
         wait_ms = task->waited_ms < TASK_WAIT_MS            ? TASK_WAIT_MS
@@ -122,7 +126,7 @@ static uint32_t next_question_ms(struct task *task, uint32_t service) {
     return wait_ms;
 }
 
-/* Nobody has seen a change in sync at once. */
+/* A zone's change is never in sync at once, so the task waits before its first read. */
 static void on_accepted_proposed(void *context, enum error_code error, enum core_error answer,
                                  uint64_t index) {
     struct task *task = context;
@@ -133,11 +137,11 @@ static void on_accepted_proposed(void *context, enum error_code error, enum core
         return;
     }
     TEST_POINT_COMMITTED(task->proposed);
-    task_end(task, next_question_ms(task, service));
+    task_end(task, next_sync_check_ms(task, service));
 }
 
-/* A yes is committed: later steps may start. Anything else decides nothing; the next round reads.
- */
+/* Handles the target's reply. An acceptance is committed as ACCEPTED, so that later steps may
+ * start. Any other reply decides nothing, and the next round reads the target. */
 static void on_sent(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     uint32_t service;
@@ -151,7 +155,8 @@ static void on_sent(void *context, const struct driver_sent *sent) {
               LOG_TEXT("change", sent->change_id), LOG_TEXT("words", sent->message));
     task->refusals = sent->for_good ? task->refusals + 1 : 0;
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
-        /* Of a forced config, a "no" is waited for no longer; what there is, a person must see. */
+        /* If a forced config was refused, don't wait for it to become visible. A person must check
+         * the state of the set. */
         task->force_failed = step_is(step->kind, CLASS_ONCE) && sent->reply != DRIVER_REPLY_UNKNOWN;
         task_end_in_trouble(task, sent->message);
         return;
@@ -160,7 +165,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     task->delay_ms = 0;
     task->waited_ms = 0;
     if (step_is(step->kind, CLASS_ONCE)) {
-        task_end(task, 0); /* a yes is no proof either: it is read back */
+        task_end(task, 0); /* an acceptance doesn't prove a forced config, so read it back */
         return;
     }
     if (step->phase == STEP_CLOSING) {
@@ -169,7 +174,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
         }
         (void)TEXT_COPY(task->sync_change_id, sent->change_id);
         memcpy(task->sync_fence, task->fence_sent, sizeof task->sync_fence);
-        task_end(task, next_question_ms(task, service));
+        task_end(task, next_sync_check_ms(task, service));
         return;
     }
     task->trouble[0] = '\0';
@@ -179,10 +184,12 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     task_propose(task, COMMAND_ACCEPTED, &fields, on_accepted_proposed);
 }
 
-/* --- reading what became of it --- */
+/* --- reading what became of a request --- */
 
-/* Rewrites the fence alone, from what was read: to void(eid), or to itself. */
+/* Replaces only the fence that was last read. ACTION_BURN writes void(eid), and ACTION_TOUCH writes
+ * the same fence again. */
 static void send_fence(struct task *task, uint32_t service, enum step_action action) {
+    assert(action == ACTION_BURN || action == ACTION_TOUCH);
     const struct state *state = executor_state(task->executor);
     struct driver_target target;
     char eid[EID_SIZE];
@@ -211,16 +218,18 @@ static void send_fence(struct task *task, uint32_t service, enum step_action act
     }
 }
 
-/* What a step was closed for says more than how the burn went. */
+/* Returns the reason for a refusal. The reason why the step was closed is more useful than the
+ * result of the burn. */
 static const char *why_refused(const struct task *task, uint32_t service, const char *why) {
     const struct step *step = task_step(task, service);
     return step->phase == STEP_CLOSING ? step->detail : why;
 }
 
-static void act(struct task *task, uint32_t service, const struct driver_reading *reading,
-                enum step_action action, const char *why) {
+static void carry_out_action(struct task *task, uint32_t service,
+                             const struct driver_reading *reading, enum step_action action,
+                             const char *why) {
     struct command_step fields = task_fields(task, service);
-    bool in_targets_words = task->refusals > 0 && !task_is_cancelled(task, service);
+    bool uses_targets_reason = task->refusals > 0 && !task_is_cancelled(task, service);
     switch (action) {
     case ACTION_DONE:
         if (task_step(task, service)->kind == STEP_PREFER) {
@@ -233,7 +242,7 @@ static void act(struct task *task, uint32_t service, const struct driver_reading
         task_propose_outcome(task, service, STEP_REFUSED, why_refused(task, service, why));
         break;
     case ACTION_UNKNOWN:
-        /* What was said when it was sent says more. */
+        /* If the request failed, the target's reply explains more than `why`. */
         task_propose_outcome(task, service, STEP_UNKNOWN, task->force_failed ? task->trouble : why);
         break;
     case ACTION_ATTEMPT:
@@ -244,7 +253,7 @@ static void act(struct task *task, uint32_t service, const struct driver_reading
         break;
     case ACTION_CLOSE:
         (void)snprintf(fields.detail, sizeof fields.detail, "%s",
-                       in_targets_words ? task->trouble : why);
+                       uses_targets_reason ? task->trouble : why);
         TEST_POINT("before-closing");
         task_propose(task, COMMAND_CLOSING, &fields, task_on_proposed);
         break;
@@ -254,7 +263,7 @@ static void act(struct task *task, uint32_t service, const struct driver_reading
         break;
     case ACTION_WAIT:
     case STEP_ACTION_COUNT:
-        task_end(task, next_question_ms(task, service));
+        task_end(task, next_sync_check_ms(task, service));
         break;
     }
 }
@@ -269,12 +278,14 @@ static bool state_is_as_before(const struct state *state, const struct step *ste
            memcmp(before->bytes, read->bytes, read->size_bytes) == 0;
 }
 
-/* A change in sync proves the fence that it wrote. When another one is there (an attempt landed in
- * front of a burn, another leader burnt), nothing is known of the change that put it there. */
+/* Returns whether the change whose status was read has written this fence. A change that is in sync
+ * proves only its own fence. Another fence may be there because an attempt arrived before a burn,
+ * or because another leader burnt the fence. Nothing is known about the change that wrote such a
+ * fence. */
 static bool change_wrote(const struct task *task, uint32_t service, const char *fence) {
     const struct state *state = executor_state(task->executor);
     if (!target_kinds[step_target_kind(state, service, task->step)].needs_sync) {
-        return true; /* it was read on a majority, or in S3: a read is proof there */
+        return true; /* a read from a replica set's majority, or from S3, is proof in itself */
     }
     char eid[EID_SIZE];
     char wanted[FENCE_SIZE];
@@ -286,9 +297,10 @@ static bool change_wrote(const struct task *task, uint32_t service, const char *
     return text_equal(wanted, fence);
 }
 
-/* Whether it has had its time, by our own stopwatch: a forced config that was sent, to show; what
- * stands against a readmission, to pass. */
-static bool is_late(struct task *task, uint32_t service) {
+/* Returns whether the step has waited long enough, by this node's stopwatch. `force` waits for its
+ * config to become visible, and `readmit` waits for an obstacle to go away. The first call starts
+ * the stopwatch. */
+static bool has_waited_enough(struct task *task, uint32_t service) {
     uint64_t now_ms = executor_now(task->executor);
     enum step_kind kind = task_step(task, service)->kind;
     bool once = step_is(kind, CLASS_ONCE);
@@ -300,18 +312,20 @@ static bool is_late(struct task *task, uint32_t service) {
     return task->force_failed || now_ms - task->resolving_ms >= limit_ms;
 }
 
-/* The target refuses what the change says, again and again, and yet all is as before: it would go
- * on so until somebody cancelled it. A new epoch looks at everything anew. */
+/* Returns whether the target has refused the content of the change several times, although the
+ * target is unchanged. More attempts would fail until somebody cancelled the move. So the step is
+ * closed, and a later execution reads everything afresh. */
 static bool is_refused_for_good(const struct task *task) {
     return task->refusals >= REFUSAL_MAX;
 }
 
-/* The touch of a readmission gives the priority, after the vote has landed (driver/mongo.h). When
- * that doesn't succeed, the step is done without it: the same command can give it later. */
+/* In a readmission, the touch gives the member its priority after the member has got its vote
+ * (driver/mongo.h). If the touch fails, the step is done without the priority, and the same command
+ * can add it later. */
 static bool ends_without_priority(struct task *task, uint32_t service) {
     return task_step(task, service)->kind == STEP_READMIT && task->sending == ACTION_TOUCH &&
            (is_refused_for_good(task) || task_is_cancelled(task, service) ||
-            is_late(task, service));
+            has_waited_enough(task, service));
 }
 
 static void on_read_to_resolve(void *context, const struct error *error,
@@ -331,10 +345,10 @@ static void on_read_to_resolve(void *context, const struct error *error,
                       !step_is_of_set(state, service, task->step);
     task->missing = is_missing ? task->missing + 1 : 0;
     bool is_gone = task->missing >= MISSING_MAX;
-    if (is_gone) { /* the zone, and its fence with it */
+    if (is_gone) { /* the zone was deleted, and its fence with it */
         reading = &nothing;
     } else if (error != NULL) {
-        if (step_is(step->kind, CLASS_ONCE) && is_late(task, service) &&
+        if (step_is(step->kind, CLASS_ONCE) && has_waited_enough(task, service) &&
             step->phase == STEP_ATTEMPTED) {
             task_propose_outcome(task, service, STEP_UNKNOWN, error->message);
         } else {
@@ -349,7 +363,7 @@ static void on_read_to_resolve(void *context, const struct error *error,
         .fence_present = reading->fence_present,
         .fence = task->fence_read,
         .state_as_before = state_is_as_before(state, step, &reading->state),
-        .late = is_late(task, service),
+        .late = has_waited_enough(task, service),
         .obstacle = reading->obstacle[0] == '\0' ? NULL : reading->obstacle,
     };
     if (step_is_ended(step->phase)) {
@@ -374,7 +388,7 @@ static void on_read_to_resolve(void *context, const struct error *error,
                   LOG_TEXT("step", step->name), LOG_TEXT("fence", task->fence_read),
                   LOG_U64("action", action), LOG_TEXT("why", why));
     }
-    act(task, service, reading, action, why);
+    carry_out_action(task, service, reading, action, why);
 }
 
 void task_resolve(struct task *task, uint32_t service) {

@@ -1,12 +1,18 @@
-/* One function for each effect of core/pending.h but INTEND (intents.h). */
+/* The functions that executor.c calls for the effects of core/pending.h. Each runs one round of a
+ * step. The function for EFFECT_INTEND is in intents.h. */
 #ifndef EXECUTOR_STEPS_H
 #define EXECUTOR_STEPS_H
 
 #include "task.h"
 
+/* Proposes SWITCH. If the move has made a test write, checks first that the replica set still has
+ * it. */
 void task_switch(struct task *task, uint32_t service);
+/* Attempts the step without reading its target first. */
 void task_attempt_first(struct task *task, uint32_t service);
+/* Runs one round of a step that only waits: `lease` or `capacity`. */
 void task_outlast(struct task *task, uint32_t service);
+/* Reads the target to learn what became of the step's requests, and acts on the result. */
 void task_resolve(struct task *task, uint32_t service);
 
 #endif

@@ -1,6 +1,8 @@
-/* Fills in what a driver is told about a target, from committed state. */
+/* Fills in the description of a target for its driver, from committed state (see target.h). For a
+ * replica set, that includes the members that the step's change concerns. */
 #include "target.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -16,7 +18,8 @@ static void begin_target(enum target_family family, struct driver_target *ret) {
     ret->family = family;
 }
 
-/* The fence alone, in a zone as the spec or a debt names it. */
+/* Describes only the fence of a zone, without records. `zone` comes from the spec or from a
+ * debt. */
 static void fill_zone(const struct state *state, uint32_t service, const struct spec_zone *zone,
                       struct driver_target *ret) {
     begin_target(FAMILY_ZONE, ret);
@@ -26,6 +29,7 @@ static void fill_zone(const struct state *state, uint32_t service, const struct 
 
 void target_of_zone(const struct state *state, uint32_t service, uint32_t zone,
                     struct driver_target *ret) {
+    assert(service < SERVICE_MAX && zone < ZONE_MAX);
     fill_zone(state, service, &state->spec.services[service].zones[zone], ret);
     zone_name_records(state, service, zone, &ret->zone);
 }
@@ -65,6 +69,7 @@ void target_of_latch(const struct state *state, uint32_t service, uint32_t regio
 
 void target_of_capacity(const struct state *state, uint32_t service, uint32_t capacity,
                         uint32_t region, uint32_t number, struct driver_target *ret) {
+    assert(service < SERVICE_MAX && capacity < CAPACITY_MAX && region < REGION_MAX);
     const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
     begin_target(FAMILY_CAPACITY, ret);
     (void)TEXT_COPY(ret->capacity.service, state->services[service].name);
@@ -73,7 +78,8 @@ void target_of_capacity(const struct state *state, uint32_t service, uint32_t ca
     ret->capacity.number = number;
 }
 
-/* Members by bits of their places in what the decision rests on. */
+/* Lists the hosts of some members. `bits` is a bitmask by index in the facts on which the move was
+ * decided. */
 static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         if ((bits >> i & 1) != 0) {
@@ -83,8 +89,8 @@ static void fill_hosts(const struct mongo_view *view, uint32_t bits, struct data
     }
 }
 
-/* Also members without a vote by the facts: a forced config would give a newly added one its vote.
- */
+/* Lists the surviving members that have no vote according to the decision's facts. Otherwise a
+ * forced config would give a vote to a newly added member. */
 static void fill_voteless(const struct mongo_view *view, struct database_target *ret) {
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
@@ -96,7 +102,8 @@ static void fill_voteless(const struct mongo_view *view, struct database_target 
     }
 }
 
-/* Of one that the set's config doesn't name, as far as the decision knew. */
+/* If the member to readmit wasn't in the set's config at the time of the decision, adds the
+ * settings that the member had when it was left out. */
 static void fill_left_out(const struct service *service, struct database_target *ret) {
     const struct mongo_facts *facts = &service->execution.mongo.facts;
     for (uint32_t i = 0; i < facts->member_count; i++) {
@@ -150,20 +157,20 @@ bool target_of_step(const struct state *state, uint32_t service, uint32_t step,
         fill_change(state, service, &execution->steps[step], &ret->database);
         return state->spec.services[service].mongo.used;
     }
-    const struct step *at = &execution->steps[step];
-    if (step_kinds[at->kind].target == TARGET_COPIES) {
-        target_of_capacity(state, service, at->zone - PLACE_OF_CAPACITY, execution->to, at->number,
-                           ret);
+    const struct step *planned = &execution->steps[step];
+    if (step_kinds[planned->kind].target == TARGET_COPIES) {
+        target_of_capacity(state, service, planned->zone - PLACE_OF_CAPACITY, execution->to,
+                           planned->number, ret);
         return true;
     }
     const struct spec_zone *zone = step_zone(state, service, step);
     if (zone == NULL) {
         return false;
     }
-    if (at->zone == PLACE_OF_LATCH) {
+    if (planned->zone == PLACE_OF_LATCH) {
         target_of_latch(state, service, execution->to, ret);
-    } else if (!step_is(at->kind, CLASS_BURN) && at->kind != STEP_UNMARK) {
-        target_of_zone(state, service, at->zone, ret);
+    } else if (!step_is(planned->kind, CLASS_BURN) && planned->kind != STEP_UNMARK) {
+        target_of_zone(state, service, planned->zone, ret);
     } else if (step_target_kind(state, service, step) == KIND_LATCH) {
         fill_latch(state, service, zone, ret);
     } else {

@@ -1,4 +1,5 @@
-/* Every kind of step uses these functions: a task begins work, proposes what it found, and ends. */
+/* The functions that every kind of step uses to begin a round, propose what it found, and end the
+ * round (see task.h). */
 #include "task.h"
 
 #include <assert.h>
@@ -67,8 +68,8 @@ void task_end_in_trouble(struct task *task, const char *trouble) {
     size_t length = strnlen(trouble, sizeof task->trouble - 1);
     memcpy(task->trouble, trouble, length);
     task->trouble[length] = '\0';
-    (void)text_clean(task->trouble); /* a target's words may hold anything, and be cut anywhere */
-    /* Full jitter, so that several zones of one account don't come back together. */
+    (void)text_clean(task->trouble); /* a target's message may hold any bytes, or be cut anywhere */
+    /* Add jitter, so that several zones of one account don't retry at the same moment. */
     task_end(task,
              (uint32_t)entropy_between(task->executor->options.entropy, delay_ms / 2, delay_ms));
 }
@@ -83,11 +84,12 @@ void task_propose(struct task *task, enum command_kind kind, const struct comman
     command.term = executor->term;
     command.wall_ms = clock_wall_ms(executor->options.clock);
     command.step = *fields;
-    (void)text_clean(command.step.detail); /* a target's words may hold anything */
+    (void)text_clean(command.step.detail); /* a target's message may hold any bytes */
     executor->options.proposer.propose(executor->options.proposer.context, &command, on_done, task);
 }
 
 const struct step *task_step(const struct task *task, uint32_t service) {
+    assert(service < SERVICE_MAX);
     return &executor_state(task->executor)->services[service].execution.steps[task->step];
 }
 
@@ -100,15 +102,15 @@ struct command_step task_fields(const struct task *task, uint32_t service) {
     return fields;
 }
 
-/* How long ago DECIDE's TICK was proposed, by our own stopwatch: a move must begin soon after it.
+/* The age is measured when the move's first entry is proposed, and a stall may delay the commit of
+ * that entry for any time. This lets no forbidden move begin. Any entry that would have ended the
+ * execution meanwhile (a veto, a pause, UNSUSPECT, another LEADER) is in the log either before the
+ * first entry, which apply then refuses, or after it, where it would have come too late without the
+ * stall as well.
  *
- * The age is taken when the beginning is proposed; a stall may let any time pass until it is
- * committed. That lets nothing begin that the rule forbids: whatever would have ended the execution
- * meanwhile (veto, pause, UNSUSPECT, another LEADER) is in the log either before the beginning,
- * which apply then refuses, or behind it, where it would have come too late without the stall as
- * well. What remains is a group that stands still between the two; the same as one that stands
- * still right after its beginning, which no rule can exclude. The fences make both harmless at the
- * target. */
+ * The remaining case is a whole group that stalls between the proposal and the commit. That is the
+ * same as a group that stalls just after the move has begun, which no rule can prevent. The fences
+ * make both cases harmless at the target. */
 uint64_t task_begin_age_ms(const struct task *task) {
     const struct executor *executor = task->executor;
     uint64_t tick_ms = executor->options.tick_proposed_ms(executor->options.context);

@@ -1,4 +1,7 @@
-/* What the executor remembers of a step while it leads. */
+/* A task is what the leader remembers about one step of an open execution. A task works in rounds.
+ * A round starts with task_begin, may read, propose or send, and finishes with task_end. executor.c
+ * creates the tasks and starts their rounds; the other files have the work for each kind of
+ * step. */
 #ifndef EXECUTOR_TASK_H
 #define EXECUTOR_TASK_H
 
@@ -6,80 +9,98 @@
 #include "driver/capacity.h"
 #include "executor/options.h"
 
-/* Every step of the longest plans of all services at once: a step that can't end, since its control
- * plane is dead, must not take the place of another service's switch. */
+/* There is room for every step of the longest plans of all services at once. Otherwise steps that
+ * can't end, because their target's API is down, could leave no task for another service's
+ * switch. */
 #define TASK_MAX (SERVICE_MAX * (DEBT_MAX + ZONE_MAX + 7 + CAPACITY_MAX + 1))
 #define TASK_FIRST_DELAY_MS 100
 #define TASK_LONGEST_DELAY_MS 8000
-#define TASK_ACT_AGAIN_MS 5000 /* an election takes its time: not asked for twice at once */
-/* A handover that fails has stopped the writes. They run so long before the next one begins; twice
- * and then four times as long after further failures. */
+/* An election takes time, so an accepted request isn't repeated sooner than this. */
+#define TASK_ACT_AGAIN_MS 5000
+/* A failed handover of the primary has interrupted the writes. Writes may run this long before the
+ * next handover begins, and twice and then four times as long after further failures. */
 #define HANDOVER_PAUSE_MS 10000
-#define FORCE_SHOWS_MS 60000   /* a forced config is seen by then, or a person must look */
-#define READMIT_TRIES_MS 30000 /* a readmission holds a failover up for no longer than that */
-#define SET_WAITS_MS 30000     /* for what keeps a replica set from taking a config to pass */
-#define SET_LOOKS_MS 2000      /* ... between two looks, at most */
-#define TASK_WAIT_MS 250       /* at least, between two looks at a change that is not in sync */
-#define SEND_DEADLINE_MS 5000  /* from the proposal of ATTEMPT to the first byte */
-/* Of zones: Route 53 takes one change of a zone at a time, and some a second in all. So many come
- * to their turn within SEND_DEADLINE_MS. */
+/* If a forced config isn't visible after this time, a person must investigate. */
+#define FORCE_SHOWS_MS 60000
+#define READMIT_TRIES_MS 30000 /* the longest that a readmission may delay a failover */
+#define SET_WAITS_MS 30000     /* how long a step waits for a replica set to accept configs */
+#define SET_LOOKS_MS 2000      /* the longest pause between two reads during that wait */
+#define TASK_WAIT_MS 250       /* the shortest pause between reads of a change that isn't in sync */
+#define SEND_DEADLINE_MS 5000  /* from the proposal of ATTEMPT to the request's first byte */
+/* Limits on concurrent changes of zones. Route 53 accepts one change per zone at a time, and a few
+ * per second in total. This many changes can all be sent within SEND_DEADLINE_MS. */
 #define ATTEMPTS_AT_ONCE 16
 #define ATTEMPTS_OF_ZONE_AT_ONCE 4
-#define REFUSAL_MAX 3       /* one after the other, for what a change says: then it is given up */
-#define MISSING_MAX 6       /* so often a zone isn't there before it is believed to be gone */
-#define LATCH_DENIED_MAX 10 /* so often a latch denies a read, half a minute, before it is left */
-#define SET_LOOK_TIMEOUTS 6 /* seeds, members, those that only the config names; a connection */
+/* A step is given up when the target has refused the content of its change this often in a row. */
+#define REFUSAL_MAX 3
+#define MISSING_MAX 6 /* a zone counts as deleted after this many reads in a row don't find it */
+/* A latch's step is refused after this many denied reads in a row, which take half a minute. */
+#define LATCH_DENIED_MAX 10
+/* How many timeouts one read of a replica set may take. It asks the seeds, the members, and then
+ * the members that only the config names, and each may need a new connection. */
+#define SET_LOOK_TIMEOUTS 6
 
 struct task;
 typedef void (*task_send_cb)(struct task *task, uint32_t service);
 
 struct task {
     struct executor *executor;
-    task_send_cb send; /* of the ATTEMPT under way */
+    task_send_cb send; /* called when the ATTEMPT under way is applied */
     char service[NAME_SIZE];
     uint64_t epoch;
     uint32_t step;
     uint64_t term;
 
     bool busy;                  /* a read, a send or a proposal is under way */
-    uint64_t next_ms;           /* CLOCK_BOOTTIME: not before */
-    uint32_t delay_ms;          /* of the next back-off */
-    enum command_kind proposed; /* last */
+    uint64_t next_ms;           /* the earliest CLOCK_BOOTTIME for the next round */
+    uint32_t delay_ms;          /* the length of the next back-off */
+    enum command_kind proposed; /* the kind of the last proposed entry */
     uint64_t proposed_ms;       /* when the ATTEMPT under way was proposed */
-    char zone[NAME_SIZE];       /* ... that changes this zone; "": another kind of target */
-    uint32_t waited_ms;         /* for its change to be in sync */
-    uint64_t acted_ms; /* when the last act on the replica set was sent; 0: none this term */
-    char obstacle[REASON_SIZE]; /* why the last act failed; an act that only pauses keeps it */
+    char zone[NAME_SIZE];       /* the zone that this ATTEMPT changes; "" for other targets */
+    uint32_t waited_ms;         /* how long the task has waited for its change to be in sync */
+    /* When the last request to the replica set or the capacity was sent; 0 if none was in this
+     * term. */
+    uint64_t acted_ms;
+    /* Why the last request to the replica set failed. An attempt that only waits for
+     * next_handover_ms leaves the text unchanged. */
+    char obstacle[REASON_SIZE];
     uint32_t failed_handovers;
-    uint64_t next_handover_ms; /* no primary is asked to step down before */
-    uint64_t resolving_ms; /* force, readmit: when it was first looked for after it was sent; 0: not
-                              yet */
-    bool force_failed;     /* ... and nobody said yes */
-    char sync_change_id[CHANGE_ID_SIZE]; /* of a touch or a burn: what its INSYNC proves ... */
-    char sync_fence[FENCE_SIZE];         /* ... is this fence, and no other */
-    char fence_sent[FENCE_SIZE];         /* by the touch or burn under way */
-    enum step_action sending;            /* BURN, TOUCH or ATTEMPT */
+    uint64_t next_handover_ms; /* no primary is asked to step down before this time */
+    /* For `force` and `readmit`, when the task first checked the result of its request; 0 if it
+     * hasn't yet. */
+    uint64_t resolving_ms;
+    bool force_failed; /* the only request of `force` or `lower` is known to have failed */
+    /* The change ID of the last accepted touch or burn (see enum step_action). */
+    char sync_change_id[CHANGE_ID_SIZE];
+    char sync_fence[FENCE_SIZE]; /* the only fence that this change proves once it is in sync */
+    char fence_sent[FENCE_SIZE]; /* the fence that the touch or burn under way writes */
+    enum step_action sending;    /* BURN, TOUCH or ATTEMPT */
     char fence_read[FENCE_SIZE];
-    char fence_form[DRIVER_FENCE_FORM_MAX]; /* of fence_read */
+    char fence_form[DRIVER_FENCE_FORM_MAX]; /* fence_read as it is written in the zone */
     bool fence_present;
-    uint32_t refusals; /* in a row, for what the change says; of capacity: changes not accepted */
-    uint32_t missing;  /* reads in a row that found no zone, or were denied */
+    /* How often in a row the target refused the content of the change. For capacity, how many
+     * changes in a row weren't accepted. */
+    uint32_t refusals;
+    uint32_t missing; /* reads in a row that found no zone, or were denied */
     char trouble[REASON_SIZE];
 
-    /* Of a capacity, and of the step that waits for it: */
-    uint64_t first_ms;           /* when this leader came to it */
-    uint64_t heard_ms;           /* when the target answered last; 0: never */
-    struct driver_copies copies; /* as it said then */
-    bool was_raised;             /* ... and so many were asked for as are wanted */
-    bool is_refused;             /* the target said no since */
-    bool wakes;                  /* the last attempt only woke the target */
-    uint32_t raises;             /* that the target accepted from this leader, without the wakes */
-    uint64_t stuck_ms;           /* since when no more copies come, after the raise; 0: they may */
+    /* The rest is for steps that change capacity, and for the step that waits for them.
+     * task_waits_for_set uses first_ms too. */
+    uint64_t first_ms;           /* when this leader first worked on the step */
+    uint64_t heard_ms;           /* when the target last answered; 0 if it never has */
+    struct driver_copies copies; /* the target's last answer */
+    bool was_raised;             /* some read has shown the wanted number as requested */
+    bool is_refused;             /* the target has refused a read or a change */
+    bool wakes;                  /* the last attempt only made the target retry at once */
+    /* requests that the target accepted from this leader, not counting those that only woke it */
+    uint32_t raises;
+    /* since when no more replicas start, after scaling up; 0 if more may start */
+    uint64_t stuck_ms;
 };
 
 /* When this node, as a leader or a follower, first saw that a move waits for capacity. */
 struct seen_wait {
-    uint64_t start_index; /* of the step `capacity`; 0: none */
+    uint64_t start_index; /* the start_index of the step `capacity`; 0 if none was seen */
     uint64_t since_ms;
 };
 
@@ -89,45 +110,55 @@ struct executor {
     bool leads, closing;
     uint64_t term;
     uint32_t busy_count;
-    uint32_t task_count; /* of `tasks`, that were used once: places beyond are never looked at */
+    uint32_t task_count; /* how many elements of `tasks` were ever used */
     struct task tasks[TASK_MAX];
-    struct seen_wait waits[SERVICE_MAX]; /* by place */
+    struct seen_wait waits[SERVICE_MAX]; /* indexed like the spec's services */
     void (*on_task_ended)(struct executor *executor);
     void (*on_closed)(void *context);
     void *closed_context;
 };
 
+/* Returns CLOCK_BOOTTIME in milliseconds. */
 uint64_t executor_now(const struct executor *executor);
 const struct state *executor_state(const struct executor *executor);
 
-/* The task's place in today's state; false: its execution is over or we lead no more. */
+/* Finds the index of the task's service in the current state. Returns false if the task's execution
+ * is over, or if this node no longer leads in the task's term. Callbacks must check this first,
+ * because the state may have changed during a request. */
 bool task_locate(const struct task *task, uint32_t *ret_service);
+/* Begins a round, and marks the task as busy until task_end. */
 void task_begin(struct task *task);
-/* The work under way is over: look again after delay_ms. */
+/* Ends the round. The next round starts after delay_ms at the earliest. */
 void task_end(struct task *task, uint32_t delay_ms);
-/* ... after the task's growing, jittered back-off, because of `trouble`. */
+/* Ends the round because of a problem, which `status` shows. The next round starts after a growing
+ * back-off with jitter. */
 void task_end_in_trouble(struct task *task, const char *trouble);
+/* Proposes an entry about the step. on_done gets the task as its context. */
 void task_propose(struct task *task, enum command_kind kind, const struct command_step *fields,
                   propose_cb on_done);
 
 const struct step *task_step(const struct task *task, uint32_t service);
+/* Returns the fields of an entry that name the task's step. All other fields are zero. */
 struct command_step task_fields(const struct task *task, uint32_t service);
-/* How long ago DECIDE's TICK was proposed, by our own stopwatch. */
+/* Returns how long ago this node proposed the last applied TICK, by its own stopwatch. A move must
+ * begin soon after that TICK. Returns TIME_MAX_MS if there is no such TICK. */
 uint64_t task_begin_age_ms(const struct task *task);
-/* The last moment for the first byte of what is begun at from_ms. A look at every member of a
- * replica set comes before it, and those that hang take their time-outs. */
+/* Returns the deadline for the first byte of a request that was allowed at from_ms. A replica set
+ * gets more time, because its driver first reads every member, and waits for those that hang. */
 uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target);
 struct driver *task_driver(const struct task *task, uint32_t service);
-/* The end of a proposal after which nothing is to be done but to look again. */
+/* The callback for a proposal that needs no further action. It ends the round, with a back-off if
+ * the entry wasn't accepted. */
 void task_on_proposed(void *context, enum error_code error, enum core_error answer, uint64_t index);
 void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
                           const char *detail);
-/* What a reading says of the fence, for the change that follows. */
+/* Remembers the fence of a reading, for the change or the OUTCOME that follows. */
 void task_keep_fence(struct task *task, const struct driver_reading *reading);
 
-/* A cancel came in between: a request that hasn't left stays here. */
+/* Returns whether the execution is being cancelled. A request that wasn't sent yet must then not be
+ * sent. */
 bool task_is_cancelled(const struct task *task, uint32_t service);
-/* The last task of a step of the same move; NULL: none yet. */
+/* Returns the task of another step of the same execution, or NULL if that step has no task yet. */
 const struct task *task_beside(const struct task *task, uint32_t step);
 
 #endif

@@ -1,3 +1,5 @@
+/* Implements the test points (see test_point.h). Without NOCTUA_TEST_POINTS, this file contains no
+ * code. */
 #include "test_point.h"
 
 #include <signal.h>
@@ -11,13 +13,13 @@
 struct setting {
     char name[64];
     char action[16];
-    char nth[16]; /* the N-th time; "": the first */
+    char nth[16]; /* act when the point is reached for the N-th time; "" means the first */
 };
 
 static bool read_setting(const char *path, struct setting *ret) {
     FILE *file = fopen(path, "re");
     if (file == NULL) {
-        return false; /* nothing is wanted, or another process took it */
+        return false; /* no test point is set, or another process has deleted the file */
     }
     int fields = fscanf(file, "%63s %15s %15s", ret->name, ret->action, ret->nth);
     (void)fclose(file);
@@ -45,7 +47,6 @@ void test_point(const char *name) {
     (void)raise(strcmp(setting.action, "stop") == 0 ? SIGSTOP : SIGKILL);
 }
 
-/* "after-intent", "after-switch", ... */
 void test_point_committed(enum command_kind kind) {
     char name[64];
     (void)snprintf(name, sizeof name, "after-%s", command_kind_text(kind));
@@ -54,7 +55,7 @@ void test_point_committed(enum command_kind kind) {
 
 #else
 
-/* ISO C wants a file to declare something. */
+/* ISO C doesn't allow an empty translation unit. */
 extern const char test_points_are_off;
 const char test_points_are_off = 1;
 

@@ -1,10 +1,10 @@
-/* Named instants of a move at which a test makes the process kill or stop itself, so that "at every
- * boundary" can be tested on the real program. In shipped builds they are nothing.
+/* Test points are named instants of a move at which a test can make the process kill or stop
+ * itself. They let tests crash the real program at every boundary. In shipped builds they compile
+ * to nothing.
  *
- * The file that the environment's NOCTUA_TEST_POINT names says which: "NAME kill" or "NAME stop",
- * and optionally " N" for the N-th time that this process gets there. Tests write it (by a rename)
- * when they want it, and of all processes that read the same file only one acts: it takes the file
- * away first. */
+ * The environment variable NOCTUA_TEST_POINT names a file that contains "NAME kill" or "NAME stop",
+ * optionally followed by " N" for the N-th time that the process reaches the point. A test creates
+ * the file by a rename. A process deletes the file before it acts, so only one process acts. */
 #ifndef EXECUTOR_TEST_POINT_H
 #define EXECUTOR_TEST_POINT_H
 
@@ -12,7 +12,7 @@
 
 #ifdef NOCTUA_TEST_POINTS
 void test_point(const char *name);
-/* The instant after the commit of an entry: "after-intent", "after-switch", ... */
+/* The test point after the commit of an entry: "after-intent", "after-switch" and so on. */
 void test_point_committed(enum command_kind kind);
 #define TEST_POINT(name) test_point(name)
 #define TEST_POINT_COMMITTED(kind) test_point_committed(kind)

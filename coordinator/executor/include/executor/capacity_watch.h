@@ -1,6 +1,6 @@
-/* The leader reads what runs in each region of each service that has `capacity`, once a minute: so
- * that it is known how much the next region needs, how much it would have, and whether a
- * raise there would work. */
+/* Once a minute, the leader reads the replicas in each region of every service that has `capacity`.
+ * The readings tell how many replicas the next move needs, how many each standby has, and whether
+ * scaling the standby up would work. main/facts.c passes them on to `status` and `ready`. */
 #ifndef EXECUTOR_CAPACITY_WATCH_H
 #define EXECUTOR_CAPACITY_WATCH_H
 
@@ -10,23 +10,28 @@
 #include "driver/capacity.h"
 #include "poller/poller.h"
 
-/* What was read last. */
+/* The last reading of one capacity in one region. */
 struct capacity_reading {
-    uint64_t read_ms; /* CLOCK_BOOTTIME; 0: not yet */
-    uint64_t epoch;   /* the service's when `copies` were asked for; 0: a raise was under way */
+    uint64_t read_ms; /* CLOCK_BOOTTIME; 0 if nothing was read yet */
+    /* The service's epoch when `copies` was requested; 0 if a move was still scaling this capacity
+     * up. */
+    uint64_t epoch;
     struct driver_copies copies;
-    bool failed;               /* the last reading; `copies` and `epoch` are of the one before */
-    char caution[REASON_SIZE]; /* capacity_seen's */
-    char words[REASON_SIZE];   /* why it failed, or what is in the way of a raise; "": nothing */
+    /* If the last reading failed, `copies` and `epoch` are from the last successful reading. */
+    bool failed;
+    char caution[REASON_SIZE]; /* copied from struct capacity_seen */
+    /* Why the reading failed, or what would prevent scaling up; "" if there is no problem. */
+    char words[REASON_SIZE];
 };
 
 struct capacity_watch;
 
-/* Creates the poller (poller/poller.h). It also reads the copies again as soon as a step has
- * finished changing them. The caller closes the drivers. */
+/* Creates the poller (poller/poller.h). The poller also reads the replicas again as soon as a step
+ * has finished changing them. The caller closes the drivers. */
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
                                              struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Places of today's spec. NULL: nothing was read. */
+/* Returns the last reading. The arguments are indexes in the current spec. Returns NULL if this
+ * node isn't the leader, or has read nothing under the current spec. */
 const struct capacity_reading *capacity_watch_find(const struct capacity_watch *watch,
                                                    uint32_t service, uint32_t capacity,
                                                    uint32_t region);

@@ -1,7 +1,9 @@
-/* What a node knows of latches: whether it may write the object. And what the leader knows: beside
- * the object and the records, which the inspector reads, whether this node may write the object,
- * and whether Route 53's checkers can read it. All of that is told, and stands in the way of no
- * move. And the look at everything that prepares a latch. */
+/* Watches the latches. Every node tests whether it may write each latch's S3 object. The leader
+ * also reads the health checks, to learn whether Route 53's checkers can read the object. (The
+ * inspector reads the object's content and the records.) The findings are shown to people, and
+ * never block a move.
+ *
+ * This header also offers the complete reading of one latch that `noctuactl dns prepare` needs. */
 #ifndef EXECUTOR_LATCH_WATCH_H
 #define EXECUTOR_LATCH_WATCH_H
 
@@ -13,29 +15,30 @@
 #include "driver/latch.h"
 #include "poller/poller.h"
 
-/* Of one service. */
+/* The last findings about one service's latch. */
 struct latch_reading {
-    uint64_t write_ms;                 /* CLOCK_BOOTTIME of the last answer; 0: none yet */
-    char write[REASON_SIZE];           /* why this node can't write the object; "": it can */
-    uint64_t checks_ms;                /* as above */
-    char checks[REASON_SIZE];          /* what is wrong with the checks; "": nothing */
-    char move_id[LATCH_CHECK_ID_SIZE]; /* the check that is to move traffic; "": there is none */
-    char silence[REASON_SIZE]; /* why the last question about them had no answer; "": it had */
+    uint64_t write_ms;        /* CLOCK_BOOTTIME when the last write test ended; 0 if none has */
+    char write[REASON_SIZE];  /* why this node can't write the object; "" if it can */
+    uint64_t checks_ms;       /* CLOCK_BOOTTIME when the health checks were last read; 0 if never */
+    char checks[REASON_SIZE]; /* what is wrong with the health checks; "" if nothing is */
+    char move_id[LATCH_CHECK_ID_SIZE]; /* the health check that moves traffic; "" if missing */
+    char silence[REASON_SIZE]; /* why the last read of the health checks failed; "" if it didn't */
 };
 
-/* What is to be done next. */
+/* The next thing to do in the preparation of a latch. */
 enum latch_stage {
-    LATCH_NEEDS_ADMIN,  /* the script */
-    LATCH_NEEDS_OBJECT, /* Noctua writes it */
-    LATCH_WAITS,        /* for checkers, or for what `words` says */
+    LATCH_NEEDS_ADMIN,  /* an administrator must run the script in `latch_look` */
+    LATCH_NEEDS_OBJECT, /* Noctua must write the object */
+    LATCH_WAITS,        /* waits for Route 53's checkers, or for what `words` says */
     LATCH_MAY_BE_ARMED,
     LATCH_PREPARED
 };
 
+/* The result of latch_watch_look. */
 struct latch_look {
     enum latch_stage stage;
-    char words[REASON_SIZE]; /* what is missing, or why it waits */
-    struct buffer script;    /* of NEEDS_ADMIN */
+    char words[REASON_SIZE]; /* what is missing, or what the preparation waits for */
+    struct buffer script;    /* only with LATCH_NEEDS_ADMIN */
 };
 
 struct latch_watch;
@@ -43,34 +46,38 @@ struct latch_watch;
 /* Creates the poller (poller/poller.h). The caller closes the drivers. */
 struct latch_watch *latch_watch_create(const struct poller_options *options,
                                        struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Bits of places in the spec: services whose object this node couldn't write when it last tried. */
+/* Returns a bitmask, by index in the spec, of the services whose latch object this node couldn't
+ * write in its last test. */
 uint64_t latch_watch_unwritable(const struct latch_watch *watch);
-/* NULL: nothing yet. */
+/* Returns NULL if the service's latch wasn't tested yet. */
 const struct latch_reading *latch_watch_find(const struct latch_watch *watch, const char *service);
 
-/* Fires once, never from inside the call. error: what couldn't be read, and look NULL. Nothing
- * outlives the call. */
+/* Called once, and never from inside latch_watch_look. If something couldn't be read, `error` says
+ * what, and `look` is NULL. Both are valid only during the callback. */
 typedef void (*latch_looked_cb)(void *context, const struct error *error,
                                 const struct latch_look *look);
-/* Reads everything anew. `service` has a latch, and is active at home. */
+/* Reads the service's zones, latch object and health checks afresh, and finds the stage of the
+ * preparation. The service must have a latch, and be active in its home region. */
 void latch_watch_look(struct latch_watch *watch, uint32_t service, latch_looked_cb on_looked,
                       void *context);
 
-/* --- latch_judge.c: pure --- */
+/* --- pure functions, in latch_judge.c --- */
 
-/* What is wrong with a latch's checks, in words; "": nothing. */
+/* Describes what is wrong with a latch's health checks. Writes "" if nothing is wrong. */
 void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]);
 
-/* All that was read of a latch. */
+/* Everything that latch_watch_look has read about a latch. */
 struct latch_findings {
     struct driver_reading object;
-    char no_bucket[REASON_SIZE]; /* there is none; "": there is */
+    char no_bucket[REASON_SIZE]; /* the error if the bucket is missing; else "" */
     char write[REASON_SIZE];     /* as in latch_reading */
     struct latch_checks checks;
     uint32_t zone_count;
     bool are_pairs[ZONE_MAX], are_armed[ZONE_MAX];
     bool follow[ZONE_MAX]; /* the pairs follow the check `move`, and nothing else */
 };
+/* Returns the stage of the latch's preparation, and writes what is missing to `words`. `home` is
+ * the name of the service's home region. */
 enum latch_stage latch_find_stage(const struct latch_findings *found, const char *home,
                                   char words[REASON_SIZE]);
 

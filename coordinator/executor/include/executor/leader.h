@@ -1,5 +1,6 @@
-/* The leader's duties besides the steps: it keeps what the nodes report in this term, asks core's
- * policy what to propose, and proposes it. It has no opinion of its own. */
+/* Runs the policy on the leader. This file keeps the reports that the nodes send in the current
+ * term, asks the policy (core/policy.h) what to propose, and proposes those entries. It makes no
+ * decisions itself. The steps of a move are carried out by executor.h. */
 #ifndef EXECUTOR_LEADER_H
 #define EXECUTOR_LEADER_H
 
@@ -16,27 +17,33 @@ struct leader_options {
     const struct clock *clock;
     struct proposer proposer;
     uint64_t self_id;
-    /* Adds what this node's inspector has read; NULL: nobody reads the targets. */
+    /* Adds the inspector's findings to the policy's input. NULL if there is no inspector. */
     void (*add_inspections)(void *context, struct policy_input *input);
     void *context;
 };
 
 struct leader;
 
-/* NULL: no memory. */
+/* Returns NULL if there is no memory. */
 struct leader *leader_create(const struct leader_options *options);
-/* Leadership came or went; a new term starts with no reports. */
+/* Call this when the node gains or loses the leadership. It drops all reports. */
 void leader_lead(struct leader *leader, bool leads, uint64_t term);
-/* A node's report (our own too). Copied. Ignored unless we lead. */
+/* Stores a copy of a node's report, which may be this node's own. Does nothing unless this node is
+ * the leader. */
 void leader_on_report(struct leader *leader, const struct report *report);
-/* Something was applied. */
+/* Call this after an entry was applied, so that the policy runs again soon. */
 void leader_poke(struct leader *leader);
-/* What the policy sees now; the reports stay the leader's. False: we don't lead (the input is then
- * empty, and fits for reading gates on committed facts alone). */
+/* Fills in the policy's current input. The reports in *ret still belong to `leader`. Returns false
+ * if this node isn't the leader. The input then has no reports, and can be used to evaluate gates
+ * on committed facts alone. */
 bool leader_input(const struct leader *leader, struct policy_input *ret);
+/* Returns the CLOCK_BOOTTIME at which this node proposed the last applied TICK, or 0 if it has
+ * applied no TICK of its own in this term. */
 uint64_t leader_tick_proposed_ms(const struct leader *leader);
-/* The last report of the node at this place in NODES; NULL: none this term. */
+/* Returns the last report of the node with this ID, or NULL if the node has sent none in this
+ * term. */
 const struct report *leader_report(const struct leader *leader, uint64_t node_id);
+/* When all proposals have ended, frees `leader` and calls on_closed. */
 void leader_close(struct leader *leader, void (*on_closed)(void *context), void *context);
 
 #endif

@@ -1,7 +1,9 @@
-/* What a leader remembers of the leases that it granted: until when each may be held. Lost with its
- * leadership, and then its successor waits as if one of the longest length had been granted at its
- * own election (docs/topics/http.md#leases). All times are the leader's CLOCK_BOOTTIME; 1 % is
- * added to each length, since the asker's clock may be so much slower. */
+/* The leader's memory of how long each lease that it granted may be held. The step `lease` waits
+ * for that time. The memory is lost with the leadership, so the next leader waits as if a lease of
+ * the longest length had been granted at its own election (docs/topics/http.md#leases).
+ *
+ * All times are the leader's CLOCK_BOOTTIME. 1 % is added to each length, because the holder's
+ * clock may be that much slower. */
 #ifndef EXECUTOR_LEASES_H
 #define EXECUTOR_LEASES_H
 
@@ -14,21 +16,24 @@ struct leases {
     bool leads;
     uint64_t term_start_ms;
     struct {
-        char service[NAME_SIZE]; /* "": free */
+        char service[NAME_SIZE]; /* "" if the slot is free */
         uint64_t until_ms;
     } given[SERVICE_MAX];
 };
 
-/* Leadership came or went: what an earlier term granted is not known any more. */
+/* Call this when the node gains or loses the leadership. It forgets the grants of earlier terms. */
 void leases_lead(struct leases *leases, bool leads, uint64_t now_ms);
 
-/* Grants, of the services asked for (bits of places), what a node may have whose ask came in before
- * something of this term was committed; notes it. *answer's boot and number are the caller's. */
+/* Grants those of the requested leases that the state allows, and remembers when they end.
+ * `services` is a bitmask by index in the spec. Call this only after an entry of this term was
+ * committed since the request arrived, which proves that this node still leads. The caller sets
+ * `boot` and `number` in *answer. */
 void leases_grant(struct leases *leases, const struct state *state, uint64_t services,
                   uint64_t now_ms, struct lease_answer *answer);
 
-/* How long a grant of the service's active region may still be held; 0: none is; UINT64_MAX: we
- * don't lead. Final once the service's DECIDE is applied. */
+/* Returns how much longer the service's active region may hold a lease: 0 if all grants have run
+ * out, and UINT64_MAX if this node isn't the leader. Once the move keeps the region from getting
+ * new grants, the end of the wait is final. */
 uint64_t leases_wait_ms(const struct leases *leases, const struct state *state, uint32_t service,
                         uint64_t now_ms);
 

@@ -7,10 +7,12 @@
 #include "core/policy.h"
 #include "yaml/config.h"
 
-/* What this process did about a start that the log gave to it. */
+/* What this process did about one committed start of a program. */
 struct program_attempt {
     uint64_t start_index;
-    struct report_program said; /* phase STARTED: it was started; else why it never will be */
+    /* The phase is STARTED if the program was started. Otherwise this says why the process will
+     * never start it. */
+    struct report_program said;
 };
 
 struct local_programs {
@@ -22,11 +24,13 @@ struct local_programs {
 
     struct program_attempt attempts[RUN_MAX];    /* indexed like state->runs */
     uint64_t records_since;                      /* program_records_since; 0 if not read yet */
-    uint32_t lacking[SERVICE_MAX * RUNBOOK_MAX]; /* as lacking_programs in a report */
-    uint64_t checked_spec_index, checked_ms;     /* when `lacking` was made; CLOCK_BOOTTIME */
+    uint32_t lacking[SERVICE_MAX * RUNBOOK_MAX]; /* same layout as report.lacking_programs */
+    /* The spec and the CLOCK_BOOTTIME for which `lacking` was computed. */
+    uint64_t checked_spec_index, checked_ms;
 };
 
-/* Starts what the log gives to this process, and stops what nobody waits for any more. */
+/* Starts the programs that the log assigns to this process, and stops the programs whose steps were
+ * given up. */
 void local_programs_run(struct local_programs *programs);
 /* Adds the state of the programs to the report. Call local_programs_run first, or a program that is
  * due but hasn't been started would be reported as lost. */

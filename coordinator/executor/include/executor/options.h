@@ -1,4 +1,5 @@
-/* The executor's options. */
+/* The options of executor_create. They have their own header so that the executor's private files
+ * can use them without depending on executor.h. */
 #ifndef EXECUTOR_OPTIONS_H
 #define EXECUTOR_OPTIONS_H
 
@@ -17,10 +18,10 @@ struct executor_options {
     const struct entropy *entropy;
     struct driver *drivers[TARGET_KIND_COUNT]; /* the caller closes them, after the executor */
     struct proposer proposer;
-    /* CLOCK_BOOTTIME when this process proposed the last TICK that was applied; 0: none this term
-     */
+    /* Returns the CLOCK_BOOTTIME at which this process proposed the last applied TICK, or 0 if
+     * there is none in this term. */
     uint64_t (*tick_proposed_ms)(void *context);
-    /* How long a lease of the service's active region may still be held (executor/leases.h) */
+    /* Returns how much longer the service's active region may hold a lease (executor/leases.h). */
     uint64_t (*lease_wait_ms)(void *context, uint32_t service);
     void *context;
 };

@@ -1,6 +1,7 @@
-/* Carries the runs of runbooks out (core/run.h), on the leader: starts steps, looks how they get
- * on, and proposes how they ended. What it remembers may be lost at any moment: the next leader
- * begins the current step again, which does no harm. */
+/* Carries out the runs of runbooks (core/run.h) on the leader: starts each step, watches its
+ * progress, and proposes how it ended. Everything that this module remembers may be lost at any
+ * moment. The next leader then repeats the requests of the current step, which does no harm.
+ * Programs are started by local_programs.h, on the node that the log names. */
 #ifndef EXECUTOR_RUNS_H
 #define EXECUTOR_RUNS_H
 
@@ -15,23 +16,27 @@
 #include "executor/executor.h"
 #include "driver/driver.h"
 
+/* Receives a description of how the delivery of a message went. */
 typedef void (*runs_told_cb)(void *context, const char *words);
 
 struct runs_options {
     uv_loop_t *loop;
     const struct clock *clock;
-    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller's; closed after the runs */
+    struct driver *drivers[TARGET_KIND_COUNT]; /* the caller closes them, after the runs */
     struct proposer proposer;
-    /* This process's boot number; and what a node has reported last (NULL: nothing this term). */
+    /* `boot` returns this process's boot number. `report` returns a node's last report, or NULL if
+     * the node has sent none in this term. */
     uint64_t (*boot)(void *context);
     const struct report *(*report)(void *context, uint64_t node_id);
-    /* The move that the run's current step is. False: why it can't begin now. */
+    /* Plans the move that the run's current step asks for. Returns false, and fills in `why`, if
+     * the move can't begin now. */
     bool (*plan_move)(void *context, const struct run *run, struct command_move *ret,
                       char why[REASON_SIZE]);
-    /* Sends the message of the run's current step to everybody; on_told fires once with what came
-     * of it, perhaps inside this call. False, and no callback: there is nobody to tell. */
+    /* Sends the message of the run's current step to the receivers, and calls on_told once with the
+     * result, possibly before returning. If there is no receiver, returns false and doesn't call
+     * on_told. */
     bool (*tell)(void *context, const struct run *run, runs_told_cb on_told, void *told_context);
-    /* Where the name servers send the users of the service at that place in the spec. */
+    /* Returns where the name servers send the users of the service with this index in the spec. */
     enum answers_result (*dns_answers)(void *context, uint32_t service);
     void *context;
 };
@@ -40,22 +45,23 @@ struct runs;
 
 enum error_code runs_create(const struct runs_options *options, struct runs **ret,
                             struct error *error);
+/* Call this when the node gains or loses the leadership. */
 void runs_lead(struct runs *runs, bool leads, uint64_t term);
-/* Something was applied: looks for work soon. Cheap. */
+/* Call this after an entry was applied. It only schedules a search for work, so it is cheap. */
 void runs_poke(struct runs *runs);
-/* Why the run's current step isn't done yet; "": nothing is known. */
+/* Returns why the run's current step isn't done yet, or "" if no reason is known. */
 const char *runs_trouble(const struct runs *runs, uint64_t number);
-/* "service/incarnation.rN/step", and ".RETRY" behind it: for a change's marks, and a program's
- * results. */
+/* Writes the ID of the run's current step: "service/incarnation.rN/step", followed by ".RETRY"
+ * after a retry. The ID marks the step's changes at a target, and names a program's record. */
 void run_step_eid(const struct run *run, uint64_t incarnation, char eid[EID_SIZE]);
-/* The same of any step, and of each of its tries. */
+/* Like run_step_eid, for any step and any try of the run. */
 void run_program_eid(const struct run *run, uint32_t step, uint32_t retry, uint64_t incarnation,
                      char eid[EID_SIZE]);
-/* The same for a program whose run the state may have dropped. */
+/* Like run_step_eid, for a program whose run may no longer be in the state. */
 void program_eid(const char *service, const struct started_program *program, uint64_t incarnation,
                  char eid[EID_SIZE]);
 
-/* on_closed fires when the last request has come back; then it is freed. */
+/* When the last request has ended, frees `runs` and calls on_closed. */
 void runs_close(struct runs *runs, void (*on_closed)(void *context), void *context);
 
 #endif
